@@ -97,7 +97,7 @@ test('every new writer opens a new epoch', () => {
   );
 });
 
-test('force helps a partial sync and a replaced primary, and nothing without usable data', () => {
+test('force overrides a partial sync and a replaced primary, but not a lack of usable data', () => {
   assert.equal(mustAllow('syncing', 'promote', true).to, 'primary');
   assert.throws(
     () => mustAllow('bootstrapping', 'promote', true),
@@ -113,7 +113,7 @@ test('force helps a partial sync and a replaced primary, and nothing without usa
   }
 });
 
-test('the texts that clients match on are the literal ones', () => {
+test('the error texts that clients match on are exact', () => {
   const text = (role: Role, command: Command) => {
     const decision = decide(role, command);
     return isAllowed(decision) ? '' : decision.text;

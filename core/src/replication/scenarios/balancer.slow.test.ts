@@ -1,4 +1,4 @@
-/** A load balancer in front of the cluster port: `primary_cluster_addr` names it, and it leads to the present primary. */
+/** Tests a load balancer in front of the cluster port: `primary_cluster_addr` names it, and it routes to the current primary. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pair, updatePrimary } from '../testing/pair.ts';
@@ -45,7 +45,7 @@ test('an old primary behind a balancer is fenced before it acknowledges anything
   await world.close();
 });
 
-test('an old primary that others know by the address of the balancer only asks there who took its place', async () => {
+test("an old primary that others know only by the balancer's address looks for its successor there", async () => {
   const { world, a, b } = await pairBehindBalancer({ advertised: BALANCER });
   await a.crash();
   await promoteBehind(world, b);
@@ -55,7 +55,7 @@ test('an old primary that others know by the address of the balancer only asks t
   await world.close();
 });
 
-test('a balancer that leads nowhere does not keep an old primary from being fenced', async () => {
+test('a balancer without a target does not prevent the fencing of an old primary', async () => {
   const { world, a, b } = await pairBehindBalancer();
   await a.crash();
   await promoteBehind(world, b);
@@ -66,7 +66,7 @@ test('a balancer that leads nowhere does not keep an old primary from being fenc
   await world.close();
 });
 
-test('after a failover and back behind a balancer the other cluster is the one that is fenced', async () => {
+test('after a failover and failback behind a balancer, the other cluster is the one that is fenced', async () => {
   const { world, a, b } = await pairBehindBalancer();
   await a.crash();
   await promoteBehind(world, b);
@@ -83,7 +83,7 @@ test('after a failover and back behind a balancer the other cluster is the one t
   await world.close();
 });
 
-test('a secondary follows its primary when the balancer leads elsewhere', async () => {
+test('a secondary follows its primary when the balancer routes elsewhere', async () => {
   const { world, a, b } = await pairBehindBalancer();
   world.network.balance(BALANCER, undefined);
   world.network.reset(a.address, b.address);

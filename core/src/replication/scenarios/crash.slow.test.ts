@@ -1,4 +1,4 @@
-/** Every change of role, with the power cut at every commit it makes (R9): wholly before or wholly after. */
+/** Cuts the power at every commit of every role change. Each change must be atomic (R9). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putJson } from '../../storage/barrier/json-entry.ts';
@@ -7,7 +7,7 @@ import { Fuse } from '../testing/faulty-engine.ts';
 import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import { type Cluster, CONNECT, World } from '../testing/world.ts';
 
-/** Runs `story` with the power cut at commit 1, 2, 3 … until it gets through without one. */
+/** Runs `story` with the power cut at commit 1, 2, 3 … until it completes without a cut. */
 async function atEveryCommit(
   story: (fuse: Fuse, at: number, durable: boolean) => Promise<void>,
 ): Promise<number> {
@@ -38,7 +38,7 @@ function leftOfSync({ ledger }: Cluster) {
     .range({ from: 'own/replication/sync/', to: 'own/replication/sync0', limit: 100, keysOnly: true });
 }
 
-test('enable as a secondary, cut at every commit: the old data is whole or the new data is', async () => {
+test('enable as a secondary, cut at every commit: either the old or the new data is complete', async () => {
   const cuts = await atEveryCommit(async (fuse, at, durable) => {
     const world = new World();
     const a = await world.cluster('a');
@@ -107,7 +107,7 @@ test('demote, cut at every commit: a primary or an idle secondary, with all its 
   assert.ok(cuts >= 1);
 });
 
-test('disable on both sides, cut at every commit: in the set or out of it', async () => {
+test('disable on both sides, cut at every commit: either in the replication set or out of it', async () => {
   for (const who of ['a', 'b'] as const) {
     const cuts = await atEveryCommit(async (fuse, at, durable) => {
       const pair = await pairInSync({ [who]: { engine: (disk: never) => fuse.engine(disk) } });
@@ -221,7 +221,7 @@ test('a Merkle sync leaves the data promotable between its connections, and fetc
   await world.close();
 });
 
-test('with force the partial sync of an earlier release is promoted, and the answer says so', async () => {
+test('with force the partial sync of an earlier release is promoted, and the response says so', async () => {
   const { world, a, b: c } = await pairInSync({ keys: 50 });
   await c.halt();
   for (let i = 0; i < 50; i++) await a.write(`seed/${i}`, 'changed');

@@ -38,7 +38,7 @@ async function pair(layout: Layout) {
   return made;
 }
 
-/** It empties the cache. */
+/** Restarts the site, which empties its cache. */
 async function restart(sites: Sites, site: Site): Promise<void> {
   await sites.settle(site.restart());
   await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
@@ -88,7 +88,7 @@ for (const layout of LAYOUTS) {
       (await a.read(`${DR}/status`)).rows('data.verdict.checks', 'name', 'state').includes('storage stop'),
     );
     assert.match((await a.write('sys/replication/merkle-check')).text('data.damaged_entries'), /\/victim$/);
-    // The secondary is behind the WAL, so it must give its copy before it gets its sync.
+    // The secondary is behind the retained WAL, so it must supply its copy before it can sync.
     sites.network.heal(a.address, b.address);
     await sites.inSync(a, b);
     assert.equal(await secret(a, 'victim'), 'victim');

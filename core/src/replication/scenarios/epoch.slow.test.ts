@@ -1,4 +1,4 @@
-/** What ends with an epoch, or with a membership, and must not be found in the next one. */
+/** Tests that state which belongs to an epoch or a membership does not leak into the next one. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -31,7 +31,7 @@ const order = (cluster: Cluster, token: string) =>
 
 const known = async (cluster: Cluster) => (await cluster.status())['known_secondaries'];
 
-test('a demoted primary serves nobody on its cluster port', async () => {
+test('a demoted primary accepts no peer on its cluster port', async () => {
   const { world, a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await world.until('the link ended', async () => (await b.status())['connection_state'] !== 'ready');
@@ -76,7 +76,7 @@ test('a demotion names the secondaries that lack writes, also when they are not 
   }
 });
 
-test('another secondary of the set is not taken for its primary', async () => {
+test('another secondary of the replication set is not mistaken for its primary', async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);
@@ -110,7 +110,7 @@ test('another secondary of the set is not taken for its primary', async () => {
   await world.close();
 });
 
-test('an operation token ends with the membership it was made for', async () => {
+test('an operation token ends with the membership it was generated for', async () => {
   const { world, a, b } = await pairInSync();
   const spent = 'h.made-before';
   await b.replication.storeOperationToken(spent);
@@ -120,14 +120,14 @@ test('an operation token ends with the membership it was made for', async () => 
   await b.command((replication) => replication.demote());
   await assert.rejects(order(b, spent), /permission denied/);
   await b.command((replication) => replication.disable());
-  // One that is stored while the cluster is on its own does not come along into the data of a primary.
+  // A token stored while the cluster is standalone does not survive the switch to a primary's data.
   await b.replication.storeOperationToken(spent);
   await enable(a, b, 'b-again');
   await assert.rejects(order(b, spent), /permission denied/);
   await world.close();
 });
 
-test('an initial sync that was given up stays given up after a restart', async () => {
+test('an abandoned initial sync stays abandoned after a restart', async () => {
   const { world, a } = await pairInSync();
   const cutAtStaging = (engine: StorageEngine) =>
     wrapped(engine, {
@@ -155,7 +155,7 @@ test('an initial sync that was given up stays given up after a restart', async (
   await world.close();
 });
 
-test('a demotion is over when its secondary has stored the end of the WAL, not before', async () => {
+test('a demotion completes only when its secondary has stored the end of the WAL', async () => {
   const disk = new SlowDisk();
   const { world, a, b } = await pairInSync({ b: { engine: (memory) => disk.engine(memory) } });
   disk.hold();
@@ -211,7 +211,7 @@ test('what was announced in one epoch is forgotten in the next', async () => {
   await world.close();
 });
 
-test('what one primary announced is not held against another, in memory or on the disk', async () => {
+test("one primary's announced position is not applied to another, in memory or on disk", async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);
@@ -232,7 +232,7 @@ test('what one primary announced is not held against another, in memory or on th
   await world.close();
 });
 
-test('what the primary announced last is known after a restart in order', async () => {
+test("the primary's last announced position survives a clean restart", async () => {
   const { world, a, b } = await pairInSync();
   const announced = async () => (await b.status())['primary_announced_index'];
   await a.write('last', 'words');
@@ -245,7 +245,7 @@ test('what the primary announced last is known after a restart in order', async 
   await world.close();
 });
 
-test('where else the primary is found is known after a restart without it', async () => {
+test("the primary's other addresses survive a restart while it is unreachable", async () => {
   const { world, a, b } = await pairInSync();
   await world.until('b was told', async () => (await linkOf(b)).knownAddresses.length > 0);
   await b.crash();
@@ -269,7 +269,7 @@ test('a restart waits for no secondary that has never used its activation', asyn
   await world.close();
 });
 
-test('an old primary that speaks of another one without proof fences nobody', async () => {
+test('an old primary that names another primary without proof fences no cluster', async () => {
   const { world, a, b } = await pairInSync();
   let told = 0;
   await inPlaceOf(a, async (guest, welcome) => {
@@ -287,7 +287,7 @@ test('an old primary that speaks of another one without proof fences nobody', as
   await world.close();
 });
 
-test('a primary that takes everything and says nothing is left', async () => {
+test('a secondary disconnects from a primary that accepts everything and never responds', async () => {
   const { world, a, b } = await pairInSync();
   let ended = 0;
   await inPlaceOf(a, async (guest, welcome) => {
@@ -353,7 +353,7 @@ test('a partial sync reports no history', async () => {
   await world.close();
 });
 
-test('nobody goes back from a newer primary to what that one was before it was promoted', async () => {
+test("a secondary does not go back from a newer primary to that cluster's state before its promotion", async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);

@@ -280,7 +280,7 @@ test('files that do not fit the disk are refused before any is requested', async
   await world.close();
 });
 
-test('a primary whose disk fills up gives its checkpoint up', async () => {
+test('a primary whose disk fills up releases its checkpoint', async () => {
   const { world, atA, begin, verified } = await setUp({ b: SLOW });
   await begin();
   atA.freeBytes = 0;
@@ -334,7 +334,7 @@ async function copyOfDamagedPrimary() {
   return pair;
 }
 
-test('a copy of a damaged primary cannot take over until that entry is written anew', async () => {
+test('a copy of a damaged primary cannot take over until that entry is rewritten', async () => {
   const { world, a, b, verified } = await copyOfDamagedPrimary();
   const { checks, can_take_over } = await b.replication.readiness();
   assert.equal(can_take_over, false);

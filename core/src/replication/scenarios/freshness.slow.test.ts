@@ -1,4 +1,4 @@
-/** How old the data of a secondary may be, as it says after a start without its primary (R29). */
+/** Tests the data age that a secondary reports after it starts without its primary (R29). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putJson } from '../../storage/barrier/json-entry.ts';
@@ -25,7 +25,7 @@ test('a start without the primary does not make the data look newer', async () =
   await world.close();
 });
 
-test('after a start it counts when nothing was missing, not when the primary was heard last', async () => {
+test('after a start, the age counts from when it was last complete, not from the last contact with the primary', async () => {
   const { world, a, b } = await pairInSync();
   const stored = async (complete: number | undefined) => {
     const now = world.env.clock.now();
@@ -44,7 +44,7 @@ test('after a start it counts when nothing was missing, not when the primary was
   await world.close();
 });
 
-test('an orderly stop keeps the last moment at which nothing was missing', async () => {
+test('a clean shutdown stores the last time at which the data was complete', async () => {
   const { world, a, b } = await pairInSync();
   for (let second = 0; second < 20; second++) await world.env.clock.advance(1000);
   world.network.cut(a.address, b.address);
@@ -54,7 +54,7 @@ test('an orderly stop keeps the last moment at which nothing was missing', async
   await world.close();
 });
 
-test('a crash makes it look no older than the last time that it was written down', async () => {
+test('after a crash the data looks no older than the last stored recovery point', async () => {
   const { world, a, b } = await pairInSync();
   for (let second = 0; second < 300; second++) await world.env.clock.advance(1000);
   world.network.cut(a.address, b.address);
@@ -77,7 +77,7 @@ test('a secondary that lacks one WAL entry does not count as complete', async ()
   await world.close();
 });
 
-test('an answer that was long on its way does not make the data look newer', async () => {
+test('a delayed response does not make the data look newer', async () => {
   const { world, a, b } = await pairInSync();
   await inPlaceOf(a, async (guest, welcome) => {
     await world.env.timers.sleep(3000);
@@ -89,7 +89,7 @@ test('an answer that was long on its way does not make the data look newer', asy
   await world.close();
 });
 
-test('under constant writes the lag is the age of what is on its way, not of the last quiet moment', async () => {
+test('under constant writes the lag is the age of the entries in flight, not of the last idle moment', async () => {
   let commitTime = (): Promise<void> => Promise.resolve();
   const engine = (disk: MemoryDisk) =>
     engineWithCommit(disk, async (commit, writes, fence) => {
@@ -108,7 +108,7 @@ test('under constant writes the lag is the age of what is on its way, not of the
   await world.close();
 });
 
-test('only the contact with an idle primary that still answers may wait to be stored', async () => {
+test('storing the last contact is deferred only for an idle primary that still responds', async () => {
   const { world, a } = await pairInSync({ keys: 1 });
   const saved: Contact = { time: 1000, complete: 1000, head: a.ledger.head(), sealed: false };
   const isDue = (contact: Contact, state: SecondaryState = 'stream-wals') =>

@@ -1,4 +1,4 @@
-/** A secondary with valid keys that does what it should not: it is cut, and the primary goes on. */
+/** Tests a misbehaving secondary with valid keys: the primary disconnects it and keeps serving. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import {
@@ -32,7 +32,7 @@ async function stage(): Promise<{
   world: World;
   a: Cluster;
   connect: (hello?: Partial<Hello>, sign?: (hello: Hello) => Hello) => Promise<Attacker>;
-  /** Connects and says nothing. */
+  /** Connects and sends nothing. */
   dial: () => Promise<Connection>;
 }> {
   const world = new World();
@@ -90,7 +90,7 @@ async function untilCut(attacker: Attacker): Promise<readonly string[]> {
   return kinds;
 }
 
-test('nonsense, frames of the other direction and acknowledgements of nothing end the link', async () => {
+test('garbage, wrong-direction frames and acknowledgements of unsent entries end the link', async () => {
   const { world, a, connect } = await stage();
   const { index, hash } = a.ledger.head();
   const misdeeds: ((attacker: Attacker) => Promise<void>)[] = [
@@ -119,7 +119,7 @@ test('nonsense, frames of the other direction and acknowledgements of nothing en
   await world.close();
 });
 
-test('a second hello, or none, gets nothing', async () => {
+test('a second hello, or none, gets no data', async () => {
   const { world, connect } = await stage();
   const twice = await admitted(connect);
   await twice.send({ ...(await helloAgain()), secondaryId: 'other' });
@@ -149,7 +149,7 @@ async function helloAgain(): Promise<Hello> {
   };
 }
 
-test('questions about places that do not exist are answered with nothing', async () => {
+test('requests for nonexistent positions get empty responses', async () => {
   const { world, connect } = await stage();
   const attacker = await admitted(connect);
   const far = Number.MAX_SAFE_INTEGER;
@@ -169,7 +169,7 @@ test('questions about places that do not exist are answered with nothing', async
   await world.close();
 });
 
-test('own rows are never given out, whatever is asked for', async () => {
+test("a cluster's own rows are never sent, whatever is requested", async () => {
   const { world, a, connect } = await stage();
   const attacker = await admitted(connect);
   for (const keyClass of ['shared', 'local'] as const) {
@@ -188,7 +188,7 @@ test('own rows are never given out, whatever is asked for', async () => {
   await world.close();
 });
 
-test('a link that says nothing is cut, and one that reads nothing holds back only itself', async () => {
+test('a silent link is closed, and one that does not read stalls only itself', async () => {
   const { world, a, connect } = await stage();
   const silent = await admitted(connect);
   assert.deepEqual(await untilCut(silent), []);
@@ -204,7 +204,7 @@ test('a link that says nothing is cut, and one that reads nothing holds back onl
   await world.close();
 });
 
-test('a secondary that asks and asks and never reads is cut, whatever it asks for', async () => {
+test('a secondary that keeps sending requests of any kind without reading is disconnected', async () => {
   const { world, a, connect } = await stage();
   const { index, hash } = a.ledger.head();
   const ping: Frame = {
@@ -243,7 +243,7 @@ test('a secondary that asks and asks and never reads is cut, whatever it asks fo
   await world.close();
 });
 
-test('one certificate holds a few links, not all of the port, and gets new ones when they end', async () => {
+test('one certificate may hold only a few connections, and can open new ones when they end', async () => {
   const { world, connect, dial } = await stage();
   const held = await Promise.all(Array.from({ length: LINKS_PER_CERTIFICATE_MAX }, dial));
   await assert.rejects(connect(), /closed/);
@@ -255,7 +255,7 @@ test('one certificate holds a few links, not all of the port, and gets new ones 
   await world.close();
 });
 
-test('all certificates together hold no more links than the port takes', async () => {
+test("all certificates together cannot exceed the port's connection limit", async () => {
   const { world, a } = await stage();
   const dialAs = async (id: string) => {
     const payload = world.wrapped.get(await a.token(id));
@@ -276,7 +276,7 @@ test('all certificates together hold no more links than the port takes', async (
   await world.close();
 });
 
-test('a certificate alone fences nobody: invented epochs and heads are refused, and logged', async () => {
+test('a certificate alone fences no cluster: forged epochs and heads are refused, and logged', async () => {
   const { world, a, connect } = await stage();
   const epochs = a.ledger.epochs();
   const head = a.ledger.head();
@@ -301,7 +301,7 @@ test('a certificate alone fences nobody: invented epochs and heads are refused, 
   await world.close();
 });
 
-test('a proof is good for the statement it was made for, from a keyring of this lineage', async () => {
+test('a proof is valid only for its own statement, and from a keyring of this lineage', async () => {
   const { world, a, connect } = await stage();
   const stranger = await world.cluster('x');
   const epochs = a.ledger.epochs();
@@ -351,12 +351,12 @@ test('a certificate without the keys of the lineage does not shorten the startup
   await world.close();
 });
 
-test('what a secondary said before its primary was paused does not count after the pause', async () => {
+test('what a secondary reported before its primary was paused does not count after the pause', async () => {
   const { world, a, connect } = await stage();
   const { clock } = world.env;
   const sign = (plain: Hello) => withLineageProof(a.barrier, plain);
   (await admitted(() => connect({}, sign))).connection.close();
-  // Its next hello is being looked at when the process is stopped.
+  // The process is paused while its next hello is being checked.
   const read = a.barrier.read.bind(a.barrier);
   const reached = Promise.withResolvers<void>();
   const goesOn = Promise.withResolvers<void>();
@@ -379,7 +379,7 @@ test('what a secondary said before its primary was paused does not count after t
   await world.close();
 });
 
-test('a thief of the certificate gets no root key that he can open, before and after the first one was given out', async () => {
+test('a stolen certificate yields no root key that it can decrypt, before or after the first one was sent', async () => {
   const { world, a, connect } = await stage();
   const { crypto } = a.env;
   const ask = async (attacker: Attacker, pair: KeyPair): Promise<Frame | undefined> => {
@@ -396,7 +396,7 @@ test('a thief of the certificate gets no root key that he can open, before and a
     const answer = await ask(stolen, thief);
     assert.equal(answer?.kind === 'refuse' && answer.code, 'used', purpose);
     assert.equal(await stolen.next(), undefined, 'and the link is cut');
-    // The owner's public key is no secret. What is sealed to it is none either.
+    // The owner's public key is not secret, and neither is a box sealed to it.
     const box = await ask(await admitted(() => connect({ purpose })), owner);
     assert.equal(opened(box, thief), false);
     assert.ok(opened(box, owner), 'the owner may ask again');
@@ -404,7 +404,7 @@ test('a thief of the certificate gets no root key that he can open, before and a
   await world.close();
 });
 
-test('a certificate whose owner came with the keys of the lineage is good for nothing without them', async () => {
+test('a certificate whose owner has presented the keys of the lineage is useless without them', async () => {
   const { world, a, connect } = await stage();
   (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
   for (const purpose of ['follow', 'bootstrap', 'announce'] as const) {
@@ -419,7 +419,7 @@ test('a certificate whose owner came with the keys of the lineage is good for no
   await world.close();
 });
 
-test('an activation that was used to follow, or too long ago, gives the root key to nobody', async () => {
+test('an activation that was used to follow, or used too long ago, yields no root key', async () => {
   const { world, a, connect } = await stage();
   const publicKey = a.env.crypto.x25519Generate().publicKey;
   const follows = await admitted(() => connect({ purpose: 'follow' }));
@@ -432,7 +432,7 @@ test('an activation that was used to follow, or too long ago, gives the root key
   await world.close();
 });
 
-/** Runs `change` behind the back of the next look at the known secondaries of `a`: what was read is old by then. */
+/** Runs `change` right after the next read of the known secondaries of `a`, so that the result is stale. */
 function afterTheVerdict(a: Cluster, change: () => Promise<unknown>): void {
   const read = a.barrier.read.bind(a.barrier);
   const once = async (work: Parameters<typeof read>[0]) => {
@@ -443,7 +443,7 @@ function afterTheVerdict(a: Cluster, change: () => Promise<unknown>): void {
   mock.method(a.barrier, 'read', once, { times: 1 });
 }
 
-test('whoever is revoked between the verdict and the first frame gets nothing', async () => {
+test('a secondary that is revoked between its admission and the first frame gets nothing', async () => {
   const { world, a, connect } = await stage();
   const revoke = () => a.replication.revokeSecondary({ id: 'm' });
   (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
@@ -458,14 +458,14 @@ test('whoever is revoked between the verdict and the first frame gets nothing', 
   await world.close();
 });
 
-test('an activation that is revoked while it is being used for the first time is not used', async () => {
+test('an activation that is revoked during its first use is rejected', async () => {
   const { world, a, connect } = await stage();
   afterTheVerdict(a, () => a.replication.revokeSecondary({ id: 'm' }));
   assert.deepEqual(await untilCut(await connect({ purpose: 'bootstrap' })), ['refuse']);
   await world.close();
 });
 
-test('an activation is taken by the first of two clusters that come with it at once', async () => {
+test('of two clusters that present one activation concurrently, only the first gets it', async () => {
   const { world, a, connect } = await stage();
   afterTheVerdict(a, async () => {
     (await admitted(() => connect({ purpose: 'bootstrap', clusterId: 'cluster-first' }))).connection.close();
@@ -475,7 +475,7 @@ test('an activation is taken by the first of two clusters that come with it at o
   await world.close();
 });
 
-test('what a secondary says of its data during a partial sync is not shown', async () => {
+test('what a secondary reports about its data during a partial sync is not shown', async () => {
   const { world, a, connect } = await stage();
   const member = await admitted(() => connect());
   const ping = (sequence: number, syncing: boolean): Frame => ({
@@ -506,7 +506,7 @@ test('what a secondary says of its data during a partial sync is not shown', asy
   await world.close();
 });
 
-test('a new link of a secondary takes the place of the old one, and is found when it is revoked', async () => {
+test("a secondary's new link replaces the old one, and is closed when it is revoked", async () => {
   const { world, a, connect } = await stage();
   const old = await admitted(() => connect());
   const young = await admitted(() => connect());
@@ -514,7 +514,7 @@ test('a new link of a secondary takes the place of the old one, and is found whe
   assert.deepEqual(await untilCut(old), []);
   await a.command((replication) => replication.revokeSecondary({ id: 'm' }));
   assert.deepEqual(await untilCut(young), []);
-  // Silence would have ended both in the end.
+  // The silence timeout would eventually have closed both.
   assert.ok(world.env.clock.monotonic() - begun < LINK_SILENCE_MS_MAX);
   await world.close();
 });
@@ -533,7 +533,7 @@ test('a secondary that has not confirmed the last WAL entry is not told of the d
   await world.close();
 });
 
-test('a demotion names a secondary that is here and has not said what it holds', async () => {
+test('a demotion names a connected secondary that has not reported its position', async () => {
   const { world, a, connect } = await stage();
   const member = await admitted(() => connect());
   const { warnings } = await a.command((replication) => replication.demote());
@@ -542,7 +542,7 @@ test('a demotion names a secondary that is here and has not said what it holds',
   await world.close();
 });
 
-test('whoever asks for records behind the head has parted from this history', async () => {
+test('a peer that requests WAL entries beyond the head has diverged from this history', async () => {
   const { world, a, connect } = await stage();
   const member = await admitted(() => connect());
   const { index } = a.ledger.head();

@@ -1,4 +1,4 @@
-/** Who belongs to a set, and how: activation tokens, revocation, another primary, leaving. */
+/** Tests the membership of a replication set: activation tokens, revocation, a change of primary, and leaving. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { PUBLIC_KEY_KEY } from '../dr/rows.ts';
@@ -21,7 +21,7 @@ test('the id of the set survives a promotion and ends with disable', async () =>
   await world.close();
 });
 
-test('revoking cuts the link at once and for good', async () => {
+test('revoking cuts the link immediately and permanently', async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);
@@ -58,7 +58,7 @@ test('a secondary that dials again while it is being revoked is cut as well', as
   await world.close();
 });
 
-test('an activation token works for one cluster, once, in time', async () => {
+test('an activation token works once, for one cluster, until it expires', async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -174,7 +174,7 @@ test('update-primary by address and with an empty token', async () => {
   await world.close();
 });
 
-test('the key of a secondary that forgets its primary is still good for the token that was made for it', async () => {
+test('a secondary that forgets its primary keeps the key for which a token was generated', async () => {
   const { world, a, b } = await pairInSync();
   const { data } = await b.command((replication) => replication.generatePublicKey());
   const wish = { id: 'b2', ttlMs: 60_000, secondaryPublicKey: String(data?.['secondary_public_key']) };
@@ -195,7 +195,7 @@ test('the key of a secondary that forgets its primary is still good for the toke
   await world.close();
 });
 
-test('disabling a secondary makes a cluster of its own that its old primary does not disturb', async () => {
+test('a disabled secondary becomes a standalone cluster that its old primary does not disturb', async () => {
   const { world, a, b } = await pairInSync();
   await b.command((replication) => replication.disable());
   assert.deepEqual(await b.status(), { mode: 'disabled' });
@@ -206,7 +206,7 @@ test('disabling a secondary makes a cluster of its own that its old primary does
   await world.close();
 });
 
-test('of two clones of one secondary only one is let in at a time', async () => {
+test('of two clones of one secondary only one is admitted at a time', async () => {
   const { world, a, b } = await pairInSync();
   const clone = await world.again('b', b.disk.clone(), a.rootKey, 'b2');
   await world.until('the clone is refused', async () =>

@@ -1,6 +1,6 @@
 /**
- * What a node keeps in memory through a change of role is what a start would read from its disk. The same story is told
- * twice, once with a restart after each change: a leftover of an earlier role makes the two differ.
+ * A node's in-memory state after a role change must equal what a restart would load from disk. The scenario runs twice, once with
+ * a restart after each change, so any leftover of an earlier role shows as a difference.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import type { Json } from '../../model/logical/request.ts';
 import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import type { Cluster } from '../testing/world.ts';
 
-/** What of a status does not depend on the clock or on random bytes. */
+/** Returns the parts of a status that do not depend on the clock or on randomness. */
 async function standing(cluster: Cluster): Promise<Json> {
   const status = await cluster.status();
   const {
@@ -43,7 +43,7 @@ async function standing(cluster: Cluster): Promise<Json> {
   };
 }
 
-/** Two failovers by loss, two planned ones, and a returning primary after each. */
+/** Runs two unplanned and two planned failovers, with the old primary returning after each. */
 async function story(restarts: boolean): Promise<readonly Json[]> {
   const { world, a, b } = await pairInSync();
   const seen: Json[] = [];
@@ -76,7 +76,7 @@ async function story(restarts: boolean): Promise<readonly Json[]> {
   };
   const returns = async (old: Cluster, successor: Cluster) => {
     await updatePrimary(successor, old, `${old.name}-again`);
-    // It says in its next heartbeat what it kept aside, and the new primary writes that down.
+    // Its next heartbeat reports its stranded writes, and the new primary stores that.
     const told = async () =>
       ((await successor.status())['last_promotion'] as Json)['stranded_records'] !== null;
     await look(async () => (await follows(old, successor)()) && (await told()));
@@ -100,7 +100,7 @@ async function story(restarts: boolean): Promise<readonly Json[]> {
   return seen;
 }
 
-test('a node that went through role changes stands where it would stand after a start', async () => {
+test('after role changes a node has the same state as after a restart', async () => {
   const [lived, restarted] = [await story(false), await story(true)];
   assert.ok(lived.length >= 20);
   for (const [i, stand] of lived.entries()) assert.deepEqual(stand, restarted[i], `look ${i >> 1}`);

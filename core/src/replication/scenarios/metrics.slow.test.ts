@@ -8,11 +8,11 @@ import type { Cluster } from '../testing/world.ts';
 const HOUSEKEEPING_MS = 5000;
 
 function value(cluster: Cluster, name: string): number | undefined {
-  // Every cluster of the pretended world records what it measures.
+  // Every simulated cluster records its metrics.
   return (cluster.env.metrics as TestEnv['metrics']).value(`vault.${name}`);
 }
 
-test('both sides say how far they are', async () => {
+test('both sides report their WAL positions', async () => {
   const { world, a, b } = await pairInSync();
   await a.write('x', 'y');
   await world.until('b has it', () => b.inSync(a));

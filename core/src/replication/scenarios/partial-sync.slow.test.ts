@@ -1,4 +1,4 @@
-/** A secondary whose data is not what its index says, and one whose keys are no longer its primary's. */
+/** Tests a secondary whose data does not match its index, and one whose keys are no longer its primary's. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -29,7 +29,7 @@ test('equal positions with unequal data are noticed without a check, and repaire
   await world.close();
 });
 
-/** Changes data below the replication of `b`, at the same index, and waits until that was found. */
+/** Modifies the data of `b` behind replication, at the same index, and waits until that is detected. */
 async function damage({ world, a, b }: Pair, value: number): Promise<void> {
   const before = Number((await b.status())['synchronizations']);
   await b.ledger.beginRepair();
@@ -44,7 +44,7 @@ async function damage({ world, a, b }: Pair, value: number): Promise<void> {
 const stopped = ({ last_error: error }: Awaited<ReturnType<Pair['b']['status']>>) =>
   typeof error === 'string' && error.startsWith(TEXT.syncStopped);
 
-test('damage that is found now and then is repaired each time, for as long as a secondary lives', async () => {
+test('occasional damage is repaired every time, without a limit', async () => {
   const pair = await pairInSync();
   const { world, b } = pair;
   for (let i = 0; i < 6; i++) {
@@ -56,7 +56,7 @@ test('damage that is found now and then is repaired each time, for as long as a 
   await world.close();
 });
 
-test('a secondary that finds damage again and again stops and says so, and goes on when it is told to', async () => {
+test('a secondary that finds damage repeatedly stops and reports it, and resumes on command', async () => {
   const pair = await pairInSync();
   const { world, a, b } = pair;
   let found = 0;
@@ -68,7 +68,7 @@ test('a secondary that finds damage again and again stops and says so, and goes 
   await world.close();
 });
 
-test('keys that came by a comparison are used at once', async () => {
+test('keys received by a Merkle sync are used at once', async () => {
   const { world, a, b } = await pairInSync();
   world.network.cut(a.address, b.address);
   await world.until('b is alone', async () => (await b.status())['connection_state'] !== 'ready');
@@ -81,7 +81,7 @@ test('keys that came by a comparison are used at once', async () => {
   await world.close();
 });
 
-test('a root key that is changed while the secondary follows is taken over', async () => {
+test('a root key that changes while the secondary follows is adopted', async () => {
   const { world, a, b } = await pairInSync();
   const next = new Uint8Array(32).fill(7);
   await a.barrier.transact((tx) => a.barrier.changeRootKey(tx, next));
@@ -94,7 +94,7 @@ test('a root key that is changed while the secondary follows is taken over', asy
   await world.close();
 });
 
-/** A new secondary that loses the way to `primary` before it has fetched its first copy. */
+/** Returns a new secondary that loses its connection to `primary` before its initial sync. */
 async function joiningAlone(world: World, primary: Cluster): Promise<Cluster> {
   const c = await world.cluster('c');
   const token = await primary.token('c');
@@ -106,7 +106,7 @@ async function joiningAlone(world: World, primary: Cluster): Promise<Cluster> {
   return c;
 }
 
-test('a root key that is changed while the initial sync runs is asked for again', async () => {
+test('a root key that is changed while the initial sync runs is requested again', async () => {
   const { world, a } = await pairInSync();
   const c = await joiningAlone(world, a);
   const rootKey = new Uint8Array(32).fill(9);

@@ -1,4 +1,4 @@
-/** A former primary comes back: nothing is wiped, and what only it has is kept. */
+/** Tests the rejoin of a former primary: nothing is wiped, and its unreplicated writes are kept. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
@@ -7,7 +7,7 @@ import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 
 const HOUSEKEEPING_MS = 5000;
 
-test('a fenced primary rejoins without a wipe and keeps exactly what nobody else has', async () => {
+test('a fenced primary rejoins without a wipe and keeps exactly its unreplicated writes', async () => {
   const { world, a, b } = await pairInSync({ keys: 200 });
   world.network.cut(a.address, b.address);
   await world.until('b is alone', async () => (await b.status())['connection_state'] !== 'ready');
@@ -53,7 +53,7 @@ test('a fenced primary rejoins without a wipe and keeps exactly what nobody else
   await world.close();
 });
 
-test('stranded writes can be given out with their values, page by page, though the root key was changed since', async () => {
+test('stranded writes can be exported with their values, page by page, even after a root key change', async () => {
   const { world, a, b } = await pairInSync();
   world.network.cut(a.address, b.address);
   await world.until('b is alone', async () => (await b.status())['connection_state'] !== 'ready');
@@ -95,7 +95,7 @@ test('stranded writes can be given out with their values, page by page, though t
   await world.close();
 });
 
-test('two clusters that were both promoted: the one that is demoted gives its branch up, readable keys and all', async () => {
+test('of two promoted clusters, the demoted one gives up its branch, including readable keys', async () => {
   const { world, a, b } = await pairInSync();
   const c = await world.cluster('c');
   await enable(a, c);
@@ -122,7 +122,7 @@ test('two clusters that were both promoted: the one that is demoted gives its br
   await world.close();
 });
 
-test('each side tells the root that the other one announced, so that status shows the proof of equality', async () => {
+test('each side reports the Merkle root that the other announced, so that status shows that they match', async () => {
   const { world, a, b } = await pairInSync();
   await a.write('compared', 'yes');
   await world.until('the roots are compared', async () => {
@@ -139,7 +139,7 @@ test('each side tells the root that the other one announced, so that status show
   await world.close();
 });
 
-test('what is replaced where the log no longer reaches back to the fork is kept entry by entry', async () => {
+test('where the WAL no longer reaches back to the fork, replaced entries are kept one by one', async () => {
   const { world, a, b } = await pairInSync();
   world.network.cut(a.address, b.address);
   await world.until('b is alone', async () => (await b.status())['connection_state'] !== 'ready');

@@ -1,4 +1,4 @@
-/** A primary that was replaced, and whatever an operator clicks there: no acknowledged write is gone for good. */
+/** No operator command on a replaced primary permanently loses an acknowledged write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
@@ -22,7 +22,7 @@ async function replaced(): Promise<Pair> {
   return pair;
 }
 
-/** What the stranded sets of `cluster` hold of the keys that the tests write, the latest value of each. */
+/** Returns the latest value of each test key in the stranded sets of `cluster`. */
 async function kept(cluster: Cluster): Promise<Readonly<Record<string, string>>> {
   const found: Record<string, string> = {};
   for (const { id } of await cluster.replication.strandedSets()) {
@@ -66,7 +66,7 @@ test('disabling a replaced primary is refused, and the refusal says who serves n
   await world.close();
 });
 
-test('a healthy primary is disabled by the plain call, as ever', async () => {
+test('a healthy primary is still disabled without force', async () => {
   const { world, a } = await pairInSync();
   const { warnings } = await disable(a);
   assert.equal(warnings?.length, 1);
@@ -92,7 +92,7 @@ test('a replaced primary that was forced to serve keeps all its writes when it i
   await world.close();
 });
 
-test('a cluster that joins is told what the data of its primary replaces', async () => {
+test("a joining cluster is told what its primary's data will replace", async () => {
   const { world, a, b } = await pairInSync();
   const join = async (cluster: Cluster, id: string) => {
     const token = await a.token(id);
@@ -123,7 +123,7 @@ test('a cluster that joins is told what the data of its primary replaces', async
   await world.close();
 });
 
-test('a secondary that left its set and wrote alone keeps that when it is enabled again', async () => {
+test('a secondary that left its replication set and wrote alone keeps those writes when it is enabled again', async () => {
   const { world, a, b } = await pairInSync();
   await disable(b);
   await b.write('alone', 'b');
@@ -134,7 +134,7 @@ test('a secondary that left its set and wrote alone keeps that when it is enable
   await world.close();
 });
 
-test('a primary that was disabled and wrote on keeps that when it follows its former secondary', async () => {
+test('a primary that was disabled and kept writing keeps those writes when it follows its former secondary', async () => {
   const { world, a, b } = await pairInSync();
   await disable(a);
   await a.write('alone', 'a');
@@ -160,7 +160,7 @@ test('a member of another set with a common history keeps its writes when it is 
   await world.close();
 });
 
-test('what the log no longer reaches back to is kept entry by entry before the first data takes its place', async () => {
+test('writes older than the retained WAL are kept entry by entry before the initial sync replaces them', async () => {
   const { world, a, b } = await replaced();
   await disable(a, true);
   await a.write('seed/1', 'changed on a');
@@ -208,7 +208,7 @@ test('the successor that a forced promotion stops keeps its writes, whichever wa
   }
 });
 
-test('a partial sync that was forced to serve keeps what it took when it follows again', async () => {
+test('a partially synced cluster that was forced to serve keeps its writes when it follows again', async () => {
   const { world, a, b } = await pairInSync();
   await b.halt();
   await b.boot();

@@ -1,4 +1,4 @@
-/** A secondary gets what its primary has, whatever happens on the way; commands in the wrong role change nothing. */
+/** A secondary converges with its primary despite faults, and commands in the wrong role change nothing. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -47,7 +47,7 @@ test('enabling replaces all data of the secondary and keeps its identity', async
   await world.close();
 });
 
-test('status is told while the data is swapped and the barrier closed', async () => {
+test('status is served while the data is swapped and the barrier is closed', async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -65,7 +65,7 @@ test('status is told while the data is swapped and the barrier closed', async ()
   await world.close();
 });
 
-test('a secondary that is enabled while the primary writes ends with the same root', async () => {
+test('a secondary that is enabled while the primary writes ends with the same Merkle root', async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -91,7 +91,7 @@ test('a secondary that is enabled while the primary writes ends with the same ro
   await world.close();
 });
 
-test('after a cut link the secondary catches up from the log alone', async () => {
+test('after a cut link the secondary catches up from the WAL alone', async () => {
   const { world, a, b } = await pairInSync();
   world.network.cut(a.address, b.address);
   for (let i = 0; i < 50; i++) await a.write(`while-away/${i}`, 'x');
@@ -102,7 +102,7 @@ test('after a cut link the secondary catches up from the log alone', async () =>
   await world.close();
 });
 
-test('a secondary whose links last looks for its primary soon, however often it lost one', async () => {
+test('a secondary whose connections were stable reconnects quickly, however often it lost one', async () => {
   const { world, a, b } = await pairInSync();
   const ready = async () => (await b.status())['connection_state'] === 'ready';
   for (let i = 0; i < 8; i++) {
@@ -128,7 +128,7 @@ test('a half-open link is noticed by both sides and replaced', async () => {
   await world.close();
 });
 
-test('both sides survive crashes at any time and go on', async () => {
+test('both sides survive crashes at any time and resume', async () => {
   const { world, a, b } = await pairInSync();
   await b.crash();
   await a.write('one', '1');
@@ -142,7 +142,7 @@ test('both sides survive crashes at any time and go on', async () => {
   await world.close();
 });
 
-test('a secondary that fell behind the kept log compares, and gets only what differs', async () => {
+test('a secondary that fell behind the retained WAL runs a Merkle sync, and fetches only the differences', async () => {
   const { world, a, b } = await pairInSync({ keys: 400 });
   world.network.cut(a.address, b.address);
   for (let i = 0; i < 30; i++) await a.write(`seed/${i}`, 'changed');
@@ -200,7 +200,7 @@ test('a secondary appends nothing of its own', async () => {
   await world.close();
 });
 
-test('a cluster that waits for its first data appends nothing, for it would be lost', async () => {
+test('a cluster that waits for its initial sync appends nothing, because it would be lost', async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -221,7 +221,7 @@ test('a cluster that waits for its first data appends nothing, for it would be l
   await world.close();
 });
 
-test('what a cluster keeps for itself outlives the change of its data, however much it is', async () => {
+test("a cluster's own entries survive the data swap, however many there are", async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -283,7 +283,7 @@ test('a secondary whose disk changed data finds it in a check and repairs itself
   await world.close();
 });
 
-test('a primary that is slow to be followed keeps its log within its bound, and the secondary still arrives', async () => {
+test('a primary with a slow secondary keeps its WAL within its bound, and the secondary still catches up', async () => {
   const { world, a, b } = await pairInSync({ a: { logRetainedBytesMax: 20_000 } });
   world.network.cut(a.address, b.address);
   for (let i = 0; i < 300; i++) await a.write(`much/${i}`, 'x'.repeat(200));
@@ -294,7 +294,7 @@ test('a primary that is slow to be followed keeps its log within its bound, and 
   await world.close();
 });
 
-test('operators who send commands all at once leave both clusters in one role each', async () => {
+test('concurrent operator commands leave each cluster in exactly one role', async () => {
   const { world, a, b } = await pairInSync();
   const storm = [
     a.replication.demote(),

@@ -70,7 +70,7 @@ test('a lost successor is replaced with force, and stops when it returns', async
   await world.close();
 });
 
-test('the secondaries of an earlier epoch say at once that they know of no other, and need new tokens', async () => {
+test('the secondaries of an earlier epoch report at once that they know of no other primary, and need new tokens', async () => {
   const { world, a, b } = await pairInSync();
   await demote(a);
   await promote(a);

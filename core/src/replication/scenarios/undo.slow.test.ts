@@ -5,7 +5,7 @@ import { Refusal } from '../../base/refusal.ts';
 import { pairInSync, promote } from '../testing/pair.ts';
 import type { Cluster } from '../testing/world.ts';
 
-/** The next transaction of `cluster` of this kind comes to nothing. */
+/** Makes the next transaction of this kind on `cluster` fail. */
 function failNext(cluster: Cluster, kind: 'transact' | 'openEpoch'): void {
   const fail = async () => {
     throw new Refusal(503, 'not now');
@@ -13,7 +13,7 @@ function failNext(cluster: Cluster, kind: 'transact' | 'openEpoch'): void {
   mock.method(cluster.barrier, kind, fail, { times: 1 });
 }
 
-test('a demotion that is not recorded leaves a primary that writes and ships', async () => {
+test('a demotion that fails to commit leaves a primary that writes and ships', async () => {
   const { world, a, b } = await pairInSync();
   failNext(a, 'transact');
   await assert.rejects(
@@ -27,7 +27,7 @@ test('a demotion that is not recorded leaves a primary that writes and ships', a
   await world.close();
 });
 
-test('a promotion that is not recorded leaves a secondary that follows', async () => {
+test('a promotion that fails to commit leaves a secondary that follows', async () => {
   const { world, a, b } = await pairInSync();
   failNext(b, 'openEpoch');
   await assert.rejects(promote(b), /not now/);
@@ -39,7 +39,7 @@ test('a promotion that is not recorded leaves a secondary that follows', async (
   await world.close();
 });
 
-test('a secondary whose leave is not recorded follows on', async () => {
+test('a secondary whose disable fails to commit keeps following', async () => {
   const { world, a, b } = await pairInSync();
   failNext(b, 'openEpoch');
   await assert.rejects(

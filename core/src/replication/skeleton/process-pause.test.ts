@@ -1,4 +1,4 @@
-/** A primary that was stopped or suspended must notice it, by either clock, and must not see it where it was not. */
+/** A primary must detect by either clock that it was paused or suspended, without false positives. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PROCESS_PAUSE_MS } from '../../base/limits.ts';
@@ -18,7 +18,7 @@ test('a gap in either clock is noticed, once', () => {
   }
 });
 
-test('a process that is asked often enough was never paused, however long it runs', () => {
+test('a process that is polled often enough is never seen as paused, however long it runs', () => {
   const { at, pause } = clocks();
   for (let i = 0; i < 10; i++) {
     at.now += PROCESS_PAUSE_MS;
@@ -27,7 +27,7 @@ test('a process that is asked often enough was never paused, however long it run
   }
 });
 
-test('a wall clock that is set back hides no gap, and is none', () => {
+test('a wall clock that is set back neither hides a gap nor counts as one', () => {
   const { at, pause } = clocks();
   at.now -= 3_600_000;
   assert.equal(pause.detected(), false);

@@ -20,7 +20,7 @@ async function ledgerOf(data: ReadonlyMap<string, string>): Promise<Ledger> {
   return ledger;
 }
 
-/** What a whole comparison finds, range by range, against what is there. */
+/** Returns the differences that a full comparison finds, range by range, to check against the actual ones. */
 function findings(mine: Ledger, theirs: Ledger) {
   const fetch = new Set<string>();
   const drop = new Set<string>();

@@ -6,7 +6,7 @@ import { World } from '../testing/world.ts';
 import type { SyncClient } from './client.ts';
 import { findFork, hashAt } from './fork.ts';
 
-test('the last hash of an epoch is known however old it is, and nothing else that the log no longer holds', async () => {
+test('the last hash of an epoch is known at any age, but no other hash outside the retained WAL', async () => {
   const { world, a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(b);
@@ -39,7 +39,7 @@ test('the last hash of an epoch is known however old it is, and nothing else tha
 });
 
 for (const log of ['whole', 'cut off right at the fork'] as const) {
-  test(`two logs that part within one epoch part where their hashes say; the log is ${log}`, () =>
+  test(`two logs that diverge within one epoch fork where their hashes differ; the log is ${log}`, () =>
     partedLogs(log));
 }
 
@@ -73,12 +73,12 @@ async function partedLogs(log: 'whole' | 'cut off right at the fork'): Promise<v
   await world.close();
 }
 
-test('a fork below what the peer still knows is not guessed at', async () => {
+test("a fork before the peer's oldest known entry is not guessed", async () => {
   const world = new World();
   const a = await world.cluster('a');
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
-  // It parts from here somewhere below the four last records, which are all that the peer keeps.
+  // The peer diverges somewhere before the last four WAL entries, which are all that it retains.
   const ask = async ({ index }: { readonly index: number }) => {
     if (index === 0) return { kind: 'hash-answer', id: 1, hash: '0'.repeat(64) };
     return { kind: 'hash-answer', id: 1, hash: index > limit - 4 ? 'f'.repeat(64) : undefined };
@@ -88,12 +88,12 @@ test('a fork below what the peer still knows is not guessed at', async () => {
   await world.close();
 });
 
-test('a record that the peer no longer knows is not taken for one that it lacks', async () => {
+test('a WAL entry that the peer has trimmed is not mistaken for one that it never had', async () => {
   const world = new World();
   const a = await world.cluster('a');
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
-  // After truncation the last hash of each epoch stays known: here that of the record before the last one.
+  // After truncation the last hash of each epoch stays known: here that of the WAL entry before the last one.
   const ask = async ({ index }: { readonly index: number }) => {
     const hash = index < limit ? await hashAt(a.ledger, index) : undefined;
     return { kind: 'hash-answer', id: 1, hash };

@@ -9,7 +9,7 @@ import { NotConverging, runSync } from './merkle-sync.ts';
 import { newProgress } from './progress.ts';
 import { serveSyncRequest } from './server.ts';
 
-/** Asks `primary` without a network; `change` may put another answer in the place of the last one. */
+/** A client that calls `primary` without a network. `change` may replace each response. */
 function askOf(primary: Cluster, change: (answer: SyncResponse) => Promise<SyncResponse>): SyncClient {
   const ask = async (request: Omit<SyncRequest, 'id'>, part?: (answer: SyncResponse) => Promise<void>) => {
     const frames: SyncResponse[] = [];
@@ -44,12 +44,12 @@ async function twoHistories() {
   return { world, a, b, sync };
 }
 
-test('a round whose records are no longer kept by the primary is followed by another one', async () => {
+test('a round whose WAL entries the primary no longer retains is followed by another one', async () => {
   const { world, a, b, sync } = await twoHistories();
   let logs = 0;
   let heads = 0;
   const { head, rounds } = await sync(async (given) => {
-    // Something is written in every comparison, so that there are records to ask for.
+    // Write during every comparison, so that there are WAL entries to request.
     if (given.kind === 'head-answer' && heads++ % 2 === 0) await a.write('meanwhile', `x${heads}`);
     if (given.kind !== 'log-answer') return given;
     logs += 1;
@@ -62,7 +62,7 @@ test('a round whose records are no longer kept by the primary is followed by ano
   await world.close();
 });
 
-test('progress counts every key once as found and once as in place, also of subtries that are fetched whole', async () => {
+test('progress counts every key once as found and once as applied, also in subtries that are fetched whole', async () => {
   const world = new World();
   const a = await world.cluster('a');
   const b = await world.cluster('b');
@@ -78,7 +78,7 @@ test('progress counts every key once as found and once as in place, also of subt
   await world.close();
 });
 
-test('a primary whose Merkle root is never reached is given up after a bounded number of rounds', async () => {
+test("a sync that never reaches the primary's Merkle root is abandoned after a bounded number of rounds", async () => {
   const { world, b, sync } = await twoHistories();
   let rounds = 0;
   await assert.rejects(

@@ -7,12 +7,12 @@ const MIN = LOG_RETAINED_RECORDS_MIN;
 const log = { oldest: 1, head: 10 * MIN, recordBytes: 1000 };
 const plenty = 100 * MIN * 1000;
 
-test('without followers only the last records are kept', () => {
+test('without followers only the last WAL entries are retained', () => {
   assert.equal(retainFrom(log, [], plenty), log.head + 1 - MIN);
   assert.equal(retainFrom({ ...log, head: 5 }, [], plenty), 1);
 });
 
-test('a live follower holds the log at what it needs next', () => {
+test('a live follower retains the WAL from the entry it needs next', () => {
   assert.equal(retainFrom(log, [{ needs: 3 * MIN, silentMs: 0 }], plenty), 3 * MIN);
   assert.equal(retainFrom(log, [{ needs: log.head + 1, silentMs: 0 }], plenty), log.head + 1 - MIN);
 });
@@ -25,31 +25,31 @@ test('the slowest of several followers counts', () => {
   assert.equal(retainFrom(log, followers, plenty), 2 * MIN);
 });
 
-test('no follower holds more than the bound, so a dead one cannot fill the disk', () => {
+test('no follower retains more than the bound, so a dead one cannot fill the disk', () => {
   const bytes = 4 * MIN * 1000;
   assert.equal(retainFrom(log, [{ needs: 1, silentMs: 0 }], bytes), log.head + 1 - 4 * MIN);
 });
 
-test('a follower that was away too long holds nothing', () => {
+test('a follower that was away too long retains nothing', () => {
   const away = { needs: 1, silentMs: SECONDARY_ABSENT_MS_MAX + 1 };
   assert.equal(retainFrom(log, [away], plenty), log.head + 1 - MIN);
 });
 
-test('one whose position is not known yet may need everything within the bound', () => {
+test('a follower with an unknown position retains everything within the bound', () => {
   const bytes = 4 * MIN * 1000;
   assert.equal(retainFrom(log, [{ needs: undefined, silentMs: 0 }], bytes), log.head + 1 - 4 * MIN);
 });
 
-test('large records count: fewer of them are kept', () => {
+test('fewer WAL entries are retained when they are large', () => {
   assert.equal(retainFrom({ ...log, recordBytes: 1_000_000 }, [], 10_000_000), log.head + 1 - 10);
 });
 
-test('what is gone is not asked for again', () => {
+test('entries that are already trimmed are not retained again', () => {
   const from = 9 * MIN;
   assert.ok(retainFrom({ ...log, oldest: from + 5 }, [{ needs: from, silentMs: 0 }], plenty) >= from + 5);
 });
 
-test('a follower needs what it does not hold, and while it compares what came since it began', () => {
+test('a follower needs the entries it lacks, and during a Merkle sync those written since it began', () => {
   const seen = { applied: 7, pinned: 3, connected: true, lastHeardMonotonic: 100 };
   assert.deepEqual(followerOf(seen, 0, 150), { needs: 8, silentMs: 0 });
   assert.deepEqual(followerOf({ ...seen, connected: false }, 0, 150), { needs: 8, silentMs: 50 });

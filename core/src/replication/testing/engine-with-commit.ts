@@ -1,8 +1,8 @@
-/** A memory engine whose commits go another way. */
+/** A memory engine whose commits a test can intercept. */
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { type MemoryDisk, memoryEngine } from '../../storage/engine/memory.ts';
 
-/** An engine over `disk` that commits by `commit`, which is given the commit of the memory engine. */
+/** Returns an engine over `disk` that commits through `commit`, which receives the memory engine's commit function. */
 export function engineWithCommit(
   disk: MemoryDisk,
   commit: (inner: StorageEngine['commit'], ...asked: Parameters<StorageEngine['commit']>) => Promise<void>,

@@ -1,4 +1,4 @@
-/** Somebody who holds the key of a primary and sits at its address, and says what a test wants. */
+/** A fake primary that holds a real primary's key, listens at its address, and sends whatever a test wants. */
 
 import assert from 'node:assert/strict';
 import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
@@ -46,7 +46,7 @@ export async function inPlaceOf(
           return bytes === undefined ? undefined : DR_CODEC.decode(bytes);
         },
       };
-      // A link that the other side ends is nobody's failure.
+      // A link that the other side closes is not a failure.
       void serve(guest, welcome).catch(() => undefined);
     },
   });

@@ -7,13 +7,13 @@ import { engineWithCommit } from './engine-with-commit.ts';
 export class Fuse {
   /** Commits since it was armed. */
   commits = 0;
-  /** It has gone off since it was armed. */
+  /** Whether it has fired since it was armed. */
   blown = false;
   #dead = false;
   #at = Number.POSITIVE_INFINITY;
   #durable = false;
 
-  /** The `at`th commit from now on is the last: it happens when `durable`, and nobody learns of it either way. */
+  /** Crashes at the `at`th commit from now. That commit takes effect only if `durable`; the caller never learns the outcome. */
   arm(at: number, durable: boolean): void {
     this.commits = 0;
     this.blown = false;
@@ -22,7 +22,7 @@ export class Fuse {
     this.#durable = durable;
   }
 
-  /** The power is back, for good. */
+  /** Stops injecting crashes. */
   disarm(): void {
     this.#at = Number.POSITIVE_INFINITY;
     this.#dead = false;

@@ -1,6 +1,6 @@
 /**
- * A network in memory with the identity checks of mutual TLS: a connection comes about only when each side's
- * certificate was signed by the authority that the other expects. Links can be cut, held and counted.
+ * An in-memory network with the identity checks of mutual TLS: a connection is established only when each side's certificate was
+ * signed by the CA that the other expects. Links can be cut, stalled and metered.
  */
 import { X509Certificate } from 'node:crypto';
 import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
@@ -15,7 +15,7 @@ import {
   UnknownAuthority,
 } from '../link/network.ts';
 
-/** What a host shows to those who connect, and to whom it gives them. */
+/** A listener: the TLS material that it presents, and its handler for new connections. */
 type Face = {
   readonly material: () => TlsMaterial | undefined;
   readonly accept: (connection: Connection) => void;
@@ -26,7 +26,7 @@ type Host = Face & {
   readonly open: Set<MemoryConnection>;
 };
 
-/** Frames that may wait in one direction before `send` does. */
+/** Frames that may be buffered in one direction before `send` blocks. */
 const ROOM_FRAMES = 4;
 
 class Pipe {
@@ -132,18 +132,18 @@ export class MemoryNetwork {
   }>();
   readonly #cut = new Set<string>();
   readonly #held = new Set<string>();
-  /** Where balancers lead; undefined for one that takes connections and leads nowhere. */
+  /** The target of each balancer; undefined for one that accepts connections and forwards nothing. */
   readonly #balancers = new Map<string, string | undefined>();
-  /** Bytes carried between two addresses in both directions, by `a|b` in the order of the alphabet. */
+  /** Bytes transferred between two addresses in both directions, keyed by `a|b` in alphabetical order. */
   readonly #bytes = new Map<string, number>();
-  /** The certificate check of a handshake. A world with other certificates than X.509 replaces it. */
+  /** The certificate check of a handshake. A test that uses certificates other than X.509 replaces it. */
   signedBy: (leaf: Bytes, authority: Bytes) => boolean = signedBy;
 
   constructor(timers: Timers) {
     this.#timers = timers;
   }
 
-  /** The network as the cluster at `address` (host:port) has it. */
+  /** Returns the network as seen from the cluster at `address` (host:port). */
   at(address: string): ReplicationNetwork {
     return {
       connect: async (to, { material, alpn, timeoutMs }, signal) => {
@@ -175,7 +175,7 @@ export class MemoryNetwork {
     };
   }
 
-  /** The DER that a listener shows in a handshake. */
+  /** Returns the DER certificate that a listener presents in a handshake. */
   certificateAt(address: string, alpn: string): Bytes | undefined {
     return this.#hosts.get(`${alpn} ${address}`)?.material()?.identity.certificate;
   }
@@ -192,7 +192,7 @@ export class MemoryNetwork {
     this.#balancers.set(balancer, target);
   }
 
-  /** Ends every connection between two addresses and lets none come about until `heal`. */
+  /** Closes every connection between two addresses, and refuses new ones until `heal`. */
   cut(a: string, b: string): void {
     this.#cut.add(pair(a, b));
     this.reset(a, b);
@@ -202,14 +202,14 @@ export class MemoryNetwork {
     this.#cut.delete(pair(a, b));
   }
 
-  /** Ends every connection between two addresses; new ones may come at once. */
+  /** Closes every connection between two addresses. New ones are accepted at once. */
   reset(a: string, b: string): void {
     for (const { from, to, ends } of this.#connections) {
       if (pair(from, to) === pair(a, b)) for (const end of ends) end.close();
     }
   }
 
-  /** Nothing moves between two addresses until `release`, but connections stay: a half-open link. */
+  /** Stalls all traffic between two addresses until `release`, without closing connections: a half-open link. */
   hold(a: string, b: string): void {
     this.#held.add(pair(a, b));
   }

@@ -1,4 +1,4 @@
-/** The usual beginning of a story: a primary with some data and a secondary that streams from it. */
+/** The common fixture of scenario tests: a primary with some data and a secondary that streams from it. */
 import { type Cluster, type ClusterOptions, CONNECT, World } from './world.ts';
 
 export type Pair = { readonly world: World; readonly a: Cluster; readonly b: Cluster };

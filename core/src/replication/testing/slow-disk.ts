@@ -1,10 +1,10 @@
-/** A disk whose commits can be made to wait. */
+/** A disk whose commits can be blocked. */
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import type { MemoryDisk } from '../../storage/engine/memory.ts';
 import { engineWithCommit } from './engine-with-commit.ts';
 
 export class SlowDisk {
-  /** Commits that wait. */
+  /** The number of blocked commits. */
   waiting = 0;
   #holding: PromiseWithResolvers<void> | undefined;
 

@@ -1,4 +1,4 @@
-/** Snapshots of the clusters of a test world, without a file around them. */
+/** Snapshots of test clusters, without the archive file around them. */
 
 import { type Bytes, concat, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -47,7 +47,7 @@ export function fileOf({ state, sealedSums }: Snapshot): ArchiveFile {
   };
 }
 
-/** As the node does it: everything stops, then the barrier closes. */
+/** Restores as the node does: everything stops, then the barrier closes. */
 export async function restore(cluster: Cluster, snapshot: Snapshot, force = false): Promise<void> {
   await cluster.command((replication) =>
     replication.restore({

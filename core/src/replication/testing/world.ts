@@ -1,6 +1,6 @@
 /**
- * A world of a few clusters in one process: real ledger, real barrier, real replication, over memory. The clock
- * is one for all and moves only while somebody waits for a condition.
+ * A fixture of several clusters in one process, with the real ledger, barrier and replication over memory. They share one clock,
+ * which advances only while a test waits for a condition.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -30,7 +30,7 @@ export const CONNECT: Omit<ConnectOptions, 'token'> = {
   clientKeyPem: '',
 };
 
-/** Something that never comes about within this many steps of the clock is a failed test. */
+/** A test fails if its condition does not hold within this many clock steps. */
 const STEPS_MAX = 4000;
 const STEP_MS = 50;
 const SETTLE_STEP_MS = 10;
@@ -40,7 +40,7 @@ export class World {
   readonly env: TestEnv;
   readonly network: MemoryNetwork;
   readonly clusters: Cluster[] = [];
-  /** Wrapped answers by token, each unwrapped once. */
+  /** Wrapped responses by token, each unwrapped once. */
   readonly wrapped: Map<string, Json> = new Map<string, Json>();
   #tokens = 0;
 
@@ -58,7 +58,7 @@ export class World {
     return cluster;
   }
 
-  /** A machine called `name` from a copy of its disk, unsealed: a restored or cloned one. */
+  /** Starts an unsealed machine called `name` from a copy of its disk, as after a restore or cloning. */
   async again(name: string, disk: MemoryDisk, rootKey: Uint8Array, seed = `${name} again`): Promise<Cluster> {
     const cluster = new Cluster(this, name, { disk, seed });
     cluster.rootKey = rootKey;
@@ -110,7 +110,7 @@ export class World {
 export type ClusterOptions = {
   /** For a new cluster with the name of a lost one. */
   readonly clusterId?: string;
-  /** Of its entropy; its name when absent. */
+  /** The seed of its entropy. Defaults to its name. */
   readonly seed?: string;
   readonly disk?: MemoryDisk;
   /** `cluster_addr`, `host:port`; the address at which it listens when absent. */
@@ -222,12 +222,12 @@ export class Cluster {
     this.#running = undefined;
     for (const other of this.world.clusters) this.world.network.reset(this.address, other.address);
     await engine.close();
-    // Whatever still runs finds a closed engine, as if it were no more.
+    // Anything still running finds a closed engine, as if the process were gone.
     await replication.stop().catch(() => undefined);
     await ledger.close().catch(() => undefined);
   }
 
-  /** Seals and closes in order. */
+  /** Seals and shuts down cleanly. */
   async halt(): Promise<void> {
     if (this.#running === undefined) return;
     const { engine, ledger, replication } = this.#running;
@@ -243,7 +243,7 @@ export class Cluster {
     await this.unseal(rootKey);
   }
 
-  /** As a client: refused unless the cluster is active. */
+  /** Writes as a client would: refused unless the cluster is active. */
   async write(key: string, value: string): Promise<number> {
     const mode = this.replication.drMode();
     if (this.replication.fenced() || mode === 'secondary' || mode === 'bootstrapping') {
@@ -302,7 +302,7 @@ export class Cluster {
     return this.#running;
   }
 
-  /** As the kernel does: one change at a time. */
+  /** Serializes role changes, as the kernel does. */
   #changeRole<T>(reason: string, change: () => Promise<T>): Promise<T> {
     const done = this.#change.then(async () => {
       this.changes.push(reason);

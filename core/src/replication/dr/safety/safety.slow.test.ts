@@ -1,4 +1,4 @@
-/** Synchronous mode and the write lease, through whole vaults. */
+/** Tests synchronous mode and the write lease, with complete servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
@@ -8,7 +8,7 @@ const LEASE = { writeLease: { secondaries: 1, ttlMs: 4000 } };
 const put = (site: Site, name = 'x') => site.send('update', `kv/data/${name}`, { data: { v: 1 } });
 const head = (site: Site) => site.vault.core.barrier.ledger.head().index;
 
-test('with both options off a write waits for no secondary, and neither header nor status tells of them', async () => {
+test('with both options off a write waits for no secondary, and neither header nor status mentions them', async () => {
   const { sites, a, b } = await Sites.pair();
   await sites.part(a, b);
   const { status, durability } = await put(a);
@@ -17,7 +17,7 @@ test('with both options off a write waits for no secondary, and neither header n
   assert.equal((await a.send('update', `${DR}/safety/suspend`)).status, 400);
 });
 
-test('a synchronous write is acknowledged by a secondary, in doubt behind a silent one, and refused without one', async () => {
+test('a synchronous write is acknowledged by a secondary, in doubt if that is silent, and refused without one', async () => {
   const { sites, a, b, clock } = await Sites.pair({ durability: 1, durabilityTimeoutMs: 500 });
   assert.equal((await put(a)).durability, 'remote:1');
   assert.equal(head(b), head(a));
@@ -83,7 +83,7 @@ test('remote:2 needs two clusters, and not one under two ids', async () => {
   assert.equal((await put(a)).durability, 'remote:2');
 });
 
-test('a suspension shows in every answer, and ends when the secondary has gone and come back', async () => {
+test('a suspension shows in every response, and ends when the secondary has disconnected and reconnected', async () => {
   const { sites, a, b, clock } = await Sites.pair({ durability: 1, ...LEASE });
   await a.write(`${DR}/safety/suspend`);
   await clock.advance(6000);
@@ -173,7 +173,7 @@ test('an import into a synchronous mount waits, and so does the revocation of a 
   assert.deepEqual(statuses, [504, 504, 204]);
 });
 
-test('the report of a failover tells of a suspension or of refused writes, while they last', async () => {
+test('the report of a failover mentions a suspension or refused writes, while they last', async () => {
   for (const suspendOnPromotion of [true, false]) {
     const { sites, a, b } = await Sites.pair({ durability: 1, suspendOnPromotion });
     await a.send('delete', 'sys/mounts/accounts');

@@ -26,7 +26,7 @@ test('the gate closes first, and the pair arms when the secondary has what passe
   assert.equal(arming.heartbeat(3, 7).intent, 'unchanged');
 });
 
-test('an answer frees the primary only if it has not armed since that heartbeat', () => {
+test('a response frees the primary only if it has not armed since that heartbeat', () => {
   const arming = new Arming();
   arming.open();
   const early = arming.heartbeat(0, 0);

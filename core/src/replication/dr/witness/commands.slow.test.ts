@@ -8,7 +8,7 @@ import { fileOf, snapshotOf } from '../../testing/snapshot.ts';
 import { MemoryWitness } from './testing/memory-witness.ts';
 import { REASON } from './texts.ts';
 
-test('settings that cannot be safe are refused with the cause', async () => {
+test('unsafe settings are refused with the cause', async () => {
   const { sites, a, b, witness, configure, cut, restart } = await witnessedPair({ mode: 'off' });
   await assert.rejects(configure({ mode: 'on', delayMs: TTL_MS }), /"delay" must be at least 4.08s/);
   await assert.rejects(configure({ mode: 'on', secondary: 'z' }), /unknown secondary/);
@@ -42,7 +42,7 @@ for (const change of [{ mode: 'off' }, { paused: true }, { ttlMs: 20_000, delayM
   });
 }
 
-test("without the witness the secondary's answer lets an operator pause", async () => {
+test("without the witness the secondary's response lets an operator pause", async () => {
   const { b, witness, configure } = await witnessedPair();
   witness.a.link = 'silent';
   await configure({ paused: true });
@@ -68,7 +68,7 @@ for (const path of [
   `${DR}/primary/disable`,
   `${DR}/primary/revoke-secondary`,
 ]) {
-  test(`${path} causes no failover, although the secondary never hears of it`, async () => {
+  test(`${path} causes no failover, although the secondary never learns of it`, async () => {
     const { sites, a, b, cut, isolate, pass } = await witnessedPair();
     cut();
     await sites.settle(a.write(path, { id: 'b' }));
@@ -304,7 +304,7 @@ for (const link of ['up', 'down'] as const) {
   });
 }
 
-test('a secondary that heard of a demotion is not promoted after that primary has returned without it', async () => {
+test('a secondary that learned of a demotion is not promoted after that primary has returned without it', async () => {
   const { sites, a, b, cut, pass, write } = await witnessedPair();
   await sites.settle(a.write(`${DR}/primary/demote`));
   await pass(TTL_MS);

@@ -1,4 +1,4 @@
-/** The right to take over belongs to the secondary's data: what keeps it, and what ends it. */
+/** Eligibility to take over is a property of the secondary's data. Tests what preserves it and what ends it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryRaft } from '../../../cluster/testing/memory-raft.ts';

@@ -64,14 +64,14 @@ for (const [what, reason, flaw] of FLAWS) {
   test(`a witness that ${what} is refused`, async () => assert.match((await probe(flaw)) ?? '', reason));
 }
 
-test('a sound witness passes, and keeps no record of the test', async () => {
+test('a healthy witness passes, and keeps no record of the test', async () => {
   const sound = new MemoryWitness();
   assert.equal(await probe(() => ({}), sound), undefined);
   await untilIdle();
   assert.equal(sound.records.size, 0);
 });
 
-test('a failed call is no result, unless it is the removal', async () => {
+test('a failed call is inconclusive, unless it is the removal', async () => {
   const fail = () => Promise.reject(new Fault('access denied'));
   await assert.rejects(
     probe(() => ({ swap: fail })),

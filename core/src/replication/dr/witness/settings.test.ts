@@ -4,7 +4,7 @@ import { DR } from '../../../testing/sites.ts';
 import { viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 import { applySettingsChange, defaultSettings, whyUnsafe } from './settings.ts';
 
-test('a ttl that nobody chose follows the delay', () => {
+test('a default ttl follows the delay', () => {
   let settings = defaultSettings();
   for (const [delayMs, ttlMs] of [
     [5000, 4000],

@@ -29,7 +29,7 @@ const GUIDE_JWT =
 
 const isBad = (error: unknown) => error instanceof Refusal && error.status === 400;
 
-test('a sealed box opens for its key and use alone, and not when anything was changed', () => {
+test('a sealed box opens only for its key and purpose, and only if unmodified', () => {
   const mine = crypto.x25519Generate();
   const other = crypto.x25519Generate();
   const box = sealTo(crypto, mine.publicKey, 'bootstrap', utf8('secret'));
@@ -44,7 +44,7 @@ test('a sealed box opens for its key and use alone, and not when anything was ch
   assert.equal(openBox(crypto, mine, 'bootstrap', box.slice(0, 20)), undefined);
 });
 
-test('an activation payload gives back the link it was made of', async () => {
+test('an activation payload decodes to the link it was created from', async () => {
   const { authority, server } = await createSetCa(env, 'set');
   const client = await createSecondaryLeaf(env, authority, 'b');
   const payload = activationPayload(crypto, {
@@ -84,7 +84,7 @@ test('the address in a wrapping JWT is read without trusting the rest', () => {
   assert.throws(() => addressOfJwt('a..c'), isBad);
 });
 
-test('an address names a host and a port and nothing else', () => {
+test('an address consists of a host and a port only', () => {
   const rows: [string, string | undefined][] = [
     ['https://a.example:8201', 'a.example:8201'],
     ['a.example', 'a.example:8201'],

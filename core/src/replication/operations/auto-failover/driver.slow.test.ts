@@ -1,4 +1,4 @@
-/** Automatic failover through the API of whole vaults. `dr/witness/` tests when it may happen. */
+/** Automatic failover through the API of complete servers. `dr/witness/` tests when it may happen. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../../base/refusal.ts';

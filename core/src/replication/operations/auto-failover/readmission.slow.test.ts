@@ -1,4 +1,4 @@
-/** A third cluster after an automatic failover, through whole vaults. */
+/** A third cluster after an automatic failover, with complete servers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The old primary after an automatic failover, through whole vaults. */
+/** The old primary after an automatic failover, with complete servers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -7,7 +7,7 @@ import { protectionOf, protectionView } from './protection.ts';
 
 const SECOND_MS = 1000;
 
-/** The head of a primary that writes a record each second. */
+/** The head of a primary that writes a WAL entry each second. */
 function headAt(index: number): Head {
   return {
     index,
@@ -20,7 +20,7 @@ function headAt(index: number): Head {
   };
 }
 
-/** A secondary that said at second 100 that it has everything. */
+/** A secondary that confirmed at second 100 that it has every entry. */
 function sessionAt(changes: Partial<SessionView> = {}): SessionView {
   return {
     id: 'b',
@@ -62,7 +62,7 @@ test('the reason names the WAL entries that the status counts', () => {
   assert.equal(shownAt(101, 100, sessionAt())['reason'], '1 secondary is connected and caught up.');
 });
 
-test('a secondary that hangs protects nothing that it has not confirmed, long before its link is given up', () => {
+test('a hanging secondary protects no unconfirmed writes, long before its link times out', () => {
   const hung = shownAt(104, 103, sessionAt());
   assert.deepEqual([hung['protected'], hung['connected'], hung['unconfirmed_records']], [false, 1, 3]);
   assert.equal(

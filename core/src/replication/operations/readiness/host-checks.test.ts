@@ -1,4 +1,4 @@
-/** A standby tries what it will need before anybody depends on it. */
+/** Tests the host checks with which a DR secondary verifies, in advance, what it needs as a primary. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -67,7 +67,7 @@ for (const [what, host, skewMs, name, state, reason] of [
   ['little room', { ...FINE, disk: { freeBytes: GIB / 2 } }, 0, 'disk', 'warn', /512 MiB/],
   ['no room', { ...FINE, disk: { freeBytes: 1024 } }, 0, 'disk', 'stop', /0 MiB/],
 ] as const) {
-  test(`${what} is found, with a remedy`, () => {
+  test(`${what} is detected, with a remedy`, () => {
     const checks = found(host, skewMs).filter((check) => check.state !== 'go');
     assert.deepEqual(
       checks.map((check) => [check.name, check.state]),

@@ -68,7 +68,7 @@ test('entries in format 3 fail the readiness while a secondary cannot read them'
   await mount(a, 'auth', 'cert');
   await store('before', 3);
   await b.halt();
-  // What the next hello tells.
+  // The next hello announces this.
   const { format } = ABILITIES;
   t.after(() => Object.assign(ABILITIES, { format }));
   Object.assign(ABILITIES, { format: 2 });

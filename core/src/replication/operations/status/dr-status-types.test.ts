@@ -1,4 +1,4 @@
-/** Which members the status of each kind of cluster has, and their JSON types. */
+/** Which fields the status of each kind of cluster has, and their JSON types. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newSecondaryView } from '../../dr/secondary/view.ts';
@@ -30,10 +30,10 @@ const rows = (members: Members) => (value: unknown) =>
   Array.isArray(value) && value.every((row: Block) => wrong(members, row).length === 0);
 
 type Check = (value: unknown) => boolean;
-/** `undefined`: the member must not be there. A name with a question mark may be missing. */
+/** `undefined` means that the field must be absent. A name with a question mark is optional. */
 type Members = Readonly<Record<string, Check | undefined>>;
 
-/** Members that do not fit, in words. */
+/** Describes each field that does not match. */
 function wrong(members: Members, block: Block): readonly string[] {
   const found: string[] = [];
   for (const [entry, check] of Object.entries(members)) {
@@ -101,7 +101,7 @@ const SECONDARY: Members = {
   last_dr_wal: undefined,
 };
 
-/** The kinds of cluster, how one comes about, and what its status has. */
+/** The kinds of cluster, how to create each, and the fields of its status. */
 const KINDS: Readonly<Record<string, { make(): Promise<Cluster>; readonly members: Members }>> = {
   disabled: {
     make: () => new World().cluster('a'),
@@ -143,7 +143,7 @@ const KINDS: Readonly<Record<string, { make(): Promise<Cluster>; readonly member
       ...SECONDARY,
       state: oneOf('idle'),
       connection_state: oneOf('idle'),
-      // It follows nobody yet, so no primary knows it by an id.
+      // It has no primary yet, and so no id.
       secondary_id: undefined,
       known_primary_cluster_addrs: EMPTY_LIST,
       primaries: EMPTY_LIST,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { enable, pairInSync, promote } from '../../testing/pair.ts';
 import { CONNECT, World } from '../../testing/world.ts';
 
-/** JSON types of Vault's members; a trailing `?` marks what may be absent. */
+/** JSON types of Vault's fields; a trailing `?` marks what may be absent. */
 const COMMON = {
   mode: 'string',
   state: 'string',

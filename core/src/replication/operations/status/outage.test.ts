@@ -1,4 +1,4 @@
-/** In an outage a status says what is known now, and never passes a last known value off as the present one. */
+/** During an outage a status reports what is known now, and never presents a stale value as current. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
@@ -157,7 +157,7 @@ test('a primary that has revoked this secondary stops its failover', async () =>
   await world.close();
 });
 
-test('a former primary that comes back from an old disk does not pass for one that lost nothing', async () => {
+test('a former primary that comes back from an old disk is not mistaken for one that lost nothing', async () => {
   const { world, a, b } = await pairInSync();
   const disk = a.disk.clone();
   await a.write('replicated', 'acknowledged');

@@ -39,7 +39,7 @@ async function assertPaused(regions: Regions, primary: Site, secondary: Site, id
   assert.equal(wasSent, false);
 }
 
-/** Only `b` gets the filter. Then `a` dies, and the result takes its place, out of `b`'s reach. */
+/** Only `b` gets the filter. Then `a` fails, and the returned site replaces it, unreachable from `b`. */
 async function loseFilter(regions: Regions, a: Site, b: Site, by: 'failover' | 'promotion'): Promise<Site> {
   const next = by === 'failover' ? await cutOffSpare(regions, a) : await regions.add('c');
   if (by === 'promotion') await regions.join(a, next);
@@ -101,7 +101,7 @@ for (const by of ['failover', 'promotion'] as const) {
   });
 }
 
-test('a secondary of a competing primary is paused, although it has heard of the winner', async () => {
+test('a secondary of a competing primary is paused, although it has learned of the winner', async () => {
   const { regions, a, b } = await withFilter();
   const [loser, winner] = [await regions.add('loser'), await regions.add('winner')];
   for (const site of [loser, winner]) await regions.join(a, site);

@@ -35,7 +35,7 @@ async function joining() {
   return { regions, a, b, first, second, frames, copied, begin };
 }
 
-test('a copy by rows skips a filtered mount, resumes behind its last entry, and leaves no differences', async () => {
+test('a copy by rows skips a filtered mount, resumes after its last entry, and leaves no differences', async () => {
   const { regions, a, b, first, second, frames, copied, begin } = await joining();
   await a.write(`${FILTER}/b`, { mode: 'deny', paths: first });
   await begin();

@@ -34,7 +34,7 @@ async function behind() {
   await truncate();
   const heal = () => regions.network.heal(a.address, b.address);
   const cut = () => regions.network.cut(a.address, b.address);
-  /** Heals the link, and cuts it for good before the sync is committed. */
+  /** Restores the link, and cuts it permanently before the sync is committed. */
   const interrupt = async () => {
     const { applier } = b.vault.core.replication.performance.roles.secondary() ?? assert.fail();
     const { commitStaged } = applier;

@@ -20,7 +20,7 @@ const primary: SendRootKeyRequest = (request) =>
     async (key) => toBase64(key) === enrolled.publicKey,
   );
 
-test('the stored package key does not open a recorded answer', async () => {
+test('the stored package key does not open a recorded response', async () => {
   const received = await requestRootKey(crypto, enrolled, id, async (request) => {
     const answer = await primary(request);
     assert.equal(openBox(crypto, loadPair(enrolled), 'root key', answer.sealed), undefined);

@@ -82,7 +82,7 @@ test('the pages of a set follow each other without a gap', async () => {
   await world.close();
 });
 
-test('entries that were replaced come after the records of their set, each on one page', async () => {
+test('entries that were replaced come after the WAL entries of their set, each on one page', async () => {
   const { world, a, first, last, keep } = await tenRecords();
   const { set } = await keep(undefined, first + 5);
   const keys = ['shared/a', 'shared/b', 'shared/c', 'shared/d', 'shared/e'];
@@ -115,7 +115,7 @@ test('a large replaced entry is read whole when another key sorts between its ch
   await world.close();
 });
 
-test('a performance primary is shown no row of a set of DR', async () => {
+test('a performance primary is shown no row of a DR stranded set', async () => {
   const { world, a, first, keep } = await tenRecords();
   const { id } = (await keep(first)).set;
   for (const prefix of ['', `${id}/`, `${id}/keyring`, `${id}/record/`]) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { testEnv } from '../../../base/testing/env.ts';
 import { Stalls, type Wait } from './stalls.ts';
 
-/** Three seconds after a burst of requests, none of which has an answer. */
+/** Three seconds after a burst of requests, none of which has a response. */
 async function afterBurst(length: number, wait: Wait) {
   const env = testEnv();
   const stalls = new Stalls(env);
@@ -13,14 +13,14 @@ async function afterBurst(length: number, wait: Wait) {
   return { waiting, admittedOfTen: () => Array.from({ length: 10 }, enter).filter(Boolean).length };
 }
 
-test('a silent path with many calls admits only a probe, until the first answer', async () => {
+test('a stalled path with many calls admits only a probe, until the first response', async () => {
   const { waiting, admittedOfTen } = await afterBurst(500, 'call');
   assert.equal(admittedOfTen(), 1);
   await waiting[0]?.watch(Promise.resolve());
   assert.equal(admittedOfTen(), 10);
 });
 
-test('silence refuses nothing beside a few slow calls, or where requests wait for shared work', async () => {
+test('nothing is refused for a few slow calls, or where requests wait for shared work', async () => {
   assert.equal((await afterBurst(50, 'call')).admittedOfTen(), 10);
   assert.equal((await afterBurst(500, 'work')).admittedOfTen(), 10);
 });

@@ -1,4 +1,4 @@
-/** Which renewals a promotion makes up for (R58), which wait at the loss gate, and what `lossless_renewals` changes. */
+/** Which renewals a promotion compensates for (R58), which wait at the loss gate, and what `lossless_renewals` changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unreachableOutside } from '../../../base/testing/outside.ts';

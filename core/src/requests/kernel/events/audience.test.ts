@@ -68,7 +68,7 @@ test('a backlog ends a single subscription with a slow filter, and spares a tena
   assert.deepEqual(ended, ['slow']);
 });
 
-test('namespace patterns that do not match still give other work its turns', async (t) => {
+test('namespace patterns that do not match still yield to other work', async (t) => {
   const { audience, checked, join } = await setUp();
   for (const name of ['one', 'two']) await join(name, 'red', 't/*', { namespaces: ['other'] });
   const pace = t.mock.fn(UNPACED);

@@ -31,7 +31,7 @@ async function tokenWith(name: string, policy: string, more: Json = {}): Promise
   return (await write(b, 'auth/token/create', { policies: [name], ...more })).text('auth.client_token');
 }
 
-/** The primary's changes stay behind its replies, as with a slow disk, until the returned function is called. */
+/** Delays the primary's changes, but not its replies, as with a slow disk, until the returned function is called. */
 function stallChanges(): () => Promise<void> {
   const { ledger } = a.vault.core.barrier;
   const read = ledger.read;

@@ -1,4 +1,4 @@
-/** A local auth mount has on a performance secondary what it has on the primary. The tests share one pair. */
+/** A local auth mount has the same features on a performance secondary as on the primary. The tests share one pair. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passcodeOf } from '../../../backends/engines/identity/mfa/testing/passcode.ts';
@@ -30,7 +30,7 @@ async function enable(site: Site, mount: string, users = ['ann', 'bob']): Promis
   return (await site.read(path)).text('data.accessor');
 }
 
-/** Of three logins. */
+/** Returns how many of three logins are admitted. */
 async function admitted(site: Site, mount: string): Promise<number> {
   const statuses: number[] = [];
   for (let i = 0; i < 3; i++) statuses.push((await regions.settle(logIn(site, mount))).status);

@@ -40,7 +40,7 @@ test('a client over its limit can be blocked for longer', () => {
   assert.equal(allows(one), true);
 });
 
-test('a limit that did not change goes on counting when others do', () => {
+test('an unchanged limit keeps its counts when other limits change', () => {
   const { counts, allows } = counting();
   const [a, b] = [charge(1), charge(1, { key: 'b' })];
   assert.deepEqual([allows(a), allows(b)], [true, true]);

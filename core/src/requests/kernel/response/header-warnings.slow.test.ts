@@ -24,7 +24,7 @@ for (const [where, site] of [
     );
   });
 
-  test(`on ${where}, a response that releases gave a body has all its warnings there`, async () => {
+  test(`on ${where}, a response that has a body in released versions has all its warnings there`, async () => {
     for (const [host, more] of [
       ['filter', { userfilter: '(mail={{.Username}})' }],
       ['typo', { userdm: 'a' }],

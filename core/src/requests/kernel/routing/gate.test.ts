@@ -6,7 +6,7 @@ const turn = async (): Promise<void> => {
   for (let i = 0; i < 5; i++) await Promise.resolve();
 };
 
-test('a change waits for requests inside and holds those that come', async () => {
+test('a change waits for running requests and holds new ones', async () => {
   const gate = new Gate();
   const order: string[] = [];
   const leave = await gate.enter();

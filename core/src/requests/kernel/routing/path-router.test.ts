@@ -47,7 +47,7 @@ test('the most specific declaration wins', () => {
   }
 });
 
-test('a greedy parameter takes everything, the empty rest included', () => {
+test('a greedy parameter matches any remainder, including an empty one', () => {
   const router = createRouter([
     routeTo('{path...}', 'kv-v1'),
     routeTo('data/{path...}', 'kv-v2'),

@@ -1,4 +1,4 @@
-/** A witness in memory, as one site reaches it. */
+/** An in-memory witness, as seen from one site. */
 import type { Signal } from '../../../../base/env.ts';
 import { Fault } from '../../../../base/refusal.ts';
 import { orAborted } from '../../../../base/scope.ts';
@@ -21,7 +21,7 @@ export class MemoryWitness implements WitnessStore {
     return this.#contents.records;
   }
 
-  /** The same records over another network link. */
+  /** Returns a client for the same records over another network link. */
   client(): MemoryWitness {
     return new MemoryWitness(this.#contents);
   }
