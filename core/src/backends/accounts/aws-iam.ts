@@ -29,10 +29,10 @@ export async function listAll(
   const items: unknown[] = [];
   let Marker: string | undefined;
   for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await iam(action, { ...parameters, MaxItems: ITEMS_PER_PAGE, Marker });
-    items.push(...itemsAt(answer, field, 'member'));
-    if (textAt(answer, 'IsTruncated') !== 'true') return items;
-    Marker = textAt(answer, 'Marker');
+    const response = await iam(action, { ...parameters, MaxItems: ITEMS_PER_PAGE, Marker });
+    items.push(...itemsAt(response, field, 'member'));
+    if (textAt(response, 'IsTruncated') !== 'true') return items;
+    Marker = textAt(response, 'Marker');
   }
   throw new AwsFailure('refused', `${action} has more than ${PAGES_MAX} pages`);
 }
@@ -75,12 +75,12 @@ export function awsStatus(failure: AwsFailure): number {
   return isAwsOutage(failure) ? OUTAGE_STATUS : 400;
 }
 
-export function keysIn(answer: AwsResponse, field: 'AccessKey' | 'Credentials'): AwsKeys {
+export function keysIn(response: AwsResponse, field: 'AccessKey' | 'Credentials'): AwsKeys {
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = [
     'AccessKeyId',
     'SecretAccessKey',
     'SessionToken',
-  ].map((name) => textAt(answer, field, name));
+  ].map((name) => textAt(response, field, name));
   if (accessKeyId === '' || secretAccessKey === '')
     throw new AwsFailure('lost', 'the response has no access key');
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };

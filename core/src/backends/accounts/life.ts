@@ -14,8 +14,8 @@ export function lifetimeOf(
   limits: TtlLimits,
   now: number,
 ): GrantedTtl & { readonly maxTime: number } {
-  const wish = { incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0, startTime: now };
-  const granted = calculateTtl(limits, { ...wish, backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs }, now);
+  const requested = { incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0, startTime: now };
+  const granted = calculateTtl(limits, { ...requested, backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs }, now);
   return { ...granted, maxTime: now + Math.min(maxTtlMs || limits.maxTtlMs, limits.maxTtlMs) };
 }
 

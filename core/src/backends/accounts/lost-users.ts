@@ -138,9 +138,9 @@ async function indexed<Found extends Listed>(
   for (const user of users) {
     for (const run of user.name.toLowerCase().split(/[^a-z0-9]/)) {
       for (let at = 0; at + MARK_LENGTH_MIN <= run.length; at++) {
-        const letters = run.slice(at, at + MARK_LENGTH_MIN);
+        const characters = run.slice(at, at + MARK_LENGTH_MIN);
         // Statements may derive the names of further roles from that of the user.
-        if (user.name.length <= (index.get(letters) ?? user).name.length) index.set(letters, user);
+        if (user.name.length <= (index.get(characters) ?? user).name.length) index.set(characters, user);
       }
     }
     await pace();

@@ -66,9 +66,9 @@ async function theOnly(session: DirectorySession, settings: Settings, query: Que
   const entries = await find(session, settings, query);
   const [entry] = entries;
   if (entry !== undefined && entries.length === 1) return entry;
-  const asked = query.filter === undefined ? `"${query.base}"` : `${query.filter} below "${query.base}"`;
+  const searched = query.filter === undefined ? `"${query.base}"` : `${query.filter} below "${query.base}"`;
   throw new DirectoryFailure(
     'refused',
-    `expected one matching entry, but received ${entries.length} for ${asked}`,
+    `expected one matching entry, but received ${entries.length} for ${searched}`,
   );
 }

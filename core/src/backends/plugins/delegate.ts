@@ -46,12 +46,12 @@ export const delegate: Delegate = {
       if (failure instanceof Refusal) return unavailable(mount, failure);
       throw failure;
     }),
-  probe: (external, question, wantsUser) => probe(external, question as PreparedCall, wantsUser),
+  probe: (external, prepared, wantsUser) => probe(external, prepared as PreparedCall, wantsUser),
   describeClient,
   send,
-  mayHaveWritten: (finding) => (finding as CallResult).mayHaveWritten,
-  abandon(instance, finding) {
-    const { mount, request, response, instance: issuer } = finding as CallResult;
+  mayHaveWritten: (result) => (result as CallResult).mayHaveWritten,
+  abandon(instance, result) {
+    const { mount, request, response, instance: issuer } = result as CallResult;
     // After a role change, the instance that issued the secret still reports it.
     return abandon(instance.hosting ? instance : issuer, mount, request.path, response);
   },
@@ -65,8 +65,8 @@ export const delegate: Delegate = {
     session.roleCalls += 1;
     // The headers have not yet been checked for tokens.
     const role = await briefly(instance, async ({ backend }, _mount, signal) => {
-      const asked = await pluginRequest({ request, mount, caller: undefined, env }, 'login');
-      return resolveRole(backend, { ...asked, headers: {} }, signal);
+      const loginRequest = await pluginRequest({ request, mount, caller: undefined, env }, 'login');
+      return resolveRole(backend, { ...loginRequest, headers: {} }, signal);
     });
     session.roleCalls -= 1;
     return role;
@@ -101,7 +101,7 @@ function served(access: PluginAccess): Route {
       request: await pluginRequest(context, access),
     }),
     call,
-    handle: async (context, finding) => responseOf(context, finding),
+    handle: async (context, result) => responseOf(context, result),
   });
   return catchAll(access, handler);
 }

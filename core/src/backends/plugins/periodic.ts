@@ -24,8 +24,8 @@ export const periodicJob: BackendJob = {
   intervalMs: 5000,
   runs: 'everywhere',
   needsPlugins: true,
-  async step({ runExternal: reach, env, mount, signal }) {
-    await reach(visit).catch((failure: unknown) => {
+  async step({ runExternal, env, mount, signal }) {
+    await runExternal(visit).catch((failure: unknown) => {
       // The supervisor and the readiness checks report a plugin that does not start.
       if (failure instanceof PluginUnavailable || signal.aborted) return;
       const fields = { mount: mountRequestPath(mount), reason: loggedCause(failure) };

@@ -83,8 +83,8 @@ function operationOf({ request, creates }: Call): string {
 function dataOf(request: Request): Json {
   const { operation, body, query } = request;
   if (operation === 'update' || operation === 'patch') return body;
-  const asked = Object.entries(query)
+  const requested = Object.entries(query)
     .filter(([name]) => name !== 'help' && !(name === 'scan' && isScan(request)))
     .map(([name, values]) => [name, values.length === 1 ? values[0] : values]);
-  return Object.fromEntries(asked);
+  return Object.fromEntries(requested);
 }

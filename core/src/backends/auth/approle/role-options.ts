@@ -134,9 +134,9 @@ export const roleOptionRoutes: readonly Route[] = [
     handlersOf({
       shown: pickFields('token_period', 'period'),
       set: ({ fields: { token_period: given, period }, maxLeaseTtlMs }) => {
-        const asked = given ?? period;
-        if (asked === undefined) throw badRequest('missing period');
-        checkPeriod(asked, maxLeaseTtlMs);
+        const requested = given ?? period;
+        if (requested === undefined) throw badRequest('missing period');
+        checkPeriod(requested, maxLeaseTtlMs);
         return { token_period: given, period };
       },
       cleared: { token_period: 0 },

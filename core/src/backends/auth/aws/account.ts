@@ -103,13 +103,13 @@ export async function runningInstance(
   startTime?: number,
 ): Promise<Instance> {
   const ec2 = await clientIn(external, account, 'ec2', region);
-  const answer = await ec2('DescribeInstances', { InstanceId: [id] }).catch((failure: unknown) => {
+  const response = await ec2('DescribeInstances', { InstanceId: [id] }).catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure)) throw failure;
     const reason = `error fetching description for instance ID "${id}": ${failure.message}`;
     const isLag = failure.code === 'InvalidInstanceID.NotFound' && mayLag(external.env, startTime);
     throw isLag || isAwsOutage(failure) ? new Outage(reason) : new Fault(reason);
   });
-  const [reservation] = itemsAt(answer, 'reservationSet', 'item');
+  const [reservation] = itemsAt(response, 'reservationSet', 'item');
   const found = itemsAt(reservation, 'instancesSet', 'item').find((one) => textAt(one, 'instanceId') === id);
   if (found === undefined || textAt(reservation, 'ownerId') !== account.id)
     throw new Fault(`account ${account.id} has no instance ${id}`);
@@ -177,11 +177,11 @@ async function newSession(external: FetchContext, account: Account, region: stri
   const until = external.env.clock.monotonic() + SESSION_REUSE_MS;
   if (stsRole === undefined)
     return { accountId: textAt(await sts('GetCallerIdentity'), 'Account'), keys: undefined, until };
-  const answer = await sts('AssumeRole', {
+  const response = await sts('AssumeRole', {
     RoleArn: stsRole.arn,
     RoleSessionName: 'holdfast-auth',
     ExternalId: stsRole.externalId || undefined,
   });
-  const keys = keysIn(answer, 'Credentials');
-  return { accountId: textAt(answer, 'AssumedRoleUser', 'Arn').split(':')[4] ?? '', keys, until };
+  const keys = keysIn(response, 'Credentials');
+  return { accountId: textAt(response, 'AssumedRoleUser', 'Arn').split(':')[4] ?? '', keys, until };
 }

@@ -228,12 +228,12 @@ function* documentsInDer(der: Bytes): Generator<Bytes | undefined> {
 /** The number of characters decoded at a time. Line breaks may fall anywhere. */
 const SLICE_LENGTH = 65_536;
 
-async function decoded(letters: string, pace: Pace): Promise<Bytes | undefined> {
+async function decoded(characters: string, pace: Pace): Promise<Bytes | undefined> {
   const parts: Bytes[] = [];
   let rest = '';
-  for (let at = 0; at < letters.length; at += SLICE_LENGTH) {
-    const slice = rest + letters.slice(at, at + SLICE_LENGTH).replaceAll(/\s/g, '');
-    const whole = at + SLICE_LENGTH < letters.length ? slice.length - (slice.length % 4) : slice.length;
+  for (let at = 0; at < characters.length; at += SLICE_LENGTH) {
+    const slice = rest + characters.slice(at, at + SLICE_LENGTH).replaceAll(/\s/g, '');
+    const whole = at + SLICE_LENGTH < characters.length ? slice.length - (slice.length % 4) : slice.length;
     const part = fromBase64(slice.slice(0, whole));
     if (part === undefined) return undefined;
     parts.push(part);
@@ -250,8 +250,8 @@ const LIST_MS_MAX = 25_000;
 
 /** Fetches the CRL at `url`. Throws Fault with the reason on failure. */
 export async function fetchedList(external: FetchContext, url: string): Promise<RevocationList> {
-  const question = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
-  const { status, body } = await fetchWithRetries(external, question, LIST_MS_MAX);
+  const request = { method: 'GET', url, headers: { accept: '*/*' }, replyBytesMax: LIST_BYTES_MAX } as const;
+  const { status, body } = await fetchWithRetries(external, request, LIST_MS_MAX);
   if (status !== 200)
     throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
   const list = await listIn(body, paceOf(external.env));

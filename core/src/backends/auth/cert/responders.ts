@@ -75,7 +75,7 @@ export async function isRevoked(
   [certificate, issuer]: Chain,
   rules: OcspRules,
   memory: LoginCache,
-  verdictsMax: number,
+  cacheSize: number,
 ): Promise<boolean> {
   if (certificate === undefined) return false;
   const servers = rules.servers?.length ? rules.servers : certificate.ocspServers;
@@ -90,15 +90,15 @@ export async function isRevoked(
   const known = cachedStatus(external.env, key, rules, memory);
   if (known?.status === 'revoked') return true;
   if (known !== undefined && !memory.revoked.has(id)) return false;
-  const answers = await queryResponders(servers, rules, (url) =>
+  const results = await queryResponders(servers, rules, (url) =>
     queryResponder(external, url, subject, rules, memory),
   );
-  const final = answers.filter(isFinal);
+  const final = results.filter(isFinal);
   const result = final.find(({ status }) => status !== 'good') ?? final[0];
   if (result === undefined) {
     const reason =
-      answers.find((one) => one instanceof Outage) ??
-      answers.find((one) => typeof one === 'string') ??
+      results.find((one) => one instanceof Outage) ??
+      results.find((one) => typeof one === 'string') ??
       'no OCSP responder is known';
     return (
       (rules.failOpen && memory.revoked.has(id)) || withoutStatus(external.env, certificate, rules, reason)
@@ -108,7 +108,7 @@ export async function isRevoked(
   if (result.status === 'good') memory.revoked.delete(id);
   else remember(memory.revoked, id, true, REVOKED_MAX);
   if (result.nextUpdate === undefined) memory.verdicts.delete(key);
-  else remember(memory.verdicts, key, { ...result, askedAt: external.env.clock.now() }, verdictsMax);
+  else remember(memory.verdicts, key, { ...result, askedAt: external.env.clock.now() }, cacheSize);
   return result.status === 'revoked';
 }
 
@@ -129,15 +129,15 @@ function withoutStatus(
 async function queryResponders(
   servers: readonly string[],
   { askAll }: OcspRules,
-  ask: (url: string) => Promise<QueryResult>,
+  query: (url: string) => Promise<QueryResult>,
 ): Promise<readonly QueryResult[]> {
-  if (askAll) return Promise.all(servers.map(ask));
-  const answers: QueryResult[] = [];
+  if (askAll) return Promise.all(servers.map(query));
+  const results: QueryResult[] = [];
   for (const url of servers) {
-    answers.push(await ask(url));
-    if (isFinal(answers.at(-1))) break;
+    results.push(await query(url));
+    if (isFinal(results.at(-1))) break;
   }
-  return answers;
+  return results;
 }
 
 /** Whether a result settles the status. "unknown" does not. */

@@ -86,7 +86,7 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     }
   }
 
-  async function ask(external: FetchContext, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
+  async function refresh(external: FetchContext, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
     for (;;) {
       const joined = entry.asking !== undefined;
       entry.asking ??= askNow(external, page, entry, ms).finally(() => {
@@ -105,10 +105,10 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
       const entry = entryOf(external, page);
       const { value } = entry;
       const now = external.env.clock.monotonic();
-      if (value === undefined || now - value.readAt >= USABLE_MS) return ask(external, page, entry);
+      if (value === undefined || now - value.readAt >= USABLE_MS) return refresh(external, page, entry);
       if (now - value.readAt < FRESH_MS || now - entry.failedAt < FAILURE_MS) return value.content;
       try {
-        return await ask(external, page, entry, RENEWAL_MS_MAX);
+        return await refresh(external, page, entry, RENEWAL_MS_MAX);
       } catch (failure) {
         if (failure instanceof Fault) return value.content;
         throw failure;
@@ -122,12 +122,12 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
         if (recent.length >= RENEWALS_MAX) return undefined;
         entry.renewals = [...recent, now];
       }
-      return ask(external, page, entry).catch((failure: unknown) => {
+      return refresh(external, page, entry).catch((failure: unknown) => {
         // An outage does not count: at the limit, a token with a new key would be called invalid.
         if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, RENEWALS_MAX - 1);
         throw failure;
       });
     },
-    fetched: (external, page) => ask(external, page, entryOf(external, page)),
+    fetched: (external, page) => refresh(external, page, entryOf(external, page)),
   };
 }

@@ -22,11 +22,11 @@ const documents = published((document, { url, caPem }): Discovery => {
   const members = objectFields(document);
   const text = (name: string) => (typeof members[name] === 'string' ? members[name] : '');
   const issuer = text('issuer');
-  const asked = url.slice(0, -DISCOVERY_PATH.length);
+  const requested = url.slice(0, -DISCOVERY_PATH.length);
   // Reject a document that names another issuer. The URL's `user:password@` is not part of the issuer's name.
-  if (![asked, asked.replace(/^(\w+:\/\/)[^/?#]*@/, '$1')].includes(baseUrl(issuer))) {
+  if (![requested, requested.replace(/^(\w+:\/\/)[^/?#]*@/, '$1')].includes(baseUrl(issuer))) {
     throw new Fault(
-      `issuer did not match the returned issuer, expected "${redactedUrl(asked)}" got "${redactedUrl(issuer)}"`,
+      `issuer did not match the returned issuer, expected "${redactedUrl(requested)}" got "${redactedUrl(issuer)}"`,
     );
   }
   if (text('jwks_uri') === '')

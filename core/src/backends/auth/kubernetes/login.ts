@@ -78,8 +78,8 @@ async function reviewToken({ jwt, ...rules }: LoginInput, external: ExternalCont
   if (account === undefined) throw denied(external, 'the token names no service account');
   const server = await apiServerOf(config, external);
   await checkAccount(account, role, server, external);
-  const asked = audiences.length > 0 ? audiences : audiencesOf(token.claims);
-  const review = await reviewOf(external, server, jwt, account, asked).catch((failure: unknown) => {
+  const requested = audiences.length > 0 ? audiences : audiencesOf(token.claims);
+  const review = await reviewOf(external, server, jwt, account, requested).catch((failure: unknown) => {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
     throw failure instanceof Outage ? unavailable(external, reason) : denied(external, reason, 'warn');

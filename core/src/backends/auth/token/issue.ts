@@ -68,7 +68,7 @@ export async function issueToken(
     throw badRequest('expiring root tokens cannot create non-expiring root tokens');
   }
 
-  const { text: made, entry } = await createToken(tx, deps, {
+  const { text: tokenText, entry } = await createToken(tx, deps, {
     type,
     policies,
     parent,
@@ -99,7 +99,7 @@ export async function issueToken(
     }
   }
   return {
-    auth: authBlock(made, entry, await inheritedPolicies(tx, entry)),
+    auth: authBlock(tokenText, entry, await inheritedPolicies(tx, entry)),
     created: entry,
     warnings: [...times.warnings, ...life.warnings, ...(text === undefined ? [] : [CUSTOM_ID]), ...unknown],
   };

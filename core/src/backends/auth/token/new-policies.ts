@@ -57,18 +57,22 @@ function byRole(request: PolicyRequest, role: TokenRole): readonly string[] {
     !role.noDefaultPolicy &&
     !role.disallowedPolicies.includes('default') &&
     !matchesAny(role.disallowedPoliciesGlob, 'default');
-  const asked = request.policies.length === 0 ? [] : sanitizePolicies(request.policies, addDefault);
+  const requested = request.policies.length === 0 ? [] : sanitizePolicies(request.policies, addDefault);
   const limited = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
   const allowed = sanitizePolicies(role.allowedPolicies, addDefault);
   const final =
-    asked.length > 0 ? asked : limited ? allowed : sanitizePolicies(request.parentPolicies, addDefault);
-  if (limited && asked.length > 0) {
-    const outside = asked.some(
+    requested.length > 0
+      ? requested
+      : limited
+        ? allowed
+        : sanitizePolicies(request.parentPolicies, addDefault);
+  if (limited && requested.length > 0) {
+    const outside = requested.some(
       (name) => !allowed.includes(name) && !matchesAny(role.allowedPoliciesGlob, name),
     );
     if (outside) {
       throw badRequest(
-        `token policies (${quoted(asked)}) must be subset of the role's allowed policies ` +
+        `token policies (${quoted(requested)}) must be subset of the role's allowed policies ` +
           `(${quoted(allowed)}) or glob policies (${quoted(role.allowedPoliciesGlob)})`,
       );
     }

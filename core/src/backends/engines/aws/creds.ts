@@ -31,8 +31,8 @@ function generating(ofLegacyRole: string) {
       }
       if (fields.role_arn && type !== 'assumed_role')
         throw badRequest("cannot supply role_arn when credential_type isn't assumed_role");
-      const mistake = mfaError(role, type);
-      if (mistake !== undefined) throw badRequest(mistake);
+      const problem = mfaError(role, type);
+      if (problem !== undefined) throw badRequest(problem);
       const account = await getAccount(view);
       return type === 'iam_user' ? prepareUser(call, account, role) : prepareToken(call, account, role, type);
     },

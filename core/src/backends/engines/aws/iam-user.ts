@@ -204,10 +204,10 @@ async function revokeUser(user: User, external: ExternalContext, account?: Accou
  * A lease of 0.2.0 does not record which account created the user. The server's is not tried, because "not found" there would
  * count as revoked.
  */
-function revokeMoved(user: User, reach: RunExternal): Promise<void> {
-  if (user.serverAccess === undefined) return reach((external) => revokeUser(user, external));
+function revokeMoved(user: User, runExternal: RunExternal): Promise<void> {
+  if (user.serverAccess === undefined) return runExternal((external) => revokeUser(user, external));
   const account = accountOfServer(user.serverAccess);
-  return reach((external) => revokeUser(user, external, account), { asServer: true });
+  return runExternal((external) => revokeUser(user, external, account), { asServer: true });
 }
 
 function isUser(internal: Json): internal is User {
@@ -218,8 +218,8 @@ export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, external) {
     if (isUser(user)) await revokeUser(user, external).catch(refusedAs(failure));
   },
-  async revokeMoved(user, reach) {
-    if (isUser(user)) await revokeMoved(user, reach).catch(refusedAs(failure));
+  async revokeMoved(user, runExternal) {
+    if (isUser(user)) await revokeMoved(user, runExternal).catch(refusedAs(failure));
   },
   serialOf: (user) => (isUser(user) ? user : undefined),
   async times(user, view) {

@@ -19,8 +19,8 @@ export async function getLeaseTimes(view: ReadTx): Promise<LeaseTimes> {
 
 /** Returns the TTL of a lease that starts at `now`. */
 export function lifetimeOf({ ttlMs, maxTtlMs }: LeaseTimes, limits: TtlLimits, now: number): GrantedTtl {
-  const wish = { backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs, startTime: now };
-  return calculateTtl(limits, { ...wish, incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0 }, now);
+  const requested = { backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs, startTime: now };
+  return calculateTtl(limits, { ...requested, incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0 }, now);
 }
 
 function durationOf(name: string, text: string): number {

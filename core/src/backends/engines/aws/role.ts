@@ -56,7 +56,7 @@ export function validationErrors(role: Role): readonly string[] {
     onlyFor('role_arns', 'assumed_role'),
     onlyFor('session_tags', 'assumed_role'),
     onlyFor('external_id', 'assumed_role'),
-  ].filter((mistake): mistake is string => Boolean(mistake));
+  ].filter((problem): problem is string => Boolean(problem));
 }
 
 /**

@@ -49,9 +49,9 @@ async function update(call: Call): Promise<Response> {
         refuse('cannot parse policy document', fields.policy_document),
     }),
   };
-  const mistakes = validationErrors(role);
-  if (mistakes.length > 0)
-    throw badRequest(`error(s) validating supplied role data: ${JSON.stringify(errorList(mistakes))}`);
+  const problems = validationErrors(role);
+  if (problems.length > 0)
+    throw badRequest(`error(s) validating supplied role data: ${JSON.stringify(errorList(problems))}`);
   putRole(view, name, role);
   if (role.types.includes('iam_user'))
     await prepareSearch(view, env, { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs });

@@ -71,8 +71,8 @@ export function prepareToken(call: Call, account: Account, role: Role, type: str
   return { ...order, action: 'AssumeRole', parameters };
 }
 
-function roleArnOf({ role_arn: asked, name }: Call['fields'], { role_arns: allowed = [] }: Role): string {
-  const arn = asked || (allowed.length === 1 ? allowed[0] : undefined);
+function roleArnOf({ role_arn: requested, name }: Call['fields'], { role_arns: allowed = [] }: Role): string {
+  const arn = requested || (allowed.length === 1 ? allowed[0] : undefined);
   if (!arn) throw badRequest('did not supply a role_arn parameter and unable to determine one');
   if (allowed.includes(arn)) return arn;
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);

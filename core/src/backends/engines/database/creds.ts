@@ -35,7 +35,7 @@ type Call = Context<typeof databaseCreds>;
 type UserRequest = Awaited<ReturnType<typeof prepareUser>>;
 type CreatedUser = UserRequest & { readonly secret: Json };
 /** What the client receives, and what is sent to the database besides the password. */
-type Issued = { readonly secret: Json; readonly told?: Pick<NewUser, 'publicKey' | 'subject'> };
+type Issued = { readonly secret: Json; readonly forDatabase?: Pick<NewUser, 'publicKey' | 'subject'> };
 
 async function prepareUser(call: Call) {
   const { view, env, fields, caller } = call;
@@ -99,18 +99,18 @@ async function issue(
   if (type === 'password') return { secret: { password } };
   if (type === 'rsa_private_key') {
     const key = await newPrivateKey(external, config.key_bits);
-    return { secret: { rsa_private_key: key }, told: { publicKey: publicKeyOf(external.env, key) } };
+    return { secret: { rsa_private_key: key }, forDatabase: { publicKey: publicKeyOf(external.env, key) } };
   }
   return {
     secret: await clientCertificate(external, config, commonName, expirationFor(life.expireTime)),
     // RFC 4514, section 2.4.
-    told: { subject: `CN=${commonName.replace(/^#|[,+"\\<>;]/g, '\\$&')}` },
+    forDatabase: { subject: `CN=${commonName.replace(/^#|[,+"\\<>;]/g, '\\$&')}` },
   };
 }
 
 async function createUser(order: UserRequest, external: ExternalContext): Promise<CreatedUser> {
   const { role, connection, user, password } = order;
-  const { secret, told } = await issue(order, external);
+  const { secret, forDatabase: told } = await issue(order, external);
   try {
     const name = await asRoot(external, connection, (users) => create(order, told, users, external), {
       secret: password,
@@ -136,7 +136,7 @@ async function createUser(order: UserRequest, external: ExternalContext): Promis
 /** Creates the user. Fails as `lost` whenever a user may have been left behind. */
 async function create(
   { role, connection, life, user, password, displayName }: UserRequest,
-  told: Issued['told'],
+  told: Issued['forDatabase'],
   users: Users,
   external: ExternalContext,
 ): Promise<string> {

@@ -81,8 +81,8 @@ export async function sharedRootWarnings(
       .map(({ name }) => `The connection "${name}"`),
     ...(role === undefined ? [] : [`The static role "${role.name}"`]),
   ].map(
-    (keeper) =>
-      `${keeper} uses the same database user ${JSON.stringify(username)}, and a rotation by either one locks the other out. Give each its own user.`,
+    (owner) =>
+      `${owner} uses the same database user ${JSON.stringify(username)}, and a rotation by either one locks the other out. Give each its own user.`,
   );
 }
 

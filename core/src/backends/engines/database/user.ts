@@ -126,8 +126,8 @@ async function revokeUnanswered(
 }
 
 /** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
-function revokeMoved(user: User, reach: RunExternal): Promise<void> {
-  return reach((external) => revoke(user, external)).catch((error: unknown) => {
+function revokeMoved(user: User, runExternal: RunExternal): Promise<void> {
+  return runExternal((external) => revoke(user, external)).catch((error: unknown) => {
     if (!failedAs(error, 'unreached')) throw error;
     const unconfined = async (external: ExternalContext) => {
       const connection = await external.read((view) => getConnectionOfUsers(view, user.connection));
@@ -139,7 +139,7 @@ function revokeMoved(user: User, reach: RunExternal): Promise<void> {
         throw error;
       await revokeAt(external, connection, user.revocation, user);
     };
-    return reach(unconfined, { asServer: true });
+    return runExternal(unconfined, { asServer: true });
   });
 }
 
@@ -209,7 +209,7 @@ async function mustBeRevocable(user: User, view: ReadTx): Promise<void> {
 /** The `internal` of each lease of this engine is a User. */
 export const userLeases: NonNullable<Backend['secrets']> = {
   revoke: (user, external) => revoke(user as User, external),
-  revokeMoved: (user, reach) => revokeMoved(user as User, reach),
+  revokeMoved: (user, runExternal) => revokeMoved(user as User, runExternal),
   renew: (user, expireTime, external) => renew(user as User, expireTime, external),
   stranded: {
     isUntraceable: (user) => (user as User).isExternal === true,

@@ -121,7 +121,7 @@ async function save(call: Call, owner: Group | undefined): Promise<Response> {
   const known = owner?.alias;
   const stays = !canonicalId || canonicalId === owner?.id;
   if (stays && known?.name === name && known.mountAccessor === mountAccessor) return NO_CONTENT;
-  const asked = canonicalId ? await externalGroup(tx, canonicalId) : undefined;
+  const requested = canonicalId ? await externalGroup(tx, canonicalId) : undefined;
   const local = (await isLocalMount(call, mountAccessor, known)) || undefined;
   await checkFactors(tx, mountAccessor, name, known);
   // An older version would log users in without the group, whose policies may deny, or which may require MFA.
@@ -132,7 +132,7 @@ async function save(call: Call, owner: Group | undefined): Promise<Response> {
       ? { ...newGroupAlias(env, mountAccessor, name), local }
       : { ...known, name, mountAccessor, local, lastUpdateTime: now };
   if (owner !== undefined && !stays) await saveGroup(tx, withoutAlias(owner), owner);
-  const before = asked ?? owner;
+  const before = requested ?? owner;
   const group: Group = before ?? { ...newGroup(env), type: 'external' };
   await saveGroup(tx, { ...group, alias, lastUpdateTime: now }, before);
   const data = { canonical_id: group.id, id: alias.id };

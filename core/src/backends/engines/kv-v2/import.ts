@@ -22,7 +22,7 @@ const AS_MIGRATED_BYTES_MAX = 256 * 1024;
 
 /** `stored` is the secret's history here. A version for which `documentOf` gives nothing keeps the document that it has. */
 export async function importSecret(
-  place: MountStorage & Pick<Context, 'env' | 'useFeature'>,
+  storage: MountStorage & Pick<Context, 'env' | 'useFeature'>,
   path: string,
   history: History,
   stored: History | undefined,
@@ -30,13 +30,13 @@ export async function importSecret(
 ): Promise<void> {
   if (/(?:^|\/)\.{0,2}(?:\/|$)|\p{Cc}/u.test(path)) throw badRequest('this path cannot be requested');
   checkNumbers(history);
-  if (history.metadataCasRequired) await useMountFeature(place);
-  const pace = paceOf(place.env);
+  if (history.metadataCasRequired) await useMountFeature(storage);
+  const pace = paceOf(storage.env);
   const before = stored?.versions ?? {};
   const versions: Record<string, Version> = {};
   for (const [number, version] of Object.entries(history.versions)) {
     const document = version.destroyed ? undefined : await documentOf(number);
-    if (document !== undefined) storeVersion(place, path, Number(number), document);
+    if (document !== undefined) storeVersion(storage, path, Number(number), document);
     const isStored =
       before[number]?.destroyed === false && before[number].createdTime === version.createdTime;
     versions[number] = document !== undefined || isStored ? version : { ...version, destroyed: true };
@@ -45,8 +45,8 @@ export async function importSecret(
   const ended = Object.keys(before).filter(
     (number) => !before[number]?.destroyed && versions[number]?.destroyed !== false,
   );
-  dropVersions(place, path, ended.map(Number));
-  storeHistory(place, path, { ...history, versions: withinSizeLimit(versions) });
+  dropVersions(storage, path, ended.map(Number));
+  storeHistory(storage, path, { ...history, versions: withinSizeLimit(versions) });
 }
 
 /** `version` with its times and authors as the source showed them. */

@@ -65,7 +65,7 @@ function split(name: string): Parts | undefined {
 
 /** toLowerCase alone would turn the Kelvin sign into a k. */
 function lowerAscii(name: string): string {
-  return name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+  return name.replace(/[A-Z]+/g, (characters) => characters.toLowerCase());
 }
 
 function isHostLike({ domain, wildcard = '*' }: Parts): boolean {

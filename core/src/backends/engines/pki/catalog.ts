@@ -41,7 +41,7 @@ export type NamedKey = PublicKeyInfo & {
   readonly keyHash: string;
 };
 
-/** An import brought all of this key but its secret. The key takes over id and name when it arrives. */
+/** A key that was imported without its private half. When that arrives, it takes over the ID and name. */
 export type AwaitedKey = Pick<NamedKey, 'id' | 'name' | 'type'> & { readonly subjectKeyId: string };
 
 export type ListedKey = NamedKey | AwaitedKey;

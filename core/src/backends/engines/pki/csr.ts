@@ -72,8 +72,8 @@ export function verbatimLeaf(csr: SigningRequest): ReturnType<typeof verbatimPar
 
 /** Refusal 400 for alternative names that no role can allow, and that the certificate would lack. */
 export function checkNameKinds({ extensions, alternativeNames, otherNames }: SigningRequest): void {
-  const asked = sequenceOf(extensions.get(ALTERNATIVE_NAMES)?.value ?? sequence());
-  if (asked.length > [...Object.values(alternativeNames), otherNames].flat().length)
+  const requested = sequenceOf(extensions.get(ALTERNATIVE_NAMES)?.value ?? sequence());
+  if (requested.length > [...Object.values(alternativeNames), otherNames].flat().length)
     throw badRequest(
       'the CSR has a subject alternative name that is not a DNS name, email address, IP address, URI or UTF-8 other name; remove it, or use sign-verbatim',
     );

@@ -108,18 +108,22 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
     request.operation === 'patch'
       ? { ...old.settings, issuer_name: old.name }
       : { ...defaultsOf(ISSUER_SETTINGS), usage: possibleUsages(certificate) };
-  const { issuer_name, ...asked } = withGiven(ISSUER_SETTINGS, before, call);
-  if (!ISSUER_SETTINGS.leaf_not_after_behavior.choices.includes(asked.leaf_not_after_behavior)) {
+  const { issuer_name, ...requested } = withGiven(ISSUER_SETTINGS, before, call);
+  if (!ISSUER_SETTINGS.leaf_not_after_behavior.choices.includes(requested.leaf_not_after_behavior)) {
     throw badRequest(
       'Unknown value for field `leaf_not_after_behavior`. Possible values are `always_enforce_err`, `err`, `truncate`, and `permit`.',
     );
   }
-  checkUrls(asked, asked.enable_aia_url_templating);
+  checkUrls(requested, requested.enable_aia_url_templating);
   const settings = {
-    ...asked,
-    usage: usagesOf(isReset(request, 'usage') ? possibleUsages(certificate) : asked.usage, old, certificate),
-    manual_chain: manualChain(catalog, old, asked.manual_chain),
-    revocation_signature_algorithm: algorithmName(asked.revocation_signature_algorithm, certificate),
+    ...requested,
+    usage: usagesOf(
+      isReset(request, 'usage') ? possibleUsages(certificate) : requested.usage,
+      old,
+      certificate,
+    ),
+    manual_chain: manualChain(catalog, old, requested.manual_chain),
+    revocation_signature_algorithm: algorithmName(requested.revocation_signature_algorithm, certificate),
   };
   const issuer = { ...old, name: freeName(catalog, 'issuer', issuer_name, old.id), settings };
   if (settings.revocation_signature_algorithm !== old.settings.revocation_signature_algorithm)
@@ -135,20 +139,20 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
   };
 }
 
-function usagesOf(asked: readonly string[], issuer: Issuer, certificate: Certificate): readonly string[] {
-  if (!asked.every((usage) => ISSUER_USAGES.some((known) => known === usage)))
+function usagesOf(requested: readonly string[], issuer: Issuer, certificate: Certificate): readonly string[] {
+  if (!requested.every((usage) => ISSUER_USAGES.some((known) => known === usage)))
     throw badRequest(
-      `Unable to parse specified usages: [${asked.join(' ')}] - valid values are ${ISSUER_USAGES.join()}`,
+      `Unable to parse specified usages: [${requested.join(' ')}] - valid values are ${ISSUER_USAGES.join()}`,
     );
-  if (issuer.revocationTime !== undefined && asked.includes('issuing-certificates'))
+  if (issuer.revocationTime !== undefined && requested.includes('issuing-certificates'))
     throw badRequest(
       'This issuer was revoked; unable to modify its usage to include certificate signing again. Reissue this certificate (preferably with a new key) and modify that entry instead.',
     );
-  if (!certificate.signsLists && asked.includes('crl-signing'))
+  if (!certificate.signsLists && requested.includes('crl-signing'))
     throw badRequest(
       "This issuer's underlying certificate lacks the CRLSign KeyUsage value; unable to set CRLSigningUsage on this issuer as a result.",
     );
-  return ISSUER_USAGES.filter((usage) => usage === 'read-only' || asked.includes(usage));
+  return ISSUER_USAGES.filter((usage) => usage === 'read-only' || requested.includes(usage));
 }
 
 function manualChain(catalog: Catalog, issuer: Issuer, references: readonly string[]): readonly string[] {
@@ -162,12 +166,12 @@ function manualChain(catalog: Catalog, issuer: Issuer, references: readonly stri
   return ids;
 }
 
-function algorithmName(asked: string, { publicKey }: Certificate): string {
-  if (asked === '') return asked;
-  const algorithm = algorithmNamed(asked);
+function algorithmName(requested: string, { publicKey }: Certificate): string {
+  if (requested === '') return requested;
+  const algorithm = algorithmNamed(requested);
   if (algorithm === undefined)
     throw badRequest(
-      `Unknown signature algorithm value: ${asked} - valid values are like SHA256WithRSA, SHA384WithRSAPSS, ECDSAWithSHA512, Ed25519`,
+      `Unknown signature algorithm value: ${requested} - valid values are like SHA256WithRSA, SHA384WithRSAPSS, ECDSAWithSHA512, Ed25519`,
     );
   const type = publicKeyInfoOf(publicKey)?.type ?? 'unknown';
   if (!algorithm.scheme.kind.startsWith(type))

@@ -42,17 +42,17 @@ export async function planLeaf(
   order: LeafRequest,
 ): Promise<(publicKey: Bytes) => Promise<Leaf>> {
   const { view, env } = storage;
-  const { role, authority, wish, csr } = order;
-  const naming = await namingOf(env, role, wish, csr);
+  const { role, authority, wish: requested, csr } = order;
+  const naming = await namingOf(env, role, requested, csr);
   if (csr && !order.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
-  const { notBefore, ...lifetime } = lifetimeOf(storage, role, wish);
+  const { notBefore, ...lifetime } = lifetimeOf(storage, role, requested);
   const notAfter = endWithin(env, authority, lifetime.notAfter, order.isLenient === true);
   const profile = { ...roleProfile(role, order.key), ...(await urlProfile(view, authority.issuer)) };
   const verbatim = csr && order.isVerbatim ? verbatimLeaf(csr) : undefined;
   const holder = verbatim ?? naming;
   const isChecked = verbatim !== undefined || (await limitsLeaves(storage, authority));
   const warnings = warningsOf(
-    ...(verbatim ? [unusedNames(wish, 'sign-verbatim takes all names from the CSR')] : naming.warnings),
+    ...(verbatim ? [unusedNames(requested, 'sign-verbatim takes all names from the CSR')] : naming.warnings),
     ...lifetime.warnings,
     usageWarning(authority, profile.extendedKeyUsages),
     isEmptyName(holder.subject) &&

@@ -70,11 +70,11 @@ export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promi
       ...(await external.env.crypto.keys.generatePair(type, external)),
       type,
     }),
-    async handle(call, made) {
+    async handle(call, generated) {
       const { key, finish } = await plan(call);
-      if (typeOf(key) !== made.type)
+      if (typeOf(key) !== generated.type)
         throw new Refusal(503, 'the role has just changed its type of key; try again');
-      return finish(made);
+      return finish(generated);
     },
   });
 }

@@ -89,10 +89,10 @@ async function responderFor(
   const byHashes = await derive(tx, BY_HASHES, instance.prefix + hash, async (from) =>
     issuersByHashes({ view: await instance.view(from), env }, hash),
   );
-  const asked = (byHashes.get(hashesKey(nameHash, keyHash)) ?? []).flatMap(
+  const matching = (byHashes.get(hashesKey(nameHash, keyHash)) ?? []).flatMap(
     (id) => findIssuer(catalog, id) ?? [],
   );
-  return (asked.length > 0 ? asked : [findIssuer(catalog)]).find(
+  return (matching.length > 0 ? matching : [findIssuer(catalog)]).find(
     (issuer) => issuer && canSign(catalog, issuer, 'ocsp-signing'),
   );
 }

@@ -34,11 +34,11 @@ const ISSUER: Recoverable = {
   needsLater: true,
   async plan(at, from, to) {
     const [then, now] = [await getIssuers(at.past.view), await getIssuers(at.view)];
-    const asked = findIssuer(then, from);
-    if (asked === undefined) return undefined;
+    const requested = findIssuer(then, from);
+    if (requested === undefined) return undefined;
     const present = findIssuer(now, DEFAULT_REF);
     const lastDefault = present ?? (await lastDefaultOf(at, then));
-    const past = (from === DEFAULT_REF && to === from && present === undefined && lastDefault) || asked;
+    const past = (from === DEFAULT_REF && to === from && present === undefined && lastDefault) || requested;
     const { id } = past;
     const here = findIssuer(now, id);
     if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each key once');
@@ -50,8 +50,8 @@ const ISSUER: Recoverable = {
     const isDefault = lastDefault?.publicKey === past.publicKey;
     return {
       remarks: keptRemarks(
-        then.defaultId !== asked.id || lastDefault?.publicKey === asked.publicKey,
-        `The CA was replaced after the snapshot, so its issuer ${asked.id} is not the default. To sign with it again, write config/issuers.`,
+        then.defaultId !== requested.id || lastDefault?.publicKey === requested.publicKey,
+        `The CA was replaced after the snapshot, so its issuer ${requested.id} is not the default. To sign with it again, write config/issuers.`,
       ),
       here: here && jsonEntry(here),
       isSame: sameJson(lost, here) && (!isDefault || now.defaultId === id),

@@ -50,7 +50,7 @@ async function readItems(
 ): Promise<readonly Item[]> {
   if (!Array.isArray(input)) throw unreadable(`source data must be an array or slice, got ${goType(input)}`);
   if (input.length === 0) throw userError('missing batch input to process');
-  const mistakes: string[] = [];
+  const problems: string[] = [];
   const known = [...names, 'reference'];
   const items = await mapPaced(input, paceOf(env), (value: unknown, i): Item => {
     if (goType(value) !== 'map[string]interface {}')
@@ -62,25 +62,25 @@ async function readItems(
       if (typeof field === 'string') texts[name] = field;
       else if (field === null && name === 'plaintext') {
         // It would come back from decryption as an empty string.
-        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '<nil>'`);
+        problems.push(`'[${i}].${name}' expected type 'string', got unconvertible type '<nil>'`);
       } else if (field !== undefined && field !== null) {
-        mistakes.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(field)}'`);
+        problems.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(field)}'`);
       }
     }
     if (required !== undefined && !(required.name in members)) {
-      mistakes.push(`'[${i}].${required.name}' ${required.missing}`);
+      problems.push(`'[${i}].${required.name}' ${required.missing}`);
     }
     const keyVersion = coerce(members['key_version'], 'key_version') ?? 0;
     if (!Number.isSafeInteger(keyVersion)) {
-      mistakes.push(
+      problems.push(
         `'[${i}].key_version' expected type 'int', got unconvertible type '${goType(keyVersion)}'`,
       );
     }
     return { texts, keyVersion: Number(keyVersion), reference: texts['reference'] ?? '' };
   });
-  if (mistakes.length > 0) {
-    const list = mistakes.slice(0, ERRORS_REPORTED_MAX).map((mistake) => `* ${mistake}`);
-    throw unreadable(`${mistakes.length} error(s) decoding:\n\n${list.join('\n')}`);
+  if (problems.length > 0) {
+    const list = problems.slice(0, ERRORS_REPORTED_MAX).map((problem) => `* ${problem}`);
+    throw unreadable(`${problems.length} error(s) decoding:\n\n${list.join('\n')}`);
   }
   return items;
 }

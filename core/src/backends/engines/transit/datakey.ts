@@ -31,9 +31,15 @@ async function datakey({ env, view, fields }: Context<typeof transitDatakey>): P
   if (associated_data !== '' && KEY_TYPES[key.type].cipher === undefined) {
     throw userError(`'associated_data' provided for non-AEAD cipher suite ${key.type}`);
   }
-  const made = env.entropy.bytes(bits / 8);
+  const generated = env.entropy.bytes(bits / 8);
   const items = single({ context, nonce, associated_data, padding_scheme }, fields.key_version);
-  const [encrypted] = await encryptMessages(env, await encryptionRing(view, key, items), items, [made], 0);
+  const [encrypted] = await encryptMessages(
+    env,
+    await encryptionRing(view, key, items),
+    items,
+    [generated],
+    0,
+  );
   if (encrypted instanceof ItemFailure) throw encrypted;
-  return { data: { ...encrypted, ...(plaintext === 'plaintext' && { plaintext: toBase64(made) }) } };
+  return { data: { ...encrypted, ...(plaintext === 'plaintext' && { plaintext: toBase64(generated) }) } };
 }

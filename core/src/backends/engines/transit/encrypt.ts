@@ -41,7 +41,7 @@ type EncryptInput = {
   readonly partialFailureCode: number | undefined;
 };
 
-type EncryptResult = { readonly made: GeneratedKey | undefined; readonly response: Response };
+type EncryptResult = { readonly generated: GeneratedKey | undefined; readonly response: Response };
 
 export const encryptRoute = route(
   transitEncrypt,
@@ -53,7 +53,7 @@ export const encryptRoute = route(
       async tryLocal(call) {
         if (hasManyItems(call.request)) return undefined;
         const input = await read(call);
-        return isLong(input) ? undefined : finish(call, await encrypt(input, makerOf(call)));
+        return isLong(input) ? undefined : finish(call, await encrypt(input, keygenContextOf(call)));
       },
     }),
   },
@@ -94,10 +94,13 @@ async function encrypt(input: EncryptInput, maker: KeygenContext): Promise<Encry
   const made = 'type' in key ? await generateKey(maker, key) : undefined;
   const ring = 'type' in key ? ringOf(made as GeneratedKey) : key;
   const results = await inSteps(env, items, signal, (step, from) => encryptItems(env, ring, step, from));
-  return { made, response: await itemsResponse(env, isBatch, items, results, { partialFailureCode }) };
+  return {
+    generated: made,
+    response: await itemsResponse(env, isBatch, items, results, { partialFailureCode }),
+  };
 }
 
-function makerOf({ env, mount }: Call): KeygenContext {
+function keygenContextOf({ env, mount }: Call): KeygenContext {
   return { env, turn: mountPrefix(mount) };
 }
 
@@ -106,10 +109,10 @@ function ringOf({ key, version }: GeneratedKey): Ring {
 }
 
 /** Stores a newly generated key. If another request created it first, that key is used. */
-async function finish(call: Call, { made, response }: EncryptResult): Promise<Response> {
+async function finish(call: Call, { generated: made, response }: EncryptResult): Promise<Response> {
   if (made === undefined) return response;
   if ((await getKey(call.view, made.key.name)) !== undefined) {
-    return (await encrypt(await read(call), makerOf(call))).response;
+    return (await encrypt(await read(call), keygenContextOf(call))).response;
   }
   putGenerated(call.view, made);
   return response;
@@ -125,8 +128,8 @@ export function requireSameContext(items: readonly Item[]): void {
 
 /** The key with the versions that `items` ask for. */
 export async function encryptionRing(view: ReadTx, key: Key, items: readonly Item[]): Promise<Ring> {
-  const asked = items.map(({ keyVersion }) => keyVersion || key.latestVersion);
-  const there = asked.filter((number) => number > 0 && number <= key.latestVersion);
+  const requested = items.map(({ keyVersion }) => keyVersion || key.latestVersion);
+  const there = requested.filter((number) => number > 0 && number <= key.latestVersion);
   return { key, versions: await getVersions(view, key.name, there) };
 }
 
@@ -145,9 +148,9 @@ async function newKey({ env, tx, view, mount, fields }: Call, items: readonly It
       base64Bytes(item.texts['plaintext'] ?? '');
       return paddingOf(item, type, index, 'encrypt_padding_scheme');
     });
-  const mistakes = await mapPaced(items, paceOf(env), read);
-  const [first] = mistakes;
-  if (first instanceof ItemFailure && mistakes.every((one) => one instanceof ItemFailure)) throw first;
+  const problems = await mapPaced(items, paceOf(env), read);
+  const [first] = problems;
+  if (first instanceof ItemFailure && problems.every((one) => one instanceof ItemFailure)) throw first;
   // Checked now, since a request that has started its slow work is not forwarded.
   if (!(await isWritable(tx, mount))) throw new SharedWrite();
   return { name, type, derived, convergent };

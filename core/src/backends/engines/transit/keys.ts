@@ -72,12 +72,12 @@ async function requestedKey({ view, fields }: Call): Promise<NewKey | undefined>
   return wanted;
 }
 
-async function create(call: Call, made: GeneratedKey | undefined): Promise<Response> {
+async function create(call: Call, generated: GeneratedKey | undefined): Promise<Response> {
   const before = await getKey(call.view, call.fields.name);
   if (before !== undefined) return shownKey(call, before);
-  if (made === undefined) throw changed();
-  putGenerated(call.view, made);
-  return shownKey(call, made.key);
+  if (generated === undefined) throw changed();
+  putGenerated(call.view, generated);
+  return shownKey(call, generated.key);
 }
 
 async function remove(call: Call): Promise<Response> {

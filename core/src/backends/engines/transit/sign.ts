@@ -13,17 +13,17 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
   const key = await requireKey(view, fields.name, 'signing key not found');
   checkOptions(key, options, 'signing');
   const isBatch = fields.batch_input !== undefined;
-  const { input = '', context, key_version: asked } = fields;
+  const { input = '', context, key_version: requested } = fields;
   const items = isBatch
     ? await textItems(env, fields.batch_input, ['input', 'context'])
     : single({ input, context });
-  const ring = { key, versions: await getVersions(view, key.name, [asked || key.latestVersion]) };
+  const ring = { key, versions: await getVersions(view, key.name, [requested || key.latestVersion]) };
   return {
     isLong: usesPrivateKeyLong(key.type, items),
     async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         attemptAll(env, step, async (item) => {
-          const { publicKey, ...signed } = await signItem(env, ring, item, options, asked);
+          const { publicKey, ...signed } = await signItem(env, ring, item, options, requested);
           if (publicKey === undefined) return signed;
           // The field has another name in a batch.
           return isBatch ? { ...signed, publickey: publicKey } : { ...signed, public_key: publicKey };

@@ -50,10 +50,10 @@ export function putWrappingKey(view: Tx, key: WrappingKey): void {
   putJson(view, ENTRY, key);
 }
 
-async function generateWrappingKey(maker: KeygenContext): Promise<WrappingKey> {
-  const { env } = maker;
-  const made = await env.crypto.keys.generate(TYPE, maker);
-  const { privateKey = '', publicKey = '' } = privateHalf(env, TYPE, made);
+async function generateWrappingKey(context: KeygenContext): Promise<WrappingKey> {
+  const { env } = context;
+  const generated = await env.crypto.keys.generate(TYPE, context);
+  const { privateKey = '', publicKey = '' } = privateHalf(env, TYPE, generated);
   return { privateKey, publicKey };
 }
 

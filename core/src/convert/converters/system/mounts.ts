@@ -50,7 +50,7 @@ export type TablesCall = CatalogCall &
     keep(path: string, folders: readonly string[], isUnenforced?: boolean): Promise<void>;
   };
 
-type ParentNamespace = Omit<SourceNamespace, 'mounts'>;
+type OwningNamespace = Omit<SourceNamespace, 'mounts'>;
 
 /** Every Vault 2.0 has this mount. */
 export const AGENT_REGISTRY = 'agent_registry';
@@ -61,7 +61,7 @@ const HALF_DISABLED = 'the mount was being disabled, and still has leases to rev
 
 export async function convertMounts(
   call: TablesCall,
-  place: ParentNamespace,
+  owner: OwningNamespace,
   rows: readonly MountRow[],
 ): Promise<SourceNamespace> {
   const mounts: SourceMount[] = [];
@@ -69,26 +69,26 @@ export async function convertMounts(
   for (const type of BUILTIN_TYPES) {
     const row = rows.find((one) => one.type === type);
     if (row !== undefined) others.delete(row);
-    mounts.push(await convertBuiltin(call, place, type, row));
+    mounts.push(await convertBuiltin(call, owner, type, row));
   }
-  for (const row of others) mounts.push(await convertMount(call, place, row));
-  return { namespace: place.namespace, prefix: place.prefix, mounts };
+  for (const row of others) mounts.push(await convertMount(call, owner, row));
+  return { namespace: owner.namespace, prefix: owner.prefix, mounts };
 }
 
 /** Converts a built-in mount. A namespace needs it, so it cannot be excluded. Vault also creates one that is missing. */
 async function convertBuiltin(
   call: TablesCall,
-  place: ParentNamespace,
+  owner: OwningNamespace,
   type: BuiltinType,
   row: MountRow | undefined,
 ): Promise<SourceMount> {
-  const own = place.namespace ? builtinMount(place.namespace, type) : newRootMount(call.env, type);
+  const own = owner.namespace ? builtinMount(owner.namespace, type) : newRootMount(call.env, type);
   const reasons: string[] = [];
-  const theirs = row ? tuned(call, untuned(place, row), row, (reason) => reasons.push(reason)) : own;
+  const theirs = row ? tuned(call, untuned(owner, row), row, (reason) => reasons.push(reason)) : own;
   if (reasons.length > 0) {
     const failure = new Unconvertible(reasons.join('; '));
     if (!call.keepsClosed) throw failure;
-    const path = `${namespacePath(place.namespace)}sys/mounts/${pathInNamespace(own)}tune`;
+    const path = `${namespacePath(owner.namespace)}sys/mounts/${pathInNamespace(own)}tune`;
     if (!(await call.part(path, () => Promise.reject(failure)))) await call.keep(path, [], true);
   }
   // Vault adds the headers that a built-in mount needs whenever it loads the table.
@@ -98,22 +98,22 @@ async function convertBuiltin(
   ]);
   const entry: MountEntry = {
     ...own,
-    uuid: place.namespace ? own.uuid : checkedUuid(theirs.uuid),
-    local: type === 'cubbyhole' && place.namespace === undefined,
+    uuid: owner.namespace ? own.uuid : checkedUuid(theirs.uuid),
+    local: type === 'cubbyhole' && owner.namespace === undefined,
     accessor: theirs.accessor,
     description: theirs.description,
     config: { ...theirs.config, passthroughRequestHeaders: [...headers] },
   };
   await store(call, entry);
-  const prefix = type === 'system' || type === 'token' ? place.prefix : prefixOf(place, theirs);
+  const prefix = type === 'system' || type === 'token' ? owner.prefix : prefixOf(owner, theirs);
   return { entry, prefix, backendAwareUuid: '', converter: call.converterOf(entry) };
 }
 
-async function convertMount(call: TablesCall, place: ParentNamespace, row: MountRow): Promise<SourceMount> {
+async function convertMount(call: TablesCall, owner: OwningNamespace, row: MountRow): Promise<SourceMount> {
   const { stored } = row;
-  let entry = untuned(place, row);
+  let entry = untuned(owner, row);
   const path = mountRequestPath(entry);
-  const prefix = prefixOf(place, entry);
+  const prefix = prefixOf(owner, entry);
   const leftOut = {
     entry,
     prefix,
@@ -124,7 +124,7 @@ async function convertMount(call: TablesCall, place: ParentNamespace, row: Mount
   const isTainted = stored.flag('tainted');
   // Vault gives an auth method this state during a move too.
   const isUnmounting = entry.table === 'mounts' && isTainted && stored.text('mount_state') === 'unmounting';
-  if (isUnmounting && (await call.source.list(place.prefix + LEASES + entry.path)).length === 0) {
+  if (isUnmounting && (await call.source.list(owner.prefix + LEASES + entry.path)).length === 0) {
     call.note(path, 'the mount was being disabled, and is not restored');
     return leftOut;
   }
@@ -193,7 +193,7 @@ async function pluginOf(
   };
 }
 
-function untuned({ namespace }: ParentNamespace, { table, type, stored }: MountRow): MountEntry {
+function untuned({ namespace }: OwningNamespace, { table, type, stored }: MountRow): MountEntry {
   return {
     table,
     ...(namespace && { namespace }),
@@ -242,7 +242,7 @@ function tuned(
 }
 
 export function prefixOf(
-  { prefix }: Pick<ParentNamespace, 'prefix'>,
+  { prefix }: Pick<OwningNamespace, 'prefix'>,
   { table, uuid }: Pick<MountEntry, 'table' | 'uuid'>,
 ): string {
   return `${prefix}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;

@@ -39,14 +39,14 @@ export function isConfidential({ origin, hostname }: Address): boolean {
  * is free (RFC 8252, section 7.3).
  */
 export function isAllowedRedirect(uri: string, allowed: readonly string[]): boolean {
-  const asked = parseAddress(uri);
-  if (asked === undefined) return false;
-  if (!LOOPBACK.test(asked.hostname)) {
+  const requested = parseAddress(uri);
+  if (requested === undefined) return false;
+  if (!LOOPBACK.test(requested.hostname)) {
     return allowed.some((one) => one.toLowerCase() === uri.toLowerCase());
   }
   return allowed.some((one) => {
     const known = parseAddress(one);
-    return known !== undefined && withoutPort(known) === withoutPort(asked);
+    return known !== undefined && withoutPort(known) === withoutPort(requested);
   });
 }
 

@@ -51,11 +51,11 @@ export async function exchange(
   const reasons = new Set<string>();
   for (const inForm of onlyInForm ? [true, false] : [false, true]) {
     const reply = await fetchSingleUse(external, tokenRequest(config, discovery, grant, inForm));
-    const answer = tokensIn(reply);
-    if ('idToken' in answer) return answer;
-    if (isTransientStatus(reply.status)) throw new Outage(`the issuer returned ${answer.reason}`);
-    reasons.add(answer.reason);
-    if (!answer.mayBeTheProof) break;
+    const response = tokensIn(reply);
+    if ('idToken' in response) return response;
+    if (isTransientStatus(reply.status)) throw new Outage(`the issuer returned ${response.reason}`);
+    reasons.add(response.reason);
+    if (!response.mayBeTheProof) break;
   }
   throw new Fault(`the issuer returned ${[...reasons].join(', then with ')}`);
 }

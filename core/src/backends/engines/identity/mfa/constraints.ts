@@ -43,8 +43,8 @@ export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<
     if (home !== tx && home.namespace && !(await holdsNamespace(tx, home.namespace)))
       throw new Refusal(403, FILTERED);
     // The entity and the groups that an ancestor names are its own, whatever has the same ID here.
-    const asked = home === tx ? subject : { ...subject, entityId: '' };
-    for (const { id, name, methodIds } of await enforcementsOfLogin(home, asked)) {
+    const requested = home === tx ? subject : { ...subject, entityId: '' };
+    for (const { id, name, methodIds } of await enforcementsOfLogin(home, requested)) {
       const factors: Factor[] = [];
       for (const methodId of methodIds) {
         const method = await usableMethod(home, methodId);

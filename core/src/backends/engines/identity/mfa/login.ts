@@ -35,8 +35,8 @@ export async function admitLogin(
     return { mfaRequirement: requirementOf(id, constraints), warnings: [REQUIRED] };
   }
   const shown = { entityId: identity.entityId, credentials: credentialsOfHeader(header) };
-  const verdict = await satisfy(call, constraints, shown);
-  return verdict.kind === 'passed' ? { ...response, admitted: login } : { refusal: permissionDenied() };
+  const result = await satisfy(call, constraints, shown);
+  return result.kind === 'passed' ? { ...response, admitted: login } : { refusal: permissionDenied() };
 }
 
 /** Handles the second request of a two-phase login. After a wrong passcode the request ID stays valid. */
@@ -49,11 +49,11 @@ export async function completeLogin(
   const credentials = credentialsOfPayload(payload);
   const { key, pending, login, constraints } = await resume(call, requestId);
   const { entityId } = login.identity;
-  const verdict = await satisfy(call, constraints, { entityId, credentials, offered: pending.offered });
-  if (verdict.kind === 'failed') return { refusal: new Refusal(403, verdict.reason) };
-  if (Object.keys(verdict.enrolled).length > 0 && (await isSetReadOnly(tx)))
-    throw new IdentityWrite({ kind: 'enrollment', entityId, secrets: verdict.enrolled });
-  await addSecrets(tx, entityId, verdict.enrolled);
+  const result = await satisfy(call, constraints, { entityId, credentials, offered: pending.offered });
+  if (result.kind === 'failed') return { refusal: new Refusal(403, result.reason) };
+  if (Object.keys(result.enrolled).length > 0 && (await isSetReadOnly(tx)))
+    throw new IdentityWrite({ kind: 'enrollment', entityId, secrets: result.enrolled });
+  await addSecrets(tx, entityId, result.enrolled);
   tx.delete(key);
   return { grant: pending.grant, admitted: login, warnings: pending.warnings };
 }

@@ -61,14 +61,14 @@ export const oidcKeyRoute = route(
         return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
       },
       call: generatePairs,
-      handle: async (call, made) => {
+      handle: async (call, generated) => {
         const { before, settings } = await changeOf(call);
         const { tx, env, fields } = call;
         const now = env.clock.now();
         const key: NamedKey = { replaced: [], nextRotation: 0, ...before, ...settings };
         const nextRotation = Math.min(key.nextRotation, now + key.rotationPeriodMs);
         const after = needsPairs(before, settings)
-          ? replacePairs(key, bothPairs(made, settings.algorithm), now)
+          ? replacePairs(key, bothPairs(generated, settings.algorithm), now)
           : { ...key, nextRotation };
         putNamedKey(tx, fields.name, after);
         return NO_CONTENT;
@@ -92,14 +92,14 @@ export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
       return { algorithm, count: pairs === undefined ? 2 : 1 };
     },
     call: generatePairs,
-    handle: async ({ tx, env, fields }, made) => {
+    handle: async ({ tx, env, fields }, generated) => {
       const key = await keyToRotate(tx, fields.name);
       const { pairs, algorithm } = key;
       const now = env.clock.now();
       const after =
         pairs === undefined
-          ? replacePairs(key, bothPairs(made, algorithm), now)
-          : rotated({ ...key, pairs }, onePair(made, algorithm), now, fields.verification_ttl);
+          ? replacePairs(key, bothPairs(generated, algorithm), now)
+          : rotated({ ...key, pairs }, onePair(generated, algorithm), now, fields.verification_ttl);
       putNamedKey(tx, fields.name, after);
       return NO_CONTENT;
     },

@@ -30,10 +30,10 @@ export const oidcRoleRoute = route(
     update: withExternalCall({
       prepare: async (call) => lackingPairs((await changeOf(call)).key),
       call: generatePairs,
-      handle: async (call, made) => {
+      handle: async (call, generated) => {
         const { before, role, key } = await changeOf(call);
         const { tx, env, fields } = call;
-        ensurePairs(tx, role.key, key, made, env.clock.now());
+        ensurePairs(tx, role.key, key, generated, env.clock.now());
         const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LENGTH);
         putRole(tx, fields.name, { ...role, clientId }, before);
         return NO_CONTENT;

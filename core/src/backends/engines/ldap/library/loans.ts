@@ -102,11 +102,11 @@ function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' 
 async function lend(call: CheckOut): Promise<Response | undefined> {
   const { view, env, fields } = call;
   const { set, shelf } = await accountsOfSet(call);
-  const { ttl: asked = 0 } = fields;
-  checkDuration('ttl', asked);
+  const { ttl: requested = 0 } = fields;
+  checkDuration('ttl', requested);
   for (const { name, place, account } of shelf) {
     if (!isReady(call, account)) continue;
-    const ttlMs = asked > 0 && set.ttlMs > 0 ? Math.min(asked, set.ttlMs) : asked || set.ttlMs;
+    const ttlMs = requested > 0 && set.ttlMs > 0 ? Math.min(requested, set.ttlMs) : requested || set.ttlMs;
     const life = lifetimeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
     const maxTtlMs = life.maxTime - env.clock.now();
     const loan: Loan = { ...borrowerOf(call), id: base62(env.entropy, 20), maxTime: life.maxTime, maxTtlMs };
@@ -153,10 +153,10 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
     set.isCheckInOpen ||
     (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
     (tokenHash !== '' && loan.tokenHash === tokenHash);
-  const asked = new Map(names.map((name) => [accountKeyOf(call.env, set.name, name), name]));
+  const requested = new Map(names.map((name) => [accountKeyOf(call.env, set.name, name), name]));
   const loans: Borrowed[] = [];
   for (const { name, place, account } of shelf) {
-    const isNamed = asked.delete(place);
+    const isNamed = requested.delete(place);
     if (account.kind !== 'lent' || (names.length > 0 && !isNamed)) continue;
     if (mayReturn(account.loan))
       loans.push({ kind: 'loan', set: set.name, name, place, id: account.loan.id });
@@ -165,8 +165,8 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
         `${JSON.stringify(name)} can't be checked in because it wasn't checked out by the caller`,
       );
   }
-  const [unknown] = asked.values();
-  if (unknown !== undefined && !(await mayBeLost(call, asked.values())))
+  const [unknown] = requested.values();
+  if (unknown !== undefined && !(await mayBeLost(call, requested.values())))
     throw badRequest(`${JSON.stringify(unknown)} is not an account of this library set`);
   if (names.length === 0 && loans.length > 1)
     throw badRequest(

@@ -38,14 +38,14 @@ function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): Ce
   const ordered = order.authorizations.map(({ identifier }) => identifier);
   const { dnsNames, ipAddresses, emailAddresses, uris } = csr.alternativeNames;
   const { commonName } = csr.subjectNames;
-  const asked = new Set([
+  const requested = new Set([
     ...[...dnsNames, ...(commonName ? [commonName] : [])].map(comparable),
     ...ipAddresses.map((address) => `ip ${toHex(address)}`),
   ]);
   const proven = new Set(ordered.map(({ value }) => comparable(value)));
   if (
-    asked.size !== proven.size ||
-    [...asked].some((name) => !proven.has(name)) ||
+    requested.size !== proven.size ||
+    [...requested].some((name) => !proven.has(name)) ||
     emailAddresses.length + uris.length + csr.otherNames.length > 0
   )
     throw problem('badCSR', 'the CSR must name the identifiers of the order, and nothing else');

@@ -62,10 +62,10 @@ export function storingClient<E extends Endpoint>(
   return withExternalCall({
     prepare: async (call: Context<E>) => lackingPairs(await checkedKey(call, (await clientOf(call))[1])),
     call: generatePairs,
-    handle: async (call, made) => {
+    handle: async (call, generated) => {
       const { tx, env } = call;
       const [name, client] = await clientOf(call);
-      ensurePairs(tx, client.key, await checkedKey(call, client), made, env.clock.now());
+      ensurePairs(tx, client.key, await checkedKey(call, client), generated, env.clock.now());
       await replaceClient(tx, name, client);
       await noteClusterAddress(tx, call);
       const useless = client.redirectUris.find((uri) => !isNavigable(uri));
