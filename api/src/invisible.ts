@@ -3,7 +3,7 @@
 /** Spaces other than the ordinary one, control and format characters. Tabs and line ends are ordinary. */
 const INVISIBLE = /(?![ \t\r\n])[\p{Z}\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu;
 
-/** `U+00A0` for the first invisible character in `text`. */
+/** Returns the code point (`U+00A0`) of the first invisible character in `text`. */
 export function firstInvisible(text: string): string | undefined {
   return invisibleAt(text, text.search(INVISIBLE));
 }

@@ -95,7 +95,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
     valid: { 'Secondary activation token': 'other' },
   },
   'pki/changes.tsx': { screens: ['pki-issuer-edit'] },
-  'pki/operation.tsx': { screens: ['pki-import'] },
+  'pki/order.tsx': { screens: ['pki-import'] },
   'policies/create.tsx': { screens: ['policy-create'], valid: { Name: 'other' } },
   // The editor is no native field: policy.test.ts types into it.
   'policies/edit.tsx': { screens: [] },

@@ -62,7 +62,7 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const namespace = useNamespace();
   const redirect = useRedirect(screen, owner);
   const keys = useStore(initialKeysStore);
-  // Navigation scrolls to the top, except while keys that are shown once are being ticked off.
+  // No redirect happens while keys that are shown once are on screen, so that they stay while the user ticks them off.
   const stays = redirect === undefined || keys !== undefined;
   useEffect(() => {
     if (!stays) go(redirect, { replace: true });

@@ -15,7 +15,7 @@ export function fetchPages(screen: Screen): void {
     (route) =>
       screen === 'app' || (route.screen !== 'app' && route.screen !== 'unsealed') || route.path === HOME.app,
   );
-  // Where most begin comes first.
+  // The page where most users begin comes first.
   wanted.sort((a, b) => Number(b.screen === 'login') - Number(a.screen === 'login'));
   const left = [...new Set(wanted.map((route) => route.page))];
   const next = (): void => {
@@ -46,7 +46,7 @@ const mfaMethod = lazyPage(() => import('./pages/mfa/method.tsx'));
 const mfaEnforcement = lazyPage(() => import('./pages/mfa/enforcement.tsx'));
 const members = lazyPage(() => import('./pages/identity/members.tsx'));
 const oidcList = lazyPage(() => import('./pages/oidc/list.tsx'));
-const pkiOrder = lazyPage(() => import('./pages/pki/operation.tsx'));
+const pkiOrder = lazyPage(() => import('./pages/pki/order.tsx'));
 const quotas = lazyPage(() => import('./pages/quotas/quotas.tsx'));
 const leases = lazyPage(() => import('./pages/leases/leases.tsx'));
 const addSecondaryTask = lazyPage(() => import('./pages/replication/add-task.tsx'));

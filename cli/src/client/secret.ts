@@ -86,7 +86,7 @@ export function parseSecret(body: string): Secret | undefined {
   return tree.size > 0 ? { ...secret, data: tree } : secret;
 }
 
-/** The tree of a body. Throws RequestError, without a word of the body: it may hold a secret. */
+/** Parses a JSON body. Throws RequestError without quoting the body, which may contain a secret. */
 export function parseBody(body: string): Tree {
   try {
     return parseTree(body);

@@ -98,7 +98,7 @@ export function membersIn(data: Json | undefined): readonly Member[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Describes an entity or group. A generated name is meaningless, so its aliases are shown instead. */
+/** Describes an entity or group. A generated name is meaningless, so its aliases are added. */
 export function memberText({ name, aliases, namespace }: Member): string {
   const text = aliases.length === 0 ? name : `${name} (${aliases.map((alias) => alias.name).join(', ')})`;
   return namespace === undefined ? text : `${text} in namespace ${namespaceLabel(namespace)}`;

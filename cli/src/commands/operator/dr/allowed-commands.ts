@@ -25,7 +25,7 @@ const ALLOWED_WHEN_DISABLED: readonly string[] = [
   'merkle-check',
 ];
 
-/** '' when the server names no commands. */
+/** Formats the table of allowed commands; '' when the server names none. */
 export async function commandsText(client: Client, status: ReportedStatus): Promise<string> {
   const serves = status.mode === 'primary' && status.role !== 'fenced';
   // A release without readiness checks has no workflows either.

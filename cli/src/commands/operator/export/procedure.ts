@@ -122,7 +122,10 @@ function read(session: Session, nonce: string, what: string, signal?: AbortSigna
   });
 }
 
-/** From the stop of writes to the last byte. An interruption cancels the export at once, instead of after the server's wait. */
+/**
+ * Runs the export from the stop of writes to the last byte. An interruption cancels it at once, instead of after the server's
+ * timeout.
+ */
 async function transfer(
   session: Session,
   target: Target,

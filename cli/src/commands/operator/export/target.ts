@@ -24,7 +24,7 @@ export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
 
 /** The storage of earlier versions lacks fields that carry restrictions. */
 const OLDEST = { Vault: [2, 0], OpenBao: [2, 7] } as const;
-/** That of an empty server has about 20 KB. */
+/** The snapshot of an empty server is about 20 KB. */
 const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;
 /** A server loads every lease and entity before it serves. */
 const RESTORED_MS_MAX = 15 * 60_000;

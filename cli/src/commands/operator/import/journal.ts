@@ -9,7 +9,7 @@ import type { Server } from './server.ts';
 
 export type Entry = { readonly source: string; readonly target: string; readonly salt: string };
 
-/** Stands in the journal while a write is under way, so that the next run takes its result for an import's own. */
+/** The journal entry while a write is in progress, so that the next run recognizes the result as imported. */
 export const BEGUN: Entry = { source: 'begun', target: 'begun', salt: '' };
 
 /**
