@@ -37,7 +37,7 @@ export function App() {
 function Pages() {
   const [path] = useLocation();
   return (
-    <ErrorBoundary place={path}>
+    <ErrorBoundary resetKey={path}>
       <Switch>
         {ROUTES.map((route) => (
           <Route key={route.path} path={route.path}>
@@ -73,7 +73,7 @@ function Gate({ children }: { readonly children: ReactNode }) {
   if (locked !== undefined && needsStatus(path))
     return (
       <div key="locked" className="page">
-        <ErrorBoundary place={path}>
+        <ErrorBoundary resetKey={path}>
           <StatusLocked />
         </ErrorBoundary>
       </div>
@@ -85,7 +85,7 @@ function Gate({ children }: { readonly children: ReactNode }) {
     <div key={owner === 'unsealed' ? owner : role} className="page">
       {/* Nothing that was read or typed in one namespace carries over to another. */}
       {screen === 'app' && owner !== 'unsealed' && namespace !== '' ? (
-        <ErrorBoundary place={namespace}>
+        <ErrorBoundary resetKey={namespace}>
           <NamespaceGate key={namespace}>{children}</NamespaceGate>
         </ErrorBoundary>
       ) : (

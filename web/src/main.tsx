@@ -16,13 +16,13 @@ import { joinTabs, watchTabs } from './session/sharing.ts';
 import { applyTheme } from './session/theme.ts';
 
 applyTheme();
-const place = document.getElementById('root');
-if (place === null) throw new Error('index.html has no #root');
+const container = document.getElementById('root');
+if (container === null) throw new Error('index.html has no #root');
 followHistory();
 document.addEventListener('error', refetchStylesheet, true);
 // Meanwhile the server's state is being read. Most visitors have to log in next.
 fetchPages('connecting');
-createRoot(place).render(
+createRoot(container).render(
   <StrictMode>
     <App />
   </StrictMode>,

@@ -211,7 +211,7 @@ export const CLUSTER_ENTRIES = NAVIGATION.flatMap(({ entries }) => entries).filt
 /** Whether `path` lies at or below an entry. */
 export function isHere(entry: NavigationEntry, path: string): boolean {
   if (entry.to === '/') return path === '/';
-  return [entry.to, ...(entry.also ?? [])].some((place) => path === place || path.startsWith(`${place}/`));
+  return [entry.to, ...(entry.also ?? [])].some((route) => path === route || path.startsWith(`${route}/`));
 }
 
 export function isRootOnlyPage(path: string): boolean {

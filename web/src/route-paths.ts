@@ -46,13 +46,13 @@ export function mountRoute(mount: string): string {
 /** @param folder below the mount; empty for the mount itself. */
 export function folderRoute(mount: string, folder = ''): string {
   if (folder === '' && mountInUrl(mount) === 'cubbyhole') return '/cubbyhole';
-  const place = `/secrets/kv/${mountInUrl(mount)}/list`;
-  return folder === '' ? place : `${place}/${inUrl(folder)}`;
+  const route = `/secrets/kv/${mountInUrl(mount)}/list`;
+  return folder === '' ? route : `${route}/${inUrl(folder)}`;
 }
 
 export function createSecretRoute(mount: string, folder = ''): string {
-  const place = `/secrets/kv/${mountInUrl(mount)}/create`;
-  return folder === '' ? place : `${place}/${inUrl(folder)}`;
+  const route = `/secrets/kv/${mountInUrl(mount)}/create`;
+  return folder === '' ? route : `${route}/${inUrl(folder)}`;
 }
 
 /** @param query numbers only: versions. */
@@ -63,8 +63,8 @@ export function secretRoute(
   query: Readonly<Record<string, number>> = {},
 ): string {
   const search = Object.entries(query).map(([name, value]) => `${name}=${value}`);
-  const place = `/secrets/kv/${mountInUrl(mount)}/${page}/${inUrl(path)}`;
-  return search.length === 0 ? place : `${place}?${search.join('&')}`;
+  const route = `/secrets/kv/${mountInUrl(mount)}/${page}/${inUrl(path)}`;
+  return search.length === 0 ? route : `${route}?${search.join('&')}`;
 }
 
 export function awsRoute(mount: string, tab = 'roles'): string {
@@ -127,8 +127,8 @@ export function totpKeyRoute(mount: string, name: string): string {
  * @param tab a list of the method, `config` or `settings`; the first one when absent.
  */
 export function authMountRoute(mount: string, tab?: string): string {
-  const place = `/auth/mount/${mountInUrl(mount)}`;
-  return tab === undefined ? place : `${place}/${segmentInUrl(tab)}`;
+  const route = `/auth/mount/${mountInUrl(mount)}`;
+  return tab === undefined ? route : `${route}/${segmentInUrl(tab)}`;
 }
 
 export function createEntryRoute(mount: string, tab: string): string {

@@ -28,13 +28,13 @@ const FIXED_MOUNT: Partial<Readonly<Record<BackendName, string>>> = {
  *   can be mounted anywhere. Throws Error when it is missing.
  */
 export function endpointPath(endpoint: Endpoint, values: FieldValues, mount?: string): string {
-  const place = FIXED_MOUNT[endpoint.backend] ?? mount;
-  if (place === undefined) throw new Error(`${endpoint.backend}/${endpoint.path} needs a mount`);
+  const mountPath = FIXED_MOUNT[endpoint.backend] ?? mount;
+  if (mountPath === undefined) throw new Error(`${endpoint.backend}/${endpoint.path} needs a mount`);
   const below = endpoint.path.replace(/\{(\w+)(\.\.\.)?\}/g, (_, name: string, rest?: string) => {
     const value = String(values[name] ?? '');
     return rest === undefined ? encodeURIComponent(value) : encodePath(value);
   });
-  const path = encodePath(place) + below;
+  const path = encodePath(mountPath) + below;
   // The browser would resolve dot segments, and the request would reach another path.
   if (path.split('/').some((segment) => segment === '.' || segment === '..')) {
     throw new Error('A path cannot contain a "." or ".." segment.');

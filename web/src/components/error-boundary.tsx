@@ -5,21 +5,21 @@ import { Notice } from './page.tsx';
 
 type Props = {
   /** Identifies the page. When it changes, rendering is tried again. */
-  readonly place: string;
+  readonly resetKey: string;
   readonly children: ReactNode;
 };
 
-type State = { readonly error: unknown; readonly place: string };
+type State = { readonly error: unknown; readonly resetKey: string };
 
 export class ErrorBoundary extends Component<Props, State> {
-  override state: State = { error: undefined, place: this.props.place };
+  override state: State = { error: undefined, resetKey: this.props.resetKey };
 
   static getDerivedStateFromError(error: unknown): Partial<State> {
     return { error };
   }
 
   static getDerivedStateFromProps(props: Props, state: State): State | null {
-    return props.place === state.place ? null : { error: undefined, place: props.place };
+    return props.resetKey === state.resetKey ? null : { error: undefined, resetKey: props.resetKey };
   }
 
   override render(): ReactNode {

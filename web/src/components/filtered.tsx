@@ -82,13 +82,13 @@ export function Filtered<T>({
   const step = (event: KeyboardEvent): void => {
     const box = frame.current?.querySelector('input');
     const links = [...(frame.current?.querySelectorAll<HTMLElement>('li a, tbody a') ?? [])];
-    const places = box ? [box, ...links] : links;
-    const at = places.findIndex((place) => place.matches(':focus'));
+    const focusable = box ? [box, ...links] : links;
+    const at = focusable.findIndex((element) => element.matches(':focus'));
     const to = event.key === 'ArrowDown' ? at + 1 : event.key === 'ArrowUp' ? at - 1 : -1;
-    const place = at < 0 ? undefined : places[to];
-    if (place === undefined) return;
+    const element = at < 0 ? undefined : focusable[to];
+    if (element === undefined) return;
     event.preventDefault();
-    place.focus();
+    element.focus();
   };
   const inBox = (event: KeyboardEvent): void => {
     if (event.key === 'Escape') setFilter('');

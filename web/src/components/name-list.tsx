@@ -33,21 +33,21 @@ export function NameList({
       {(names) => (
         <ul className="names" aria-label={listed.label}>
           {names.map((name) => {
-            const place = to(name);
+            const route = to(name);
             const shown = (
               <>
                 {name.endsWith('/') ? <Folder className="folder" /> : <Icon />}
                 <span>{name}</span>
               </>
             );
-            return place === undefined ? (
+            return route === undefined ? (
               <li key={name}>
                 <span className="closed">{shown}</span>
                 <Tag>No access</Tag>
               </li>
             ) : (
               <li key={name}>
-                <Link href={place}>{shown}</Link>
+                <Link href={route}>{shown}</Link>
                 {kind(name)}
               </li>
             );

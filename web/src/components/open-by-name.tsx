@@ -30,9 +30,9 @@ export function OpenByName({
     event.preventDefault();
     if (wrong !== undefined) return;
     void send(async () => {
-      const place = await placeOf(name);
-      if (place === undefined) setClosed(name);
-      else go(place);
+      const route = await placeOf(name);
+      if (route === undefined) setClosed(name);
+      else go(route);
     });
   };
   const error = closed === name ? `Your policies do not include ${name}.` : wrong;

@@ -70,7 +70,7 @@ export type Tab = {
 };
 
 function isOpen(tab: Tab, tabs: readonly Tab[], path: string): boolean {
-  const isAbove = (place: string): boolean => place.startsWith(`${tab.to}/`);
+  const isAbove = (route: string): boolean => route.startsWith(`${tab.to}/`);
   return path === tab.to || path === tab.also || (isAbove(path) && !tabs.some((other) => isAbove(other.to)));
 }
 

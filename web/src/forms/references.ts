@@ -5,7 +5,7 @@ import { databaseRoute, entryRoute, pkiRoute, policyRoute, segmentInUrl } from '
 export type Source = {
   /** Loaded on demand, or every form would bundle the declarations of every engine. */
   readonly list: () => Promise<Endpoint>;
-  readonly place?: (name: string) => string;
+  readonly route?: (name: string) => string;
 };
 
 export type Reference = {
@@ -32,7 +32,7 @@ const issuers = () => import('@holdfast/api/endpoints/pki-issuers');
 
 export const POLICIES: Reference = {
   noun: 'policy',
-  sources: [{ list: async () => (await policies()).sysPoliciesAcl, place: policyRoute }],
+  sources: [{ list: async () => (await policies()).sysPoliciesAcl, route: policyRoute }],
   builtIn: ['root'],
   unoffered: ['root'],
   isCaseless: true,
@@ -106,16 +106,16 @@ function databaseSource(
 ): Source {
   return {
     list: async () => (await database())[list],
-    place: (name) => `${databaseRoute(mount, tab)}/show/${segmentInUrl(name)}`,
+    route: (name) => `${databaseRoute(mount, tab)}/show/${segmentInUrl(name)}`,
   };
 }
 
 function pkiIssuers(mount: string): Reference {
-  const place = (name: string) => pkiRoute(mount, 'issuer', name);
+  const route = (name: string) => pkiRoute(mount, 'issuer', name);
   return {
     noun: 'issuer',
     builtIn: ['default'],
-    sources: [{ list: async () => only((await issuers()).pkiIssuers), place }],
+    sources: [{ list: async () => only((await issuers()).pkiIssuers), route }],
   };
 }
 
@@ -124,15 +124,15 @@ function pkiRoles(mount: string): Reference {
   return {
     noun: 'role',
     hasGlobs: true,
-    sources: [{ list, place: (name) => pkiRoute(mount, 'role', name) }],
+    sources: [{ list, route: (name) => pkiRoute(mount, 'role', name) }],
   };
 }
 
 /** AppRole, JWT, Kubernetes and AWS all list their roles at `role`. */
 function loginRoles(mount: string): Reference {
   const list = async () => (await import('@holdfast/api/endpoints/jwt')).jwtRoles;
-  const place = (name: string) => entryRoute(mount.replace(/^auth\//, ''), 'role', name);
-  return { noun: 'role', isCaseless: true, sources: [{ list, place }] };
+  const route = (name: string) => entryRoute(mount.replace(/^auth\//, ''), 'role', name);
+  return { noun: 'role', isCaseless: true, sources: [{ list, route }] };
 }
 
 function only([endpoint]: readonly Endpoint[]): Endpoint {

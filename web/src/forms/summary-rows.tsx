@@ -69,12 +69,12 @@ function Names({ reference, names }: { readonly reference: Reference; readonly n
     }
     const choice = choiceOf(reference, choices ?? [], name);
     const source = choice?.source ?? (reference.sources.length === 1 ? reference.sources[0] : undefined);
-    const place = isGlob(reference, name) || reference.unoffered?.includes(name) ? undefined : source?.place;
+    const route = isGlob(reference, name) || reference.unoffered?.includes(name) ? undefined : source?.route;
     // A token that may not list them is unlikely to read them.
-    return place === undefined || choices === undefined ? (
+    return route === undefined || choices === undefined ? (
       name
     ) : (
-      <Link href={place(name)}>{choice?.name ?? name}</Link>
+      <Link href={route(name)}>{choice?.name ?? name}</Link>
     );
   };
   return (

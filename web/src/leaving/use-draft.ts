@@ -27,11 +27,11 @@ export function useDraft<T>(
   initial: T | (() => T),
   same: (now: T, before: T) => boolean = sameJson,
 ): DraftState<T> {
-  const [place] = useState(currentPath);
+  const [path] = useState(currentPath);
   const [owner] = useState(() => Symbol(name));
   const [base, setBase] = useState(initial);
   const [value, set] = useState<T>(() => {
-    const draft = savedDraft(place, name);
+    const draft = savedDraft(path, name);
     // This same hook has written the draft, so the type holds.
     return draft === undefined ? base : (draft.value as T);
   });
@@ -42,11 +42,11 @@ export function useDraft<T>(
     if (changed) scope?.add(owner);
     return () => void scope?.delete(owner);
   }, [scope, owner, changed]);
-  useEffect(() => markRestored(place, name), [place, name]);
+  useEffect(() => markRestored(path, name), [path, name]);
   useEffect(() => {
-    noteDraft(owner, { place, name, value, changed });
+    noteDraft(owner, { path, name, value, changed });
     return () => forgetDraft(owner);
-  }, [owner, place, name, value, changed]);
+  }, [owner, path, name, value, changed]);
   return { value, set, changed, saved: () => setBase(value) };
 }
 

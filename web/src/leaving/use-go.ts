@@ -10,8 +10,8 @@ import { currentPath, usePath } from './history.ts';
 export function useGo(): (to: string) => void {
   const [, navigate] = useLocation();
   const [path] = usePath();
-  const place = addressOf(path, useNamespace());
+  const route = addressOf(path, useNamespace());
   return (to) => {
-    if (currentPath() === place) navigate(to);
+    if (currentPath() === route) navigate(to);
   };
 }

@@ -30,8 +30,8 @@ function session(identity: string): Session {
 /** Ann has typed a path, and a value beside it that is as it was. */
 function typing(): void {
   beginSession(session('ann'), false);
-  noteDraft(PATH, { place: PLACE, name: 'path', value: 'app/db', changed: true });
-  noteDraft(SECRET, { place: PLACE, name: 'secret', value: { base: 3 }, changed: false });
+  noteDraft(PATH, { path: PLACE, name: 'path', value: 'app/db', changed: true });
+  noteDraft(SECRET, { path: PLACE, name: 'secret', value: { base: 3 }, changed: false });
 }
 
 /** As components do when their page is taken away. */
@@ -88,7 +88,7 @@ for (const ended of ['logout', 'sealed', 'role'] as const) {
 
 test('a page on which nothing was changed leaves nothing', () => {
   beginSession(session('ann'), false);
-  noteDraft(SECRET, { place: PLACE, name: 'secret', value: { base: 3 }, changed: false });
+  noteDraft(SECRET, { path: PLACE, name: 'secret', value: { base: 3 }, changed: false });
   forgetSession('expired');
   assert.equal(savedDraftsStore.get(), undefined);
 });

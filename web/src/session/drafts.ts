@@ -6,7 +6,7 @@ import { createStore, type Store } from './store.ts';
 
 export type Draft = {
   /** Path of the page. */
-  readonly place: string;
+  readonly path: string;
   /** Tells what is typed on one page apart. */
   readonly name: string;
   readonly value: unknown;
@@ -58,16 +58,16 @@ export function dropDrafts(): void {
 }
 
 /** Returns the draft saved before the session expired, if any. It is called during rendering, so it changes nothing. */
-export function savedDraft(place: string, name: string): Draft | undefined {
-  return savedDraftsStore.get()?.drafts.find((draft) => draft.place === place && draft.name === name);
+export function savedDraft(path: string, name: string): Draft | undefined {
+  return savedDraftsStore.get()?.drafts.find((draft) => draft.path === path && draft.name === name);
 }
 
 /** Marks a saved draft as restored to its page. */
-export function markRestored(place: string, name: string): void {
+export function markRestored(path: string, name: string): void {
   const kept = savedDraftsStore.get();
   if (kept === undefined) return;
-  const drafts = kept.drafts.filter((draft) => draft.place !== place || draft.name !== name);
+  const drafts = kept.drafts.filter((draft) => draft.path !== path || draft.name !== name);
   if (drafts.length === kept.drafts.length) return;
-  if (savedDraft(place, name)?.changed === true) restoredPageStore.set(place);
+  if (savedDraft(path, name)?.changed === true) restoredPageStore.set(path);
   savedDraftsStore.set(drafts.length === 0 ? undefined : { ...kept, drafts });
 }

@@ -66,11 +66,11 @@ function Choices({
     (entry) => !entry.rootOnly && isHere(entry, path),
   );
   const step = (event: KeyboardEvent): void => {
-    const places = [...(frame.current?.querySelectorAll<HTMLElement>('input, a') ?? [])];
-    const at = places.findIndex((place) => place.matches(':focus'));
-    if (event.key === 'Enter' && at === 0) places[1]?.click();
+    const focusable = [...(frame.current?.querySelectorAll<HTMLElement>('input, a') ?? [])];
+    const at = focusable.findIndex((element) => element.matches(':focus'));
+    if (event.key === 'Enter' && at === 0) focusable[1]?.click();
     else if (event.key === 'ArrowDown' || event.key === 'ArrowUp')
-      places[at + (event.key === 'ArrowUp' ? -1 : 1)]?.focus();
+      focusable[at + (event.key === 'ArrowUp' ? -1 : 1)]?.focus();
     else return;
     event.preventDefault();
   };

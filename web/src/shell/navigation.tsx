@@ -27,7 +27,7 @@ export function Navigation({ isOpen, onLeave }: Props) {
         {screen === 'app' ? (
           <OfToken onLeave={onLeave} />
         ) : (
-          <ErrorBoundary place={screen}>
+          <ErrorBoundary resetKey={screen}>
             <ReplicationGroups onLeave={onLeave} />
           </ErrorBoundary>
         )}

@@ -44,7 +44,7 @@ export function SearchButton() {
         <kbd>/</kbd>
       </button>
       {open && (
-        <ErrorBoundary place="search">
+        <ErrorBoundary resetKey="search">
           <SearchDialog onClose={() => setOpen(false)} />
         </ErrorBoundary>
       )}

@@ -6,7 +6,7 @@ import { collectionOf, type Engine } from './engine.ts';
 export function EngineHeader({ engine, mount }: { readonly engine: Engine; readonly mount: string }) {
   const tabs = [...engine.kinds, ...(engine.moreTabs ?? [])].map(
     (part): Tab => ({
-      to: engine.place(mount, part.tab),
+      to: engine.route(mount, part.tab),
       label: part.many,
       needs:
         'reads' in part

@@ -19,7 +19,7 @@ export type Kind<Tab extends string = string> = {
 export type Engine<K extends Kind = Kind> = {
   readonly type: string;
   readonly purpose: string;
-  readonly place: (mount: string, tab: string) => string;
+  readonly route: (mount: string, tab: string) => string;
   readonly kinds: readonly [K, ...K[]];
   /** After those of the kinds. */
   readonly moreTabs?: readonly (Pick<Kind, 'tab' | 'many'> & { readonly reads: string })[];
@@ -36,12 +36,14 @@ export function kindOf<K extends Kind>({ kinds }: Engine<K>, tab: string): K {
   return kinds.find((kind) => kind.tab === tab) ?? kinds[0];
 }
 
-export function showRoute({ place }: Engine, { mount, name }: Entry, { tab }: Kind): string {
-  return `${place(mount, tab)}/show/${segmentInUrl(name)}`;
+export function showRoute({ route }: Engine, { mount, name }: Entry, { tab }: Kind): string {
+  return `${route(mount, tab)}/show/${segmentInUrl(name)}`;
 }
 
-export function collectionOf({ type, place }: Engine, mount: string, { tab }: Kind): Collection {
-  const found = collectionsOf({ path: mount, type }).find(({ listPlace }) => listPlace === place(mount, tab));
+export function collectionOf({ type, route }: Engine, mount: string, { tab }: Kind): Collection {
+  const found = collectionsOf({ path: mount, type }).find(
+    ({ listRoute: listPlace }) => listPlace === route(mount, tab),
+  );
   if (found === undefined) throw new Error(`${type} has no collection ${tab}`);
   return found;
 }

@@ -27,7 +27,7 @@ export function EntryList({
   });
   const create = (
     <ButtonLink
-      to={`${engine.place(mount, kind.tab)}/create`}
+      to={`${engine.route(mount, kind.tab)}/create`}
       kind="primary"
       needs={{ path: `${mount}${folderOf(kind.list.path)}/`, change: true, except: /\/check-(?:in|out)$/ }}
     >

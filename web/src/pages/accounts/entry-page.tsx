@@ -52,7 +52,7 @@ function Shown<K extends Kind>({
   const request = `${mount}${folderOf(kind.list.path)}/${name}`;
   const whyNot = useDenialReason([request]);
   const { data: shown, ...words } = (data && summary?.(kind, data)) ?? {};
-  const back = engine.place(mount, kind.tab);
+  const back = engine.route(mount, kind.tab);
   return (
     <>
       <PageHeader

@@ -23,14 +23,14 @@ export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, chil
   const go = useGo();
   const typed = useDraft('name', '');
   const name = typed.value.trim();
-  const place = showRoute(engine, { mount, name }, kind);
+  const route = showRoute(engine, { mount, name }, kind);
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   if (warnings.length > 0) {
     return (
       <>
         <Warnings lines={warnings} />
         <div>
-          <ButtonLink to={place} kind="primary">
+          <ButtonLink to={route} kind="primary">
             Open the new {kind.one}
           </ButtonLink>
         </div>
@@ -49,9 +49,9 @@ export function NewEntry<K extends Kind>({ engine, Form, mount, kind, data, chil
       onDone={(answer) => {
         typed.saved();
         if (answer.warnings.length > 0) setWarnings(answer.warnings);
-        else go(place);
+        else go(route);
       }}
-      cancel={<ButtonLink to={engine.place(mount, kind.tab)}>Cancel</ButtonLink>}
+      cancel={<ButtonLink to={engine.route(mount, kind.tab)}>Cancel</ButtonLink>}
     >
       {children}
       <TextField label="Name" value={typed.value} onChange={typed.set} />

@@ -19,9 +19,9 @@ export default function EnableMethod() {
   const { types, plugins, fieldsOf } = useMountable('auth');
   const typed = useDraft('method', { type: 'userpass', path: 'userpass' });
   const { type, path } = typed.value;
-  const place = path.trim().replace(/\/+$/, '');
-  const wrong = checkPath(place);
-  const request = `sys/auth/${place}`;
+  const mountPath = path.trim().replace(/\/+$/, '');
+  const wrong = checkPath(mountPath);
+  const request = `sys/auth/${mountPath}`;
   const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   return (
     <>
@@ -33,10 +33,10 @@ export default function EnableMethod() {
           fields={['description', 'local', 'config']}
           more={['config']}
           help={{ local: LOCAL_HELP }}
-          values={{ path: place, ...fieldsOf(type) }}
+          values={{ path: mountPath, ...fieldsOf(type) }}
           why={wrong ?? whyNot(request, 'update', 'sudo')}
           submit="Enable method"
-          onDone={() => go(authMountRoute(place))}
+          onDone={() => go(authMountRoute(mountPath))}
           cancel={<ButtonLink to="/auth">Cancel</ButtonLink>}
         >
           <RadioCards

@@ -34,8 +34,8 @@ export function collectionOf({ mount }: Method, list: DeclaredList): Collection 
       one: nounOf(list.path).one,
       path,
       uses: [],
-      listPlace: authMountRoute(mount.path, list.path),
-      place: (name) => entryRoute(mount.path, list.path, name),
+      listRoute: authMountRoute(mount.path, list.path),
+      route: (name) => entryRoute(mount.path, list.path, name),
     }
   );
 }

@@ -6,7 +6,7 @@ import type { Engine } from '../accounts/engine.ts';
 export const AWS: Engine = {
   purpose: 'Issues IAM users and STS credentials, and rotates the access keys of existing users.',
   type: 'aws',
-  place: awsRoute,
+  route: awsRoute,
   kinds: [
     {
       tab: 'roles',

@@ -10,13 +10,13 @@ export default function Bookmark() {
   const { screen } = useCluster();
   // The router has decoded the address in part, and cannot tell %2F from %252F any more.
   const [{ pathname, search, searchParams }] = useState(() => new URL(location.href));
-  const place = vaultRoute(pathname + search);
+  const route = vaultRoute(pathname + search);
   const method = searchParams.get('with');
-  if (screen === 'login' && (method !== null || place === undefined)) {
-    const query = new URLSearchParams({ next: place ?? '/', ...(method !== null && { with: method }) });
+  if (screen === 'login' && (method !== null || route === undefined)) {
+    const query = new URLSearchParams({ next: route ?? '/', ...(method !== null && { with: method }) });
     return <Redirect replace to={`/login?${query}`} />;
   }
-  if (place !== undefined) return <Redirect replace to={place} />;
+  if (route !== undefined) return <Redirect replace to={route} />;
   return (
     <>
       <PageHeader title="No matching page" />

@@ -53,7 +53,7 @@ export function engineRoute(
   if (page === undefined) return ((!isSettings && mountType(type).contents) || mountRoute)(mount.path);
   const engine = `/secrets/${type}/${segmentInUrl(mount.path.slice(0, -1))}`;
   const key = type === 'transit' ? /^key\/(.+)/.exec(page)?.[1] : undefined;
-  if (key !== undefined) return transitKeysOf(mount.path).place(fromUrl(key), acl);
+  if (key !== undefined) return transitKeysOf(mount.path).route(fromUrl(key), acl);
   if (type !== 'kv') return `${engine}/${page}`;
   const version = Number(query.get('version'));
   return `${engine}/${inUrl(fromUrl(page))}${version > 0 ? `?version=${version}` : ''}`;

@@ -9,10 +9,10 @@ import { useMount } from '../secrets/use-mount.ts';
 import { engineRoute } from './engine-routes.ts';
 
 export default function EngineBookmark() {
-  const place = useRouteParams();
+  const params = useRouteParams();
   const { '*': rest = '' } = useParams<{ readonly '*'?: string }>();
   const [query] = useSearchParams();
-  const { mount, error } = useMount(place.mount);
+  const { mount, error } = useMount(params.mount);
   const acl = useAcl();
   if (mount !== undefined) {
     return (
@@ -24,7 +24,7 @@ export default function EngineBookmark() {
   if (error === undefined) return <Loading what="Loading the engine" />;
   return (
     <>
-      <PageHeader title={place.mount} crumbs={[{ to: '/secrets', label: 'Secrets' }]} />
+      <PageHeader title={params.mount} crumbs={[{ to: '/secrets', label: 'Secrets' }]} />
       <ErrorNotice error={error} title="This engine cannot be shown" />
     </>
   );

@@ -51,6 +51,6 @@ export const DATABASE: Engine<Kind> = {
   purpose:
     'Issues dynamic database users that expire with their leases, and rotates the passwords of static users.',
   type: 'database',
-  place: databaseRoute,
+  route: databaseRoute,
   kinds: KINDS,
 };

@@ -19,7 +19,7 @@ function Links({ kind, ids }: { readonly kind: Kind; readonly ids: readonly stri
     <span className="row-actions">
       {ids.map((id) => {
         const known = members.find((member) => member.id === id);
-        const place = memberRoute(kind.name, id);
+        const route = memberRoute(kind.name, id);
         const label = known === undefined ? id : memberText(known);
         if (
           known?.namespace === undefined &&
@@ -27,7 +27,7 @@ function Links({ kind, ids }: { readonly kind: Kind; readonly ids: readonly stri
         )
           return <span key={id}>{label}</span>;
         return (
-          <Link key={id} href={known?.namespace === undefined ? place : inNamespace(place, known.namespace)}>
+          <Link key={id} href={known?.namespace === undefined ? route : inNamespace(route, known.namespace)}>
             {label}
           </Link>
         );

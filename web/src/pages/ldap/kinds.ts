@@ -7,7 +7,7 @@ export const LDAP: Engine = {
   purpose:
     'Rotates the passwords of directory accounts, creates short-lived users, and lends shared accounts.',
   type: 'ldap',
-  place: ldapRoute,
+  route: ldapRoute,
   kinds: [
     {
       tab: 'static-roles',

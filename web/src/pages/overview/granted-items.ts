@@ -25,14 +25,14 @@ export function grantedItems(
 ): readonly GrantedItem[] {
   if (mount.type === 'kv') return grantedPaths(acl, mount).map((granted) => kvItem(mount, granted));
   return collectionsOf(mount, acl).flatMap(
-    ({ one, kind = `${mountType(mount.type).label} ${one}`, path, uses, isNested, listPlace, place }) =>
+    ({ one, kind = `${mountType(mount.type).label} ${one}`, path, uses, isNested, listRoute, route }) =>
       (listed?.get(path) ?? grantedNames(acl, uses, isNested))
         .map((name) => ({
           mount,
           name,
           kind: isPattern(name) ? `${kind}s` : kind,
           access: [...new Set(usesOf(acl, uses, name).map(({ label }) => label))],
-          to: isPattern(name) ? listPlace : place(name, acl),
+          to: isPattern(name) ? listRoute : route(name, acl),
         }))
         .filter(({ access }) => access.length > 0),
   );

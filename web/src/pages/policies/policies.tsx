@@ -34,8 +34,8 @@ export default function Policies() {
             one: 'policy',
             path: 'sys/policies/acl/',
             uses: [],
-            listPlace: '/policies',
-            place: (name) => policyRoute(name),
+            listRoute: '/policies',
+            route: (name) => policyRoute(name),
           }}
           kind={(name) => (name === 'root' || name === 'default') && <Tag>Built in</Tag>}
           empty={<Empty title="There is no policy" />}

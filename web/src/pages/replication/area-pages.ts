@@ -20,8 +20,8 @@ function canonical(path: string, type: Type): string {
 
 /** The page at `path`, or else the entry that it lies below. */
 export function pageAt(path: string, type: Type): ReplicationPage | undefined {
-  const place = canonical(path, type);
-  return REPLICATION_PAGES.filter(({ to }) => place === to || place.startsWith(`${to}/`))
+  const route = canonical(path, type);
+  return REPLICATION_PAGES.filter(({ to }) => route === to || route.startsWith(`${to}/`))
     .toSorted((a, b) => b.to.length - a.to.length)
     .at(0);
 }

@@ -19,12 +19,12 @@ type Props = Omit<ComponentProps<typeof NameList>, 'to'> & {
 export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode {
   const acl = useAcl();
   const uses = [...of.uses, viewing(of.path)];
-  const placeOf = (name: string): string | undefined => {
-    if (of.isNested && name.endsWith('/')) return `${of.listPlace}/in/${segmentInUrl(name.slice(0, -1))}`;
-    return usesOf(acl, uses, name).length > 0 ? of.place(name, acl) : undefined;
+  const routeOf = (name: string): string | undefined => {
+    if (of.isNested && name.endsWith('/')) return `${of.listRoute}/in/${segmentInUrl(name.slice(0, -1))}`;
+    return usesOf(acl, uses, name).length > 0 ? of.route(name, acl) : undefined;
   };
   if (!isDenied(shown.list.error) || shown.list.names.length > 0)
-    return <NameList {...shown} to={(name) => placeOf(folder + name)} />;
+    return <NameList {...shown} to={(name) => routeOf(folder + name)} />;
   // The status of a library set has a path like that of a nested set.
   const granted = grantedNames(acl, uses, of.isNested).filter((name) => !name.endsWith('/status'));
   const patterns = granted.filter(isPattern).map(patternText);
@@ -41,7 +41,7 @@ export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode 
         {...shown}
         list={{ ...shown.list, error: undefined, names: granted.filter((name) => !isPattern(name)) }}
         empty={null}
-        to={placeOf}
+        to={routeOf}
       />
       {patterns.length > 0 && (
         <OpenByName
@@ -53,7 +53,7 @@ export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode 
               : `Your policies include names that match ${patterns.join(', ')}.`
           }
           check={checkPath}
-          placeOf={async (name) => placeOf(name)}
+          placeOf={async (name) => routeOf(name)}
         />
       )}
     </>

@@ -34,8 +34,8 @@ export type Collection = {
   /** Apart from reading the settings. */
   readonly uses: readonly Use[];
   readonly isNested?: boolean;
-  readonly listPlace: string;
-  readonly place: (name: string, acl: Json) => string;
+  readonly listRoute: string;
+  readonly route: (name: string, acl: Json) => string;
 };
 
 const TRANSIT_USES = {
@@ -61,13 +61,13 @@ export function collectionsOf(
   const generating = reading('Generate credentials', `${mount}creds/`);
   const getting = reading('Get credentials', `${mount}static-creds/`);
   const rotating = writing('Rotate', `${mount}rotate-role/`);
-  const accounts = (one: string, folder: string, listPlace: string, ...uses: readonly Use[]): Collection => ({
+  const accounts = (one: string, folder: string, listRoute: string, ...uses: readonly Use[]): Collection => ({
     one,
     path: `${mount}${folder}/`,
     uses,
     isNested: type.endsWith('ldap'),
-    listPlace,
-    place: (name) => `${listPlace}/show/${segmentInUrl(name)}`,
+    listRoute,
+    route: (name) => `${listRoute}/show/${segmentInUrl(name)}`,
   });
   switch (type) {
     case 'database':
@@ -127,8 +127,8 @@ function methodCollectionsOf(mount: string, type: string): readonly Collection[]
       one,
       path,
       uses: parts.map((part) => ({ ...part, path })),
-      listPlace: authMountRoute(mount, tab),
-      place: (name) => entryRoute(mount, tab, name),
+      listRoute: authMountRoute(mount, tab),
+      route: (name) => entryRoute(mount, tab, name),
     };
   };
   switch (type) {
@@ -160,8 +160,8 @@ export const TOKEN_ROLES: Collection = {
   one: 'role',
   path: 'auth/token/roles/',
   uses: [writing('Create tokens', 'auth/token/create/')],
-  listPlace: createTokenRoute(),
-  place: (name) => createTokenRoute(name),
+  listRoute: createTokenRoute(),
+  route: (name) => createTokenRoute(name),
 };
 
 /** The ways to issue or sign with a role: with the role's own issuer first, then with each issuer that a rule names. */
@@ -197,7 +197,7 @@ export function pkiRolesOf(mount: string, acl: Json): Collection {
       return pkiRoute(mount, 'role', name);
     return pkiRoute(mount, 'new', only, name);
   };
-  return { one: 'role', path, uses, listPlace: pkiRoute(mount, 'roles'), place };
+  return { one: 'role', path, uses, listRoute: pkiRoute(mount, 'roles'), route: place };
 }
 
 export function sshRolesOf(mount: string): Collection {
@@ -210,8 +210,8 @@ export function sshRolesOf(mount: string): Collection {
     one: 'role',
     path: `${mount}roles/`,
     uses,
-    listPlace: sshRoute(mount),
-    place: (name) => sshRoleRoute(mount, name),
+    listRoute: sshRoute(mount),
+    route: (name) => sshRoleRoute(mount, name),
   };
 }
 
@@ -228,7 +228,7 @@ export function transitKeysOf(mount: string): Collection {
       ? keyRoute(mount, name)
       : keyUseRoute(mount, name, action);
   };
-  return { one: 'key', path, uses, listPlace: transitRoute(mount), place };
+  return { one: 'key', path, uses, listRoute: transitRoute(mount), route: place };
 }
 
 export function totpKeysOf(mount: string): Collection {
@@ -237,8 +237,8 @@ export function totpKeysOf(mount: string): Collection {
     one: 'key',
     path: `${mount}keys/`,
     uses,
-    listPlace: totpRoute(mount),
-    place: (name) => totpKeyRoute(mount, name),
+    listRoute: totpRoute(mount),
+    route: (name) => totpKeyRoute(mount, name),
   };
 }
 
@@ -256,7 +256,7 @@ export function entranceOf(acl: Json, mount: Mount): string | undefined {
   const own = collectionsOf(mount, acl).find(
     ({ path, uses, isNested }) => grantedNames(acl, [...uses, viewing(path)], isNested).length > 0,
   );
-  return own?.listPlace ?? usual;
+  return own?.listRoute ?? usual;
 }
 
 function reading(label: string, path: string): Use {

@@ -22,9 +22,9 @@ export default function EnableEngine() {
   const { path, choice } = typed.value;
   const version = /^kv-(\d)$/.exec(choice)?.[1];
   const type = version === undefined ? choice : 'kv';
-  const place = path.trim().replace(/\/+$/, '');
-  const wrong = checkPath(place);
-  const request = `sys/mounts/${place}`;
+  const mountPath = path.trim().replace(/\/+$/, '');
+  const wrong = checkPath(mountPath);
+  const request = `sys/mounts/${mountPath}`;
   const whyNot = useDenialReason(wrong === undefined ? [request] : []);
   return (
     <>
@@ -38,10 +38,14 @@ export default function EnableEngine() {
           fields={['description', 'local', 'config']}
           more={['config']}
           help={{ local: LOCAL_HELP }}
-          values={{ path: place, ...fieldsOf(type), ...(version !== undefined && { options: { version } }) }}
+          values={{
+            path: mountPath,
+            ...fieldsOf(type),
+            ...(version !== undefined && { options: { version } }),
+          }}
           why={wrong ?? whyNot(request, 'update', 'create')}
           submit="Enable engine"
-          onDone={() => go(mountType(type).contents?.(place) ?? mountRoute(place))}
+          onDone={() => go(mountType(type).contents?.(mountPath) ?? mountRoute(mountPath))}
           cancel={<ButtonLink to="/secrets">Cancel</ButtonLink>}
         >
           <RadioCards label="Type" {...bindField(typed, 'choice')} options={choices} />

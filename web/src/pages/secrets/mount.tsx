@@ -42,14 +42,14 @@ export default function MountSettings() {
 }
 
 function Settings({ mount }: { readonly mount: Mount }) {
-  const place = mount.path.replace(/\/$/, '');
-  const tunePath = `sys/mounts/${place}/tune`;
+  const bareMount = mount.path.replace(/\/$/, '');
+  const tunePath = `sys/mounts/${bareMount}/tune`;
   // Version 1 of KV has no settings of its own.
   const { declared } = useDeclared(mount.type === 'kv' && mount.version === 1 ? undefined : mount.type);
   const configs = declared?.settings ?? [];
   const whyNot = useDenialReason([
     tunePath,
-    `sys/mounts/${place}`,
+    `sys/mounts/${bareMount}`,
     ...configs.map(({ path }) => `${mount.path}${path}`),
   ]);
   return (
@@ -59,7 +59,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
         title="Engine"
         facts={mountFacts(mount)}
         endpoint={sysMountTune}
-        values={{ path: place }}
+        values={{ path: bareMount }}
         why={whyNot(tunePath, 'update')}
         form={(settings) => ({
           fields: [...TUNED, ...(mount.plugin ? PLUGIN_TUNED : [])],
@@ -81,7 +81,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
       <Leave
         mount={mount}
         whyNotTune={whyNot(tunePath, 'update')}
-        whyNotDisable={whyNot(`sys/mounts/${place}`, 'delete')}
+        whyNotDisable={whyNot(`sys/mounts/${bareMount}`, 'delete')}
       />
     </>
   );

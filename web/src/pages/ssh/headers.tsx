@@ -27,14 +27,14 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
 }
 
 export function RoleHeader({ mount, name }: { readonly mount: string; readonly name: string }) {
-  const place = sshRoleRoute(mount, name);
+  const route = sshRoleRoute(mount, name);
   const tabs: readonly Tab[] = [
     {
-      to: place,
+      to: route,
       label: 'Credentials',
       needs: sshRolesOf(mount).uses.map(({ path }) => ({ path: path + name, can: 'update' })),
     },
-    { to: `${place}/settings`, label: 'Settings', needs: [{ path: `${mount}roles/${name}`, can: 'read' }] },
+    { to: `${route}/settings`, label: 'Settings', needs: [{ path: `${mount}roles/${name}`, can: 'read' }] },
   ];
   return (
     <>

@@ -132,10 +132,10 @@ function LoginForm({
   const [paths, setPaths] = useState<Credentials>(() =>
     last === undefined ? {} : { [last.type]: last.mount.replace(/^auth\/|\/$/g, '') },
   );
-  const place = paths[type] ?? type;
+  const mountPath = paths[type] ?? type;
   const mount =
     method.mount ??
-    `auth/${place
+    `auth/${mountPath
       .trim()
       .replace(/^auth\//, '')
       .replace(/\/+$/, '')}/`;
@@ -224,7 +224,7 @@ function LoginForm({
       {type !== 'token' && method.mount === undefined && (
         <TextField
           label="Mount path"
-          value={place}
+          value={mountPath}
           onChange={(path) => setPaths((before) => ({ ...before, [type]: path }))}
           help="Where the auth method is mounted."
         />

@@ -29,8 +29,8 @@ export default function Roles() {
             one: 'role',
             path: 'auth/token/roles/',
             uses: [],
-            listPlace: '/tokens/roles',
-            place: roleRoute,
+            listRoute: '/tokens/roles',
+            route: roleRoute,
           }}
           empty={
             <Empty title="There is no role" action={create}>

@@ -25,10 +25,10 @@ import { RawStorage } from './raw-storage.ts';
 import { reconcile, retryRefused } from './reconcile.ts';
 import {
   excludedHere,
+  type ImportContext,
   type Item,
   isExcluded,
   isGuardedLogin,
-  type MountContext,
   type Section,
   type Sections,
 } from './section.ts';
@@ -107,16 +107,16 @@ type Rows = Map<string, TreeMap>;
 /** The source's system lease TTLs in seconds, where they are shorter than the target's. */
 type SystemTtls = { readonly default_lease_ttl?: number; readonly max_lease_ttl?: number };
 type Both = {
-  readonly sys: MountContext;
+  readonly sys: ImportContext;
   readonly table: Table;
   readonly old: Rows;
   readonly here: Rows;
   readonly ttls: SystemTtls;
 };
-type Mounted = { readonly place: MountContext; readonly sections: Sections };
+type Mounted = { readonly place: ImportContext; readonly sections: Sections };
 
 /** Imports the mounts, and returns those whose contents can be imported. */
-export async function importMounts(sys: MountContext): Promise<readonly Mounted[]> {
+export async function importMounts(sys: ImportContext): Promise<readonly Mounted[]> {
   const mounted: Mounted[][] = [];
   const ttls = await shorterTtls(sys);
   for (const table of TABLES) {
@@ -141,7 +141,7 @@ export async function importMounts(sys: MountContext): Promise<readonly Mounted[
 }
 
 /** The source's configuration file sets these TTLs. They are read from `sys/`, which cannot be tuned. */
-async function shorterTtls({ source, target, report, holds, ...run }: MountContext): Promise<SystemTtls> {
+async function shorterTtls({ source, target, report, holds, ...run }: ImportContext): Promise<SystemTtls> {
   const path = 'sys/mounts/sys/tune';
   if (isExcluded(run, path)) return {};
   const both = await report.attempt(path, async () => [await source.read(path), await target.read(path)]);

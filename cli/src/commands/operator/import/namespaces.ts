@@ -7,9 +7,9 @@ import { reconcile, retryRefused } from './reconcile.ts';
 import {
   excludedBelow,
   excludedHere,
+  type ImportContext,
   type Item,
   isExcluded,
-  type MountContext,
   type Run,
 } from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
@@ -17,7 +17,7 @@ import { ItemFailure, type Server } from './server.ts';
 const FOLDER = 'sys/namespaces/';
 
 /** Creates the child namespaces. Returns the names, with their slashes, of those whose contents can be imported. */
-export async function importNamespaces(sys: MountContext): Promise<readonly string[]> {
+export async function importNamespaces(sys: ImportContext): Promise<readonly string[]> {
   const { source, target, report } = sys;
   const found: string[] = [];
   const place = { ...sys, excluded: excludedHere(sys).flatMap((path) => [path, FOLDER + path]) };
@@ -109,7 +109,7 @@ async function mustContinue({ target, origin, isDry }: Run, parentOrigin: string
   if (known === undefined && !isDry) await journal.record([['origin', { ...BEGUN, source: origin }]]);
 }
 
-async function itemOf({ source, target }: MountContext, name: string): Promise<Item> {
+async function itemOf({ source, target }: ImportContext, name: string): Promise<Item> {
   const shown = mapOf(await source.read(FOLDER + name));
   if (shown.get('locked') === true)
     throw new ItemFailure(

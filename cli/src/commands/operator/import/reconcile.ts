@@ -10,13 +10,13 @@ import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
 import { inParallel } from './parallel.ts';
 import type { Change } from './report.ts';
-import { type Item, isExcluded, type MountContext, type Section } from './section.ts';
+import { type ImportContext, type Item, isExcluded, type Section } from './section.ts';
 import { Conflict, ItemFailure } from './server.ts';
 
 /** Items whose entries go into the journal together. */
 const BATCH_MAX = 128;
 
-type Work = { readonly place: MountContext; readonly section: Section; readonly journal: Journal };
+type Work = { readonly place: ImportContext; readonly section: Section; readonly journal: Journal };
 
 /** Without an item it is a deletion. */
 type Step = {
@@ -29,7 +29,7 @@ type Step = {
 /** A step that the target refused. It may succeed once another item has been imported, or has released its name. */
 export type Refused = Step & { readonly work: Work; readonly reason: string };
 
-export async function reconcile(context: MountContext, section: Section): Promise<readonly Refused[]> {
+export async function reconcile(context: ImportContext, section: Section): Promise<readonly Refused[]> {
   const path = context.mount + section.folder;
   const whole = context.mount + (section.folder || (section.kind ?? ''));
   if (isExcluded(context, whole)) return [];

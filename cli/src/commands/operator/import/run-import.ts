@@ -21,7 +21,7 @@ import { quotas, reportCredentials, reportUnsupported, settingsOf } from './part
 import { storageOf } from './raw-storage.ts';
 import { type Refused, reconcile, retryRefused } from './reconcile.ts';
 import { Report } from './report.ts';
-import { isExcluded, type MountContext, type Options, type Run, type Sections } from './section.ts';
+import { type ImportContext, isExcluded, type Options, type Run, type Sections } from './section.ts';
 import { ItemFailure, Server } from './server.ts';
 
 /** Only Holdfast serves this path. */
@@ -78,7 +78,7 @@ export async function runImport(
   return report.print();
 }
 
-function builtIn(run: Run, mount: string): MountContext {
+function builtIn(run: Run, mount: string): ImportContext {
   return { ...run, mount, uuid: run.isPlanned ? undefined : mount, raw: undefined };
 }
 
@@ -103,7 +103,7 @@ async function importTree(run: Run): Promise<void> {
     });
 }
 
-async function importSections(context: MountContext, sections: Sections): Promise<void> {
+async function importSections(context: ImportContext, sections: Sections): Promise<void> {
   if (isExcluded(context, context.mount)) return;
   const refused: (readonly Refused[])[] = [];
   await context.report.attempt(context.mount, async () => {

@@ -53,7 +53,7 @@ export type Guard = {
 };
 
 /** The context of a mount that is being imported. */
-export type MountContext = Run & {
+export type ImportContext = Run & {
   /** Its path on both servers, with a trailing slash. */
   readonly mount: string;
   /** The UUID of the target's mount, to which its journal belongs. Undefined where a dry run has not created it. */
@@ -91,7 +91,7 @@ export type Section = {
 };
 
 /** The sections of a mount, each after those that it refers to. */
-export type Sections = (context: MountContext) => Iterable<Section> | AsyncIterable<Section>;
+export type Sections = (context: ImportContext) => Iterable<Section> | AsyncIterable<Section>;
 
 export function isGuardedLogin({ guards }: Run, mount: string): boolean {
   return guards.some(({ logins }) => logins.some((login) => login.mount === mount));

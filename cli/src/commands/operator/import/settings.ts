@@ -3,7 +3,7 @@ import type { Endpoint } from '@holdfast/api';
 import { importedSettings, isSet } from '@holdfast/api/import-rule';
 import { numberOf, type TreeMap } from '../../../output/tree.ts';
 import { plus } from './fields.ts';
-import { type Item, isExcluded, type MountContext, type Section } from './section.ts';
+import { type ImportContext, type Item, isExcluded, type Section } from './section.ts';
 import { ItemFailure } from './server.ts';
 
 /** Turns a read response into a write request. Undefined skips the item. */
@@ -16,7 +16,7 @@ export const ROTATED_TWICE =
 export const HIDDEN = 'left-at-the-old-server';
 
 /** Returns the section for the items of an endpoint such as `roles/{name}`. */
-export function namedSection(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Section {
+export function namedSection(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const folder = endpoint.path.replace(/\{.*/, '');
   return {
     folder,
@@ -26,7 +26,7 @@ export function namedSection(context: MountContext, endpoint: Endpoint, adapt?: 
 }
 
 /** Returns the section for the single item of an endpoint such as `config`. */
-export function singleSection(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Section {
+export function singleSection(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const { path } = endpoint;
   return {
     folder: '',
@@ -47,7 +47,7 @@ export function restricting(section: Section): Section {
  * Returns the section for a setting that refers to other items. The target changes it as those are created and deleted, so a
  * change is never a conflict.
  */
-export function referenceSection(context: MountContext, endpoint: Endpoint, field: string): Section {
+export function referenceSection(context: ImportContext, endpoint: Endpoint, field: string): Section {
   const { path } = endpoint;
   return {
     ...singleSection(context, endpoint),
@@ -58,7 +58,7 @@ export function referenceSection(context: MountContext, endpoint: Endpoint, fiel
 
 /** Reads an item that the source has listed. It may have been deleted since. */
 export async function readListed(
-  { source, report, mount }: MountContext,
+  { source, report, mount }: ImportContext,
   path: string,
 ): Promise<TreeMap | undefined> {
   return (
@@ -68,7 +68,7 @@ export async function readListed(
 }
 
 /** Reports every item of a folder as not imported, because the target does not support them. */
-export async function leaveAll(context: MountContext, folder: string, reason: string): Promise<void> {
+export async function leaveAll(context: ImportContext, folder: string, reason: string): Promise<void> {
   const { source, report, mount } = context;
   const path = mount + folder;
   if (isExcluded(context, path)) return;
@@ -78,7 +78,7 @@ export async function leaveAll(context: MountContext, folder: string, reason: st
 
 /** The fields that `endpoint` takes. Throws ItemFailure for a setting that it lacks, unless that is known to restrict nothing. */
 export function bodyOf(
-  { report, holds }: MountContext,
+  { report, holds }: ImportContext,
   endpoint: Endpoint,
   path: string,
   data: TreeMap,
@@ -92,7 +92,7 @@ export function bodyOf(
 
 /** A write refuses a period above the maximum TTL of its auth method, which may have been lowered since. The source caps it there. */
 export async function withCappedPeriod(
-  { source, report, mount }: MountContext,
+  { source, report, mount }: ImportContext,
   role: TreeMap,
   name: string,
 ): Promise<TreeMap> {
@@ -112,12 +112,12 @@ export async function withCappedPeriod(
 }
 
 /** Throws as `bodyOf`. */
-export function checkSettings(context: MountContext, endpoint: Endpoint, path: string, data: TreeMap): void {
+export function checkSettings(context: ImportContext, endpoint: Endpoint, path: string, data: TreeMap): void {
   bodyOf(context, endpoint, path, data);
 }
 
 async function itemOf(
-  context: MountContext,
+  context: ImportContext,
   endpoint: Endpoint,
   folder: string,
   name: string,

@@ -6,19 +6,19 @@ import { numberOf, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { bodyOf, namedSection, readListed, withCappedPeriod } from '../settings.ts';
 
 const NS_PER_S = 1e9;
 
-export async function* approle(context: MountContext): AsyncIterable<Section> {
+export async function* approle(context: ImportContext): AsyncIterable<Section> {
   const roles = namedSection(context, approleRole);
   yield { ...roles, load: (name) => roleOf(context, name) };
   if (context.raw === undefined) return;
   for (const role of await roles.names()) yield secretIds(context, context.raw, role);
 }
 
-async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const { source, target, report } = context;
   const path = `${context.mount}role/${name}`;
   const role = await readListed(context, `role/${name}`);
@@ -40,7 +40,7 @@ async function roleOf(context: MountContext, name: string): Promise<Item | undef
 }
 
 /** The secret IDs of a role, named by their accessors. */
-function secretIds({ target, mount }: MountContext, raw: RawStorage, role: string): Section {
+function secretIds({ target, mount }: ImportContext, raw: RawStorage, role: string): Section {
   const folder = `role/${role}/secret-id-accessor/`;
   const found = new Map<string, TreeMap>();
   return {

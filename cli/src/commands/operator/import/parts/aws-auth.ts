@@ -11,13 +11,13 @@ import {
 import { sysImportAwsInstance, sysImportAwsRole } from '@holdfast/api/endpoints/sys-import';
 import { pick, plus } from '../fields.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 const ACCESS_LIST = 'identity-accesslist/';
 const RAW_DENY_LIST = 'blacklist/roletag/';
 
-export function* awsAuth(context: MountContext): Iterable<Section> {
+export function* awsAuth(context: ImportContext): Iterable<Section> {
   const { source, raw, report, mount } = context;
   yield restricting(
     singleSection(context, awsAuthClient, async (config) => {
@@ -47,7 +47,7 @@ export function* awsAuth(context: MountContext): Iterable<Section> {
   yield { ...namedSection(context, awsAuthRole), load: (name) => roleOf(context, name) };
 }
 
-async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const { target, raw, report, mount } = context;
   const path = `${mount}role/${name}`;
   const role = await readListed(context, `role/${name}`);
@@ -59,7 +59,7 @@ async function roleOf(context: MountContext, name: string): Promise<Item | undef
   return { content, write: () => target.write('sys/import/aws-role', body) };
 }
 
-function accessList(context: MountContext): Section {
+function accessList(context: ImportContext): Section {
   const { source, target, mount } = context;
   // Logins and renewals change the times on both servers.
   const lasting = ['client_nonce', 'disallow_reauthentication', 'pending_time'];
@@ -80,7 +80,7 @@ function accessList(context: MountContext): Section {
 }
 
 /** Named by their tags in base64url, because a tag may contain slashes. */
-function denyList({ source, target, mount }: MountContext, raw: RawStorage): Section {
+function denyList({ source, target, mount }: ImportContext, raw: RawStorage): Section {
   const folder = 'roletag-denylist/';
   return {
     folder,

@@ -2,14 +2,14 @@
 import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast/api/endpoints/aws';
 import type { TreeMap } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 /** How Vault shows a role with the deprecated `policy`. */
 const LEGACY_TYPES = 'iam_user,federation_token';
 
 /** Without its root configuration a role would use this server's own credentials. */
-export function* aws(context: MountContext): Iterable<Section> {
+export function* aws(context: ImportContext): Iterable<Section> {
   yield restricting(singleSection(context, awsRootConfig, (shown) => rootOf(context, shown)));
   yield restricting(singleSection(context, awsLeaseConfig));
   yield { ...namedSection(context, awsRole), load: (name) => roleOf(context, name) };
@@ -27,7 +27,7 @@ export function* aws(context: MountContext): Iterable<Section> {
 }
 
 /** A rotation on either server would lock the other one out. */
-async function rootOf({ raw, report, mount }: MountContext, shown: TreeMap): Promise<TreeMap> {
+async function rootOf({ raw, report, mount }: ImportContext, shown: TreeMap): Promise<TreeMap> {
   const path = `${mount}config/root`;
   const isScheduled = Boolean(shown.get('rotation_period') || shown.get('rotation_schedule'));
   if (isScheduled)
@@ -45,7 +45,7 @@ async function rootOf({ raw, report, mount }: MountContext, shown: TreeMap): Pro
   });
 }
 
-async function roleOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const path = `${context.mount}roles/${name}`;
   const content = await readListed(context, `roles/${name}`);
   if (content === undefined) return undefined;

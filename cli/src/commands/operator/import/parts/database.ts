@@ -9,10 +9,10 @@ import { detailsInUse } from '@holdfast/api/import-database';
 import { howToInstall } from '@holdfast/api/known-plugins';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { bodyOf, HIDDEN, namedSection, ROTATED_TWICE, readListed } from '../settings.ts';
 
-export function* database(context: MountContext): Iterable<Section> {
+export function* database(context: ImportContext): Iterable<Section> {
   const lacking = new Set<string>();
   yield {
     ...namedSection(context, databaseConnection),
@@ -29,7 +29,7 @@ export function* database(context: MountContext): Iterable<Section> {
 
 /** Adds a connection of an unknown plugin to `lacking`. */
 async function connectionOf(
-  context: MountContext,
+  context: ImportContext,
   name: string,
   lacking: Set<string>,
 ): Promise<Item | undefined> {
@@ -80,7 +80,7 @@ async function connectionOf(
 }
 
 async function staticRoleOf(
-  context: MountContext,
+  context: ImportContext,
   name: string,
   lacking: ReadonlySet<string>,
 ): Promise<Item | undefined> {

@@ -1,14 +1,14 @@
 /** The github auth method. */
 import { githubConfig } from '@holdfast/api/endpoints/github';
 import { textOf } from '../../../../output/tree.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { readListed, restricting, singleSection } from '../settings.ts';
 
 /**
  * The configuration is imported last: a member could otherwise log in without its mappings, and so without the denials in their
  * policies.
  */
-export function* github(context: MountContext): Iterable<Section> {
+export function* github(context: ImportContext): Iterable<Section> {
   for (const folder of ['map/teams/', 'map/users/']) {
     yield restricting({
       folder,
@@ -20,7 +20,7 @@ export function* github(context: MountContext): Iterable<Section> {
 }
 
 /** Vault stores every field of a write, and uses only `value`. */
-async function mappingOf(context: MountContext, folder: string, name: string): Promise<Item | undefined> {
+async function mappingOf(context: ImportContext, folder: string, name: string): Promise<Item | undefined> {
   const mapping = await readListed(context, folder + name);
   if (mapping === undefined) return undefined;
   const value = textOf(mapping.get('value'));

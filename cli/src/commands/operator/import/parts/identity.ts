@@ -4,7 +4,7 @@ import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import { pick, plus, without } from '../fields.ts';
-import type { MountContext, Section } from '../section.ts';
+import type { ImportContext, Section } from '../section.ts';
 import { checkSettings, namedSection, readListed, singleSection } from '../settings.ts';
 import { mfa } from './mfa.ts';
 import { deploymentIssuer, oidcProvider } from './oidc-provider.ts';
@@ -19,7 +19,7 @@ const DERIVED = [
   'namespace_id',
 ];
 
-export function* identity(context: MountContext): Iterable<Section> {
+export function* identity(context: ImportContext): Iterable<Section> {
   yield members(context, 'entity/id/', sysImportEntity);
   yield members(context, 'group/id/', sysImportGroup);
   yield* mfa(context);
@@ -37,7 +37,7 @@ export function* identity(context: MountContext): Iterable<Section> {
   yield* oidcProvider(context);
 }
 
-function members(context: MountContext, folder: string, endpoint: Endpoint): Section {
+function members(context: ImportContext, folder: string, endpoint: Endpoint): Section {
   const { source, target, mount } = context;
   return {
     folder,

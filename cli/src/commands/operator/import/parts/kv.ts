@@ -6,7 +6,7 @@ import { compactJson } from '../../../../output/json.ts';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
-import { type Item, isExcluded, type MountContext, type Section } from '../section.ts';
+import { type ImportContext, type Item, isExcluded, type Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
 import { readListed, restricting, singleSection } from '../settings.ts';
 
@@ -14,7 +14,7 @@ import { readListed, restricting, singleSection } from '../settings.ts';
 const REQUEST_LENGTH_MAX = 256 * 1024;
 const REQUEST_VERSIONS_MAX = 256;
 
-export function* kvVersion1(context: MountContext): Iterable<Section> {
+export function* kvVersion1(context: ImportContext): Iterable<Section> {
   yield {
     folder: '',
     names: () => pathsBelow(context, context.mount),
@@ -25,7 +25,7 @@ export function* kvVersion1(context: MountContext): Iterable<Section> {
   };
 }
 
-export function* kvVersion2(context: MountContext): Iterable<Section> {
+export function* kvVersion2(context: ImportContext): Iterable<Section> {
   yield restricting(singleSection(context, kvV2Config));
   yield {
     folder: 'metadata/',
@@ -35,7 +35,7 @@ export function* kvVersion2(context: MountContext): Iterable<Section> {
 }
 
 /** Lists all paths below `root`. It fails if any folder does, because a partial list would make the other paths look deleted. */
-async function pathsBelow(context: MountContext, root: string): Promise<readonly string[]> {
+async function pathsBelow(context: ImportContext, root: string): Promise<readonly string[]> {
   const paths: string[] = [];
   const list = async (folder: string): Promise<readonly string[]> => {
     const names = await context.source.list(root + folder).catch((error: unknown) => {
@@ -56,7 +56,7 @@ async function pathsBelow(context: MountContext, root: string): Promise<readonly
 }
 
 /** The metadata changes with every write, so a later run reads the data of changed secrets only. */
-async function secretOf(context: MountContext, path: string): Promise<Item | undefined> {
+async function secretOf(context: ImportContext, path: string): Promise<Item | undefined> {
   const metadata = await readListed(context, `metadata/${path}`);
   if (metadata === undefined) return undefined;
   const kept = [...mapOf(metadata.get('versions'))].filter(
@@ -77,7 +77,7 @@ async function secretOf(context: MountContext, path: string): Promise<Item | und
 }
 
 async function send(
-  context: MountContext,
+  context: ImportContext,
   path: string,
   metadata: TreeMap,
   numbers: readonly string[],
@@ -100,7 +100,7 @@ async function send(
 }
 
 async function documentOf(
-  { source, mount, raw }: MountContext,
+  { source, mount, raw }: ImportContext,
   path: string,
   version: string,
   metadata: TreeMap,

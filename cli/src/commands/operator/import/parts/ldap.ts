@@ -4,7 +4,7 @@ import { ldapConfig, ldapLibrary, ldapRole, ldapStaticRole } from '@holdfast/api
 import { ldapAuthConfig, ldapAuthGroup, ldapAuthUser } from '@holdfast/api/endpoints/ldap-auth';
 import { mapOf, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
-import { type Item, isGuardedLogin, type MountContext, type Section } from '../section.ts';
+import { type ImportContext, type Item, isGuardedLogin, type Section } from '../section.ts';
 import {
   type Adapt,
   bodyOf,
@@ -23,7 +23,7 @@ const LENT_TWICE =
  * The configuration is imported last: a user could otherwise log in without its mappings, and so without the denials in their
  * policies.
  */
-export async function* ldapAuth(context: MountContext): AsyncIterable<Section> {
+export async function* ldapAuth(context: ImportContext): AsyncIterable<Section> {
   // Whether names are lowercased decides how the mappings are stored. No login works with this setting alone.
   const config = await context.report.attempt(`${context.mount}config`, () =>
     context.source.read(`${context.mount}config`),
@@ -41,7 +41,7 @@ export async function* ldapAuth(context: MountContext): AsyncIterable<Section> {
   yield configOf(context, ldapAuthConfig);
 }
 
-export function* ldap(context: MountContext): Iterable<Section> {
+export function* ldap(context: ImportContext): Iterable<Section> {
   const { source, report, mount } = context;
   yield configOf(context, ldapConfig);
   yield inFolders(context, ldapRole);
@@ -56,7 +56,7 @@ export function* ldap(context: MountContext): Iterable<Section> {
   });
 }
 
-function inFolders(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Section {
+function inFolders(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const section = namedSection(context, endpoint, adapt);
   async function below(folder: string): Promise<readonly string[]> {
     const names: string[] = [];
@@ -67,11 +67,11 @@ function inFolders(context: MountContext, endpoint: Endpoint, adapt?: Adapt): Se
   return { ...section, names: () => below('') };
 }
 
-function configOf(context: MountContext, endpoint: Endpoint): Section {
+function configOf(context: ImportContext, endpoint: Endpoint): Section {
   return { ...singleSection(context, endpoint), load: () => configItem(context, endpoint) };
 }
 
-async function configItem(context: MountContext, endpoint: Endpoint): Promise<Item | undefined> {
+async function configItem(context: ImportContext, endpoint: Endpoint): Promise<Item | undefined> {
   const { target, report, raw } = context;
   const path = `${context.mount}config`;
   const shown = await readListed(context, 'config');

@@ -4,7 +4,7 @@ import { pem } from '@holdfast/api/pem';
 import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Tree } from '../../../../output/tree.ts';
-import type { MountContext, Sections } from '../section.ts';
+import type { ImportContext, Sections } from '../section.ts';
 import { jwt, kubernetes } from './logins.ts';
 
 const [FIRST, SECOND] = [pem('PUBLIC KEY', 'AAAA'), pem('PUBLIC KEY', 'BBBB')];
@@ -14,7 +14,7 @@ async function imported(sections: Sections, answers: Record<string, object>, sto
   const tree = (value: object = {}) => parseBody(JSON.stringify(value));
   const read = async (path: string) => tree(answers[path]);
   const notes: string[] = [];
-  const place: MountContext = Object({
+  const place: ImportContext = Object({
     mount: '',
     source: { read, visible: read },
     target: { write: async (_path: string, body: Tree) => JSON.parse(compactJson(body)) },

@@ -9,7 +9,7 @@ import { firstKeys } from '@holdfast/api/import-ignored';
 import { NEEDS_OID, NO_CEL } from '@holdfast/api/import-rule';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
 import { pick, plus } from '../fields.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import {
   bodyOf,
   HIDDEN,
@@ -22,7 +22,7 @@ import {
 } from '../settings.ts';
 import { isSourceHoldfast } from './policies.ts';
 
-export function* token(context: MountContext): Iterable<Section> {
+export function* token(context: ImportContext): Iterable<Section> {
   // A read omits these while they are empty, and a write without them keeps the previous values.
   yield namedSection(
     context,
@@ -31,11 +31,11 @@ export function* token(context: MountContext): Iterable<Section> {
   );
 }
 
-export function* userpass(context: MountContext): Iterable<Section> {
+export function* userpass(context: ImportContext): Iterable<Section> {
   yield { ...namedSection(context, userpassUser), load: (name) => userOf(context, name) };
 }
 
-export async function* jwt(context: MountContext): AsyncIterable<Section> {
+export async function* jwt(context: ImportContext): AsyncIterable<Section> {
   const { raw, report, mount } = context;
   yield singleSection(context, jwtConfig, async (shown) => {
     const config = await withTrustedKeys(context, shown, 'jwt_validation_pubkeys');
@@ -65,7 +65,7 @@ export async function* jwt(context: MountContext): AsyncIterable<Section> {
   await leaveAll(context, 'cel/role/', NO_CEL);
 }
 
-export function* kubernetes(context: MountContext): Iterable<Section> {
+export function* kubernetes(context: ImportContext): Iterable<Section> {
   const { raw, report, mount } = context;
   yield singleSection(context, kubernetesConfig, async (shown) => {
     const config = await withTrustedKeys(context, shown, 'pem_keys');
@@ -82,7 +82,7 @@ export function* kubernetes(context: MountContext): Iterable<Section> {
   );
 }
 
-export function* cert(context: MountContext): Iterable<Section> {
+export function* cert(context: ImportContext): Iterable<Section> {
   // A size of 0 means unset, and no write accepts it.
   yield restricting(
     singleSection(context, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0))),
@@ -95,7 +95,7 @@ export function* cert(context: MountContext): Iterable<Section> {
 }
 
 /** Returns `config` with only those public keys in `field` that the source trusts. */
-async function withTrustedKeys(context: MountContext, config: TreeMap, field: string): Promise<TreeMap> {
+async function withTrustedKeys(context: ImportContext, config: TreeMap, field: string): Promise<TreeMap> {
   const notes: string[] = [];
   const keys = firstKeys(field, textsOf(config.get(field)), (text) => notes.push(text));
   if (notes.length === 0 || (await isSourceHoldfast(context))) return config;
@@ -104,7 +104,7 @@ async function withTrustedKeys(context: MountContext, config: TreeMap, field: st
 }
 
 /** The source stores the URL of a CRL, or else only its serial numbers. */
-async function revocationListOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function revocationListOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const { target, mount } = context;
   const list = await readListed(context, `crls/${name}`);
   if (list === undefined) return undefined;
@@ -117,7 +117,7 @@ async function revocationListOf(context: MountContext, name: string): Promise<It
   };
 }
 
-async function userOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function userOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const path = `${context.mount}users/${name}`;
   const user = await readListed(context, `users/${name}`);
   if (user === undefined) return undefined;

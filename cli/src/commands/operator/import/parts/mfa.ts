@@ -9,7 +9,7 @@ import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../../out
 import { without } from '../fields.ts';
 import { checkEnforcement } from '../operators.ts';
 import { RawStorage } from '../raw-storage.ts';
-import { isExcluded, type MountContext, type Section } from '../section.ts';
+import { type ImportContext, isExcluded, type Section } from '../section.ts';
 import { depthOf, ItemFailure } from '../server.ts';
 import { type Adapt, bodyOf, readListed } from '../settings.ts';
 import { enrollments } from './mfa-enrollments.ts';
@@ -18,7 +18,7 @@ const METHODS = 'mfa/method/totp/';
 /** No server serves this path. It only names the secrets in reports and for -exclude. */
 const SECRETS = 'mfa/secret/';
 
-export function* mfa(context: MountContext): Iterable<Section> {
+export function* mfa(context: ImportContext): Iterable<Section> {
   yield totpMethods(context);
   if (context.readsRaw) yield secrets(context);
   yield withIds(context, 'mfa/login-enforcement/', sysImportMfaEnforcement, (shown, name) =>
@@ -26,7 +26,7 @@ export function* mfa(context: MountContext): Iterable<Section> {
   );
 }
 
-function withIds(context: MountContext, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
+function withIds(context: ImportContext, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
   const { source, target, mount } = context;
   return {
     folder,
@@ -42,7 +42,7 @@ function withIds(context: MountContext, folder: string, endpoint: Endpoint, adap
 }
 
 /** A namespace also lists the methods of its ancestors. It gets a copy only of those that it does not inherit here. */
-function totpMethods(context: MountContext): Section {
+function totpMethods(context: ImportContext): Section {
   const { target, mount } = context;
   const section = withIds(context, METHODS, sysImportMfaMethod, (shown, id) => method(context, shown, id));
   const read = (id: string) => target.read(mount + METHODS + id);
@@ -65,7 +65,7 @@ function totpMethods(context: MountContext): Section {
 }
 
 /** For a user whose secret is not imported, self-enrollment would make the password enough. */
-function method(context: MountContext, shown: TreeMap, id: string): TreeMap {
+function method(context: ImportContext, shown: TreeMap, id: string): TreeMap {
   const settings = new Map([...shown, ['method_name', textOf(shown.get('name'))]]);
   if (context.readsRaw) return settings;
   const enrolls = shown.get('enable_self_enrollment') === true;
@@ -77,7 +77,7 @@ function method(context: MountContext, shown: TreeMap, id: string): TreeMap {
 }
 
 async function enforcement(
-  context: MountContext,
+  context: ImportContext,
   shown: TreeMap,
   name: string,
 ): Promise<TreeMap | undefined> {
@@ -115,7 +115,7 @@ async function enforcement(
 }
 
 /** An entity may also be enrolled in the methods of its namespace's ancestors. */
-async function usableMethods({ source, mount }: MountContext): Promise<readonly string[]> {
+async function usableMethods({ source, mount }: ImportContext): Promise<readonly string[]> {
   const ids = new Set<string>();
   let server = source.root();
   for (const name of ['', ...(source.namespace.match(/[^/]+\//g) ?? [])]) {
@@ -126,7 +126,7 @@ async function usableMethods({ source, mount }: MountContext): Promise<readonly 
 }
 
 /** Each is named `<entity>/<method>`. */
-function secrets(context: MountContext): Section {
+function secrets(context: ImportContext): Section {
   const { source, target, report, mount, storage = '' } = context;
   const keys = new RawStorage(source, `${storage}sys/mfa/totpkeys/`);
   const enrolled = new Map<string, TreeMap>();

@@ -7,10 +7,10 @@ import {
 import { sysImportOidcClient } from '@holdfast/api/endpoints/sys-import';
 import { textOf } from '../../../../output/tree.ts';
 import { plus } from '../fields.ts';
-import type { MountContext, Section } from '../section.ts';
+import type { ImportContext, Section } from '../section.ts';
 import { bodyOf, namedSection, readListed } from '../settings.ts';
 
-export function* oidcProvider(context: MountContext): Iterable<Section> {
+export function* oidcProvider(context: ImportContext): Iterable<Section> {
   const assignments = namedSection(context, identityOidcAssignment);
   yield {
     ...assignments,
@@ -22,11 +22,11 @@ export function* oidcProvider(context: MountContext): Iterable<Section> {
 }
 
 /** The public address of a generated deployment, which survives a failover. Elsewhere '', which stands for the api_addr. */
-export async function deploymentIssuer({ holds, target, mount }: MountContext): Promise<string> {
+export async function deploymentIssuer({ holds, target, mount }: ImportContext): Promise<string> {
   return holds.operators ? textOf((await target.read(`${mount}oidc/config`))?.get('issuer')) : '';
 }
 
-function clients(context: MountContext): Section {
+function clients(context: ImportContext): Section {
   const { source, target, mount, report } = context;
   const folder = 'oidc/client/';
   return {
@@ -50,7 +50,7 @@ function clients(context: MountContext): Section {
  * A read shows the whole issuer URL, whether or not somebody has set its address. The source's own address becomes this
  * server's; any other is kept.
  */
-function providers(context: MountContext): Section {
+function providers(context: ImportContext): Section {
   const section = namedSection(context, identityOidcProvider, async (provider, name) => {
     const address = addressOf(textOf(provider.get('issuer')));
     const isOwn = address === '' || address === (await sourceAddress(context));
@@ -65,7 +65,7 @@ function providers(context: MountContext): Section {
 }
 
 /** The api_addr of the source. Identity tokens show it unless they have an issuer of their own. */
-async function sourceAddress({ source, mount }: MountContext): Promise<string> {
+async function sourceAddress({ source, mount }: ImportContext): Promise<string> {
   const hasIssuer = textOf((await source.read(`${mount}oidc/config`))?.get('issuer')) !== '';
   return addressOf(
     textOf(

@@ -13,7 +13,7 @@ import { pkiConfigAutoTidy, pkiConfigCrl } from '@holdfast/api/endpoints/pki-rev
 import { NO_CEL } from '@holdfast/api/import-rule';
 import { numberOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
 import { bodyOf, leaveAll, namedSection, readListed, referenceSection, singleSection } from '../settings.ts';
 
@@ -22,7 +22,7 @@ const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation
 /** The OID of the extension "CRL number" in DER, and the tag of its value. */
 const CRL_NUMBER = '0603551d1404';
 
-export async function* pki(context: MountContext): AsyncIterable<Section> {
+export async function* pki(context: ImportContext): AsyncIterable<Section> {
   const { source, target, report, mount } = context;
   for (const endpoint of [...pkiConfigCluster, ...pkiConfigUrls, ...pkiConfigCrl])
     yield singleSection(context, endpoint);
@@ -71,7 +71,7 @@ export async function* pki(context: MountContext): AsyncIterable<Section> {
   }
 }
 
-async function keyOf(context: MountContext, id: string): Promise<Item | undefined> {
+async function keyOf(context: ImportContext, id: string): Promise<Item | undefined> {
   const { target, report, mount, raw } = context;
   const path = `${mount}key/${id}`;
   const shown = await readListed(context, `key/${id}`);
@@ -96,7 +96,7 @@ async function keyOf(context: MountContext, id: string): Promise<Item | undefine
   return { content, write: () => target.write('sys/import/pki-key', plus(content, { mount, id })) };
 }
 
-async function issuerOf(context: MountContext, id: string): Promise<Item | undefined> {
+async function issuerOf(context: ImportContext, id: string): Promise<Item | undefined> {
   const { target, mount } = context;
   const issuer = await readListed(context, `issuer/${id}`);
   if (issuer === undefined) return undefined;
@@ -131,7 +131,7 @@ async function issuerOf(context: MountContext, id: string): Promise<Item | undef
  * Returns the source's CRL number, because relying parties treat a CRL with a lower number as outdated. Complete and delta CRLs
  * share their numbers.
  */
-async function crlNumber({ source, mount }: MountContext, id: string): Promise<number> {
+async function crlNumber({ source, mount }: ImportContext, id: string): Promise<number> {
   let highest = 0;
   for (const path of ['crl', 'crl/delta']) {
     const pem = textOf((await source.read(`${mount}issuer/${id}/${path}`))?.get('crl'));
@@ -147,7 +147,7 @@ async function crlNumber({ source, mount }: MountContext, id: string): Promise<n
   return highest;
 }
 
-function certificates(context: MountContext): Section {
+function certificates(context: ImportContext): Section {
   const { source, target, mount } = context;
   return {
     folder: 'cert/',
@@ -174,7 +174,7 @@ function certificates(context: MountContext): Section {
 }
 
 /** After all issuers, so that the CRL of each parent gets them. */
-function revokedIssuers({ source, target, mount }: MountContext, ids: readonly string[]): Section {
+function revokedIssuers({ source, target, mount }: ImportContext, ids: readonly string[]): Section {
   return {
     folder: 'issuer/',
     kind: 'revoked',

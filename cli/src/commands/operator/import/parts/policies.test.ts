@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Tree } from '../../../../output/tree.ts';
-import type { MountContext } from '../section.ts';
+import type { ImportContext } from '../section.ts';
 import { policies } from './policies.ts';
 
 type Answers = Record<string, object>;
@@ -19,7 +19,7 @@ function server(answers: Answers) {
 
 /** What an import without sudo on its source writes to the policy. */
 async function imported(source: Answers, target: Answers = {}) {
-  const place: MountContext = Object({
+  const place: ImportContext = Object({
     mount: 'sys/',
     source: server({ 'sys/policies/acl/app': POLICY, ...source }),
     target: server(target),

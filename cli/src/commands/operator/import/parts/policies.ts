@@ -7,7 +7,7 @@ import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts
 import { plus, without } from '../fields.ts';
 import { checkDefaultPolicy } from '../operators.ts';
 import { ACL } from '../policy-rules.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { ItemFailure, type Server } from '../server.ts';
 import { bodyOf, namedSection, readListed } from '../settings.ts';
 
@@ -19,7 +19,7 @@ const REVISION = ['modified', 'version'];
 /** Every node then answers 200. */
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
 
-export function* policies(context: MountContext): Iterable<Section> {
+export function* policies(context: ImportContext): Iterable<Section> {
   let ofSource: Promise<PolicySemantics | undefined> | undefined;
   yield {
     folder: FOLDER,
@@ -50,7 +50,7 @@ export function* policies(context: MountContext): Iterable<Section> {
 
 /** The semantics are no part of `content`, so a policy that an older version imported stays as it is until the source changes it. */
 async function itemOf(
-  context: MountContext,
+  context: ImportContext,
   name: string,
   content: TreeMap,
   semantics: PolicySemantics,
@@ -95,7 +95,7 @@ function chosen(policy: TreeMap): TreeMap {
 }
 
 /** Unlike `fromHoldfast`, also for release 0.1.0 and for a token without sudo. */
-export async function isSourceHoldfast({ fromHoldfast, source }: MountContext): Promise<boolean> {
+export async function isSourceHoldfast({ fromHoldfast, source }: ImportContext): Promise<boolean> {
   return (
     fromHoldfast ||
     (await source.visible(`${ACL}default`)).has('closed') ||

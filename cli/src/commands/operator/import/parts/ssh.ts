@@ -2,13 +2,13 @@
 import { randomUUID } from 'node:crypto';
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
 import type { Tree } from '../../../../output/tree.ts';
-import type { MountContext, Section } from '../section.ts';
+import type { ImportContext, Section } from '../section.ts';
 import { namedSection, readListed, referenceSection, singleSection } from '../settings.ts';
 
 const HIDDEN_KEY =
   'the private key is not readable, so the CA cannot sign here; write your copy to issuers/import, or use -source-raw';
 
-export async function* ssh(context: MountContext): AsyncIterable<Section> {
+export async function* ssh(context: ImportContext): AsyncIterable<Section> {
   yield namedSection(context, sshRole);
   yield referenceSection(context, sshZeroAddress, 'roles');
   const ids = await context.source.list(`${context.mount}issuers`);
@@ -16,7 +16,7 @@ export async function* ssh(context: MountContext): AsyncIterable<Section> {
   yield ids.length > 0 ? referenceSection(context, sshConfigIssuers, 'default') : caSection(context);
 }
 
-function issuers(context: MountContext, ids: readonly string[]): Section {
+function issuers(context: ImportContext, ids: readonly string[]): Section {
   const { target, mount } = context;
   return {
     folder: 'issuer/',
@@ -30,7 +30,7 @@ function issuers(context: MountContext, ids: readonly string[]): Section {
   };
 }
 
-function caSection(context: MountContext): Section {
+function caSection(context: ImportContext): Section {
   const { target, mount } = context;
   return {
     ...singleSection(context, sshConfigCa),
@@ -53,7 +53,7 @@ function caSection(context: MountContext): Section {
 
 /** Reads a key pair. The private key is the field `field` of the storage entry `entry`. */
 async function keyAt(
-  context: MountContext,
+  context: ImportContext,
   path: string,
   entry: string,
   field: string,

@@ -4,7 +4,7 @@ import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
 import { mapOf, type TreeMap } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
-import { isExcluded, type MountContext, type Run, type Section, type Sections } from '../section.ts';
+import { type ImportContext, isExcluded, type Run, type Section, type Sections } from '../section.ts';
 import type { Server } from '../server.ts';
 import { namedSection, singleSection } from '../settings.ts';
 
@@ -31,7 +31,7 @@ export function settingsOf({ source, target, report }: Run): Sections {
   return () => [];
 }
 
-function* leaveServerSettings(context: MountContext): Iterable<Section> {
+function* leaveServerSettings(context: ImportContext): Iterable<Section> {
   const reason = 'it applies to the whole server, so it is not imported into a namespace';
   for (const section of serverSettings(context)) {
     // Every server has a quota configuration.
@@ -40,7 +40,7 @@ function* leaveServerSettings(context: MountContext): Iterable<Section> {
   }
 }
 
-function* serverSettings(context: MountContext): Iterable<Section> {
+function* serverSettings(context: ImportContext): Iterable<Section> {
   const cors = singleSection(context, sysConfigCors, (config) => without(config, ['enabled']));
   yield {
     ...cors,
@@ -53,7 +53,7 @@ function* serverSettings(context: MountContext): Iterable<Section> {
 }
 
 /** The quotas that a namespace sets itself. Their paths are relative to it. */
-export function* quotas(context: MountContext): Iterable<Section> {
+export function* quotas(context: ImportContext): Iterable<Section> {
   yield namedSection(context, sysQuotasRateLimit);
   yield namedSection(context, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
 }
@@ -79,7 +79,7 @@ export async function reportUnsupported(run: Run): Promise<void> {
   }
 }
 
-function uiHeaders({ source, target }: MountContext): Section {
+function uiHeaders({ source, target }: ImportContext): Section {
   const folder = 'config/ui/headers/';
   return {
     folder,
@@ -91,7 +91,7 @@ function uiHeaders({ source, target }: MountContext): Section {
   };
 }
 
-function auditedHeaders(context: MountContext): Section {
+function auditedHeaders(context: ImportContext): Section {
   const folder = 'config/auditing/request-headers/';
   const rows = async (server: Server) => mapOf((await server.read(`sys/${folder}`))?.get('headers'));
   return {
@@ -103,7 +103,7 @@ function auditedHeaders(context: MountContext): Section {
   };
 }
 
-function auditDevices(context: MountContext): Section {
+function auditDevices(context: ImportContext): Section {
   const rows = async (server: Server) => mapOf(await server.read('sys/audit'));
   return {
     ...inOneRead(context, 'audit/', rows),
@@ -136,7 +136,7 @@ function auditDevices(context: MountContext): Section {
 
 /** For items that have no list and no read of their own. */
 function inOneRead(
-  { source, target }: MountContext,
+  { source, target }: ImportContext,
   folder: string,
   rows: (server: Server) => Promise<TreeMap>,
 ): Omit<Section, 'load'> {

@@ -1,10 +1,10 @@
 /** TOTP keys, which only sys/raw shows. */
 import { totpKey } from '@holdfast/api/endpoints/totp';
 import { pick } from '../fields.ts';
-import type { MountContext, Section } from '../section.ts';
+import type { ImportContext, Section } from '../section.ts';
 import { namedSection } from '../settings.ts';
 
-export function* totp(context: MountContext): Iterable<Section> {
+export function* totp(context: ImportContext): Iterable<Section> {
   const { raw, report, mount } = context;
   yield namedSection(context, totpKey, async (shown, name) => {
     if (raw === undefined)

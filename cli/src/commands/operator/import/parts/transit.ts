@@ -5,7 +5,7 @@ import { parseBody } from '../../../../client/secret.ts';
 import { compactJson } from '../../../../output/json.ts';
 import { isMap, mapOf, numberOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
-import type { Item, MountContext, Section } from '../section.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
 import { namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
 /** A backup notes its time in the key. */
@@ -13,7 +13,7 @@ const EVENTS = ['backup_info', 'restore_info'];
 /** The scheme of every convergent key since Vault 0.10.2. */
 const CONVERGENT_VERSION = 3;
 
-export function* transit(context: MountContext): Iterable<Section> {
+export function* transit(context: ImportContext): Iterable<Section> {
   const { target, mount } = context;
   const keys = namedSection(context, transitKey);
   yield restricting(singleSection(context, transitConfigKeys));
@@ -34,7 +34,7 @@ export function* transit(context: MountContext): Iterable<Section> {
   };
 }
 
-async function keyOf(context: MountContext, name: string): Promise<Item | undefined> {
+async function keyOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const { target, report, mount, raw } = context;
   const path = `${mount}keys/${name}`;
   const key = await readListed(context, `keys/${name}`);
@@ -69,7 +69,7 @@ async function keyOf(context: MountContext, name: string): Promise<Item | undefi
   };
 }
 
-async function backupOf(context: MountContext, name: string, key: TreeMap): Promise<string> {
+async function backupOf(context: ImportContext, name: string, key: TreeMap): Promise<string> {
   const { source, mount, raw } = context;
   const encoded = (backup: Readonly<Record<string, Tree>>): string =>
     Buffer.from(
@@ -97,7 +97,7 @@ async function backupOf(context: MountContext, name: string, key: TreeMap): Prom
 }
 
 async function exportedVersions(
-  { source, mount }: MountContext,
+  { source, mount }: ImportContext,
   name: string,
   key: TreeMap,
 ): Promise<TreeMap> {
