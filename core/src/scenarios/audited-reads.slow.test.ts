@@ -5,7 +5,7 @@ import { untilIdle } from '../base/testing/env.ts';
 import type { Json } from '../model/logical/request.ts';
 import { stage } from '../testing/stage.ts';
 
-/** A vault with one secret, and an audit device that holds each line until the test ends its write. */
+/** A server with one secret, and an audit device that holds each line until the test ends its write. */
 async function audited() {
   const lines: (PromiseWithResolvers<void> & { readonly line: Json })[] = [];
   const write = (line: string) => {

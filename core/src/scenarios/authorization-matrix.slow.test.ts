@@ -1,7 +1,7 @@
 /**
- * Who reaches what: every declared operation × every caller × every state of a node, through the real request
- * pipeline, with tokens and policies as clients have them. Only the handlers are replaced, by one that says that it
- * was reached. What must come out is computed from the declaration.
+ * The authorization matrix: every declared operation × every caller × every node state, through the real request pipeline, with
+ * real tokens and policies. Only the handlers are replaced, by a probe that reports that it was reached. The expected outcome is
+ * computed from the declaration.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -39,7 +39,7 @@ const STATES: readonly NodeState[] = [
 ];
 const OPERATIONS: readonly OperationName[] = ['read', 'update', 'delete', 'list', 'patch'];
 
-/** No token · a token that is none · only `default` · everything but this · this alone · this with sudo · root. */
+/** No token · an invalid token · only `default` · everything but this · this alone · this with sudo · root. */
 const CALLERS = [
   'none',
   'wrong',
@@ -52,14 +52,14 @@ const CALLERS = [
 ] as const;
 type Caller = (typeof CALLERS)[number];
 
-/** What is mounted besides what every cluster has: each type at its own name, kv in both versions. */
+/** The mounts besides the built-in ones: each type at its own name, and kv in both versions. */
 const MOUNTED = mountable(BACKENDS).flatMap(({ name, kind }) =>
   name === 'kv'
     ? ['1', '2'].map((version) => ({ path: `kv-v${version}/`, type: name, options: { version } }))
     : [{ path: kind === 'auth' ? `auth/${name}/` : `${name}/`, type: name }],
 );
 
-/** Where the endpoints of a backend answer. */
+/** Returns the mount path of a backend's endpoints. */
 function mountOf(backend: BackendName): string {
   if (backend === 'token') return 'auth/token/';
   const isEngine = BACKENDS.some(({ kind, name }) => kind === 'secret' && name === backend);
@@ -130,7 +130,7 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
   const core: Core = {
     ...node.core,
     routes: PROBES,
-    // The pipeline reaches these parts of them only.
+    // The pipeline uses only these parts of them.
     replication: replication as Core['replication'],
     audit: audit as Core['audit'],
   };
@@ -175,7 +175,7 @@ function rule(path: string, capabilities: readonly string[]): string {
 
 const everything = ['create', 'read', 'update', 'delete', 'list', 'patch', 'sudo'];
 
-/** HCL of the callers whose policy depends on what is asked. */
+/** HCL of the callers whose policy depends on the request. */
 function policyOf(caller: Caller, path: string, operation: OperationName): string | undefined {
   const needed = CAPABILITIES[operation];
   switch (caller) {
@@ -229,7 +229,7 @@ const REFUSED_BY_STATE: { readonly [state in NodeState]: Outcome } = {
 
 const DENIED: Outcome = '403 permission denied';
 
-/** What a caller reads whom a token path does not let in. */
+/** The outcome for a caller that an authenticated path denies. */
 function deniedTo(caller: Caller): Outcome {
   switch (caller) {
     case 'none':
@@ -242,7 +242,7 @@ function deniedTo(caller: Caller): Outcome {
   }
 }
 
-/** The answer that the declaration promises. */
+/** The outcome that the declaration promises. */
 function expected(endpoint: Endpoint, operation: OperationName, caller: Caller, state: NodeState): Outcome {
   const declaration = endpoint.operations[operation];
   assert.ok(declaration !== undefined);
@@ -325,11 +325,11 @@ test('every caller reaches what the declarations allow in every state, and nothi
   assert.ok(cells > 5000, `${cells} cells`);
 });
 
-test('an operation that is not declared reaches nobody, and only those who may know hear why', async () => {
+test('an undeclared operation reaches no handler, and only authorized callers are told why', async () => {
   const { node, rootToken } = await openNode();
   const ask = probe(node);
   for (const { endpoint } of HANDLERS.routes) {
-    // The one endpoint that takes every path stands behind those of its engine.
+    // The catch-all endpoint is matched after the others of its engine.
     const open = Object.values(endpoint.operations).every(
       ({ access, states = ['active'] }) =>
         (access === 'unauthenticated' || access === 'dr-operation') && states.includes('active'),
@@ -353,7 +353,7 @@ function listed(...accesses: readonly string[]): readonly string[] {
 }
 
 /** Those of PKI, without the paths that repeat one for an issuer, a role, an encoding or another kind of CRL. */
-test('the endpoints of PKI that ask for no token are exactly these', () => {
+test('the endpoints of PKI that need no token are exactly these', () => {
   const repeated =
     /(?:issuer\/\{issuer_ref\}\/)?(?:roles\/\{role\}\/)?(?=acme\/)|unified-|delta-|(?<=crl)\/delta|(?<=crl.*|ca|raw)\/(?:pem|der)|\/raw/g;
   const open = listed('unauthenticated', 'login')
@@ -396,7 +396,7 @@ function isOfPki(line: string): boolean {
   return line.includes(' pki/');
 }
 
-test('the other endpoints that ask for no token are exactly these', () => {
+test('the other endpoints that need no token are exactly these', () => {
   const open = listed('unauthenticated', 'login').filter((line) => !isOfPki(line));
   assert.deepEqual(open, [
     'delete sys/generate-root-token/attempt',
@@ -502,7 +502,7 @@ test('the other endpoints that ask for no token are exactly these', () => {
   ]);
 });
 
-test('the endpoints that ask for sudo are exactly these', () => {
+test('the endpoints that require sudo are exactly these', () => {
   assert.deepEqual(listed('sudo'), [
     'delete pki/root',
     'delete sys/audit/{path...}',
@@ -642,7 +642,7 @@ test('the endpoints that ask for sudo are exactly these', () => {
   ]);
 });
 
-test('the endpoints that ask for a DR operation token are exactly these', () => {
+test('the endpoints that require a DR operation token are exactly these', () => {
   assert.deepEqual(listed('dr-operation'), [
     'delete sys/replication/dr/secondary/stranded/{id}',
     'read sys/replication/dr/secondary/stranded',

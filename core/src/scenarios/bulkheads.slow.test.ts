@@ -1,4 +1,4 @@
-/** Tenants of one vault, of which one has an external server that never answers. */
+/** Tenants of one cluster, of which one has an external server that never answers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from '../backends/backends.ts';
@@ -12,7 +12,7 @@ import type { Capacity } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { stage } from '../testing/stage.ts';
 
-/** Roles whose names begin with "hung" hang at the verb `hangsAt`. */
+/** Roles whose names begin with "hung" hang in the operation `hangsAt`. */
 async function tenants(capacity: Partial<Capacity>, hangsAt = 'create', backend = accountsBackend) {
   const server = accountServer();
   const hung = { calls: 0 };
@@ -84,7 +84,7 @@ test('health checks and operators are served when tenants hold every slot', asyn
   );
 });
 
-test('a role that hangs leaves room for the other roles of its mount', async () => {
+test('a role that hangs leaves capacity for the other roles of its mount', async () => {
   await using world = await tenants({ calls: 40 });
   await world.saturate(() => world.status('a/db/creds/hung'));
   assert.equal(await world.status('a/db/creds/app'), 200);

@@ -1,4 +1,4 @@
-/** Root key rotations in a DR replication set, through whole vaults. */
+/** Root key rotations in a DR replication set, with complete servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toHex, utf8 } from '../base/bytes.ts';

@@ -479,7 +479,7 @@ describe('no cache stays stale', () => {
       await a.send('delete', 'sys/mounts/old');
       const covering = await listen('kv*', { token: await tokenWith('p', eventPolicy(['old/x'])) });
       const tenant = await listen('kv*', { headers: { 'x-vault-namespace': 't' } });
-      // The clock stands still, so neither the dispatcher nor the scan runs.
+      // The clock is stopped, so neither the dispatcher nor the scan runs.
       await a.write('sys/mounts/old', { type: 'kv' });
       await put('old/x');
       await change(a);
@@ -546,7 +546,7 @@ describe('no cache stays stale', () => {
     const { subscription } = await a.vault.handle(
       testRequest({ operation: 'read', path: 'sys/events/subscribe/kv*', token: a.keys.root }),
     );
-    // Each event takes a whole turn to send, and the next turn comes 10 ms later.
+    // Sending each event takes a whole time slice, and the next slice comes 10 ms later.
     const { timers } = a.vault.core.env;
     const [{ sleep }, { monotonic }] = [timers, clock];
     let spentMs = 0;

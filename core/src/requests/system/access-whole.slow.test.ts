@@ -98,7 +98,7 @@ test('a login gives a token with the policies of the user and of its identity', 
   assert.equal((await ask('read', 'secret/b', { token })).status, 403);
 });
 
-test('a wrong password and an unknown user get the same answer', async () => {
+test('a wrong password and an unknown user get the same response', async () => {
   const { user, login } = await node();
   await user('ann');
   const wrong = await login('ann', 'nope');
@@ -161,7 +161,7 @@ test('tokens of a disabled entity are refused until it is enabled again', async 
   assert.equal(await self(), 200);
 });
 
-test('capabilities-self tells what the next request would be allowed', async () => {
+test('capabilities-self reports what the next request would be allowed', async () => {
   const { ask, policy, user, login } = await node();
   await policy('p', 'path "secret/+/x" { capabilities = ["read", "list"] }');
   await user('ann', { token_policies: 'p' });
@@ -171,7 +171,7 @@ test('capabilities-self tells what the next request would be allowed', async () 
   assert.deepEqual(body['capabilities'], ['list', 'read']);
 });
 
-test('every request leaves a line before and one after, and no secret is in them', async () => {
+test('every request has a request and a response audit line, without secrets', async () => {
   const { ask, user, login, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const before = lines.length;
@@ -243,7 +243,7 @@ test('audit devices need sudo', async () => {
   assert.deepEqual(Object.keys((await ask('read', 'sys/audit', { token: sudo })).body.data), ['file/']);
 });
 
-test('a token is renewed while its user is there with the same policies, and no longer', async () => {
+test('a token is renewed only while its user exists with the same policies', async () => {
   const { ask, user, login } = await node();
   await user('ann', { token_policies: 'one,two' });
   const { token, body } = await login('ann');
@@ -269,7 +269,7 @@ test('a token is renewed while its user is there with the same policies, and no 
   await allRefused('failed to renew entry: the user no longer exists, not renewing');
 });
 
-test('an entity with a policy of the system itself cannot log in', async () => {
+test('an entity with a reserved system policy cannot log in', async () => {
   const { ask, user, login } = await node();
   await user('ann');
   const { body } = await login('ann');
@@ -359,7 +359,7 @@ test('audit lines name the caller, the granting policy, and the user of a login'
 test('a command that ends a fence reports success, though no audit device works afterwards', async () => {
   const { core, env, become, ask, breakDevice, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
-  // As the vault does: a fenced cluster has no audit devices in use, an active one has.
+  // As in the real server: a fenced cluster has no audit devices in use, and an active one has.
   await core.audit.stop();
   become('fenced');
   breakDevice();

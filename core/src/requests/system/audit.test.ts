@@ -67,7 +67,7 @@ test('a local device is kept in the local class', async () => {
   assert.deepEqual(store.dump(), ['local/core/audit']);
 });
 
-test('mistakes are refused and leave no row', async () => {
+test('invalid requests are refused and store no row', async () => {
   const { call, enable, store, lines } = world();
   await assert.rejects(
     enable('x', { type: 'carrier-pigeon' }),

@@ -46,7 +46,7 @@ test('capabilities are returned by path, and again as "capabilities" for a singl
   assert.deepEqual({ ...two.data }, { 'a/b': ['create', 'read'], c: ['deny'] });
 });
 
-test('capabilities-self asks for the calling token', async () => {
+test('capabilities-self reports on the calling token', async () => {
   const { store, call, token } = await world();
   const { text, entry } = await token();
   const acl = await store.read((tx) => loadAcl(tx, new Memory(), ['root'], undefined));

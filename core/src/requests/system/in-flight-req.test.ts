@@ -13,7 +13,7 @@ const slow = declare({
   operations: { update: { summary: '', access: 'token' } },
 });
 
-test('requests are listed for as long as they are worked on, with their client once it is known', async () => {
+test('requests are listed while in flight, with their client once it is known', async () => {
   let answer = (): void => undefined;
   const answered = new Promise<void>((resolve) => {
     answer = resolve;

@@ -21,7 +21,7 @@ async function node() {
   return { ...made, token, follow };
 }
 
-test('the log is followed at the level and in the form that were asked for, until nobody listens', async () => {
+test('the log is streamed at the requested level and format until the client disconnects', async () => {
   const { log, follow } = await node();
   const usual = await follow();
   const other = await follow({ log_level: 'Trace', log_format: 'JSON' });

@@ -87,7 +87,7 @@ test('a maximum below the default of the system is the default of its mount', as
   assert.equal((body as Record<string, unknown>)['lease_duration'], 3600);
 });
 
-test('policies tell a first write from a later one', async () => {
+test('policies distinguish a create from an update', async () => {
   const { ask, tokenWith } = await node();
   const creator = await tokenWith('path "+/data/*" { capabilities = ["create"] }');
   const write = (path: string) => ask('update', path, { token: creator, body: { data: { a: 1 } } });
@@ -182,7 +182,7 @@ test('of many mounts at one path one wins', async () => {
   assert.deepEqual(answers.map(({ status }) => status).sort(), [204, 400, 400, 400, 400]);
 });
 
-test('help is for every live token, on every path, whatever the path can do', async () => {
+test('help is available to every valid token on every path, whatever operations the path has', async () => {
   const { ask, tokenWith } = await node();
   const token = await tokenWith('path "nothing" { capabilities = ["read"] }');
   const query = { help: '1' };

@@ -19,7 +19,7 @@ const MOUNT_OF: Readonly<Record<string, string>> = {
   'kv-v2': 'kv/',
 };
 
-/** Without these a write is refused before it looks at the names. */
+/** Without these a write is refused before its names are checked. */
 const VALID: Readonly<Record<string, object>> = {
   'quotas/rate-limit/{name}': { rate: 1e9, role: '', group_by: 'ip' },
   'quotas/lease-count/{name}': { max_leases: 1e9, role: '' },

@@ -298,7 +298,7 @@ test('a deletion revokes everything inside and leaves nothing behind', async () 
   for (const old of [app, batch]) assert.equal((await old.read('sys/mounts')).status, 403);
 });
 
-test('a deletion that is cut short goes on after a restart', async () => {
+test('an interrupted deletion resumes after a restart', async () => {
   const { sites, site, red, clock } = await cluster();
   await red.write('sys/mounts/accounts', { type: 'accounts' });
   await red.read('accounts/creds/app');
@@ -331,7 +331,7 @@ test('only a token of the root namespace makes a mount synchronous', async () =>
   assert.deepEqual((await site.read(`${DR}/safety`)).rows('data.mounts', 'path'), ['red/kv/']);
 });
 
-test('more namespaces add no timer, no work at rest and no read to a request', async () => {
+test('more namespaces add no timer, no idle work and no read to a request', async () => {
   const { site, red, clock, sites } = await cluster();
   await red.put('a', 1);
   const { ledger } = site.vault.core.barrier;

@@ -20,7 +20,7 @@ import { lookupToken } from '../../model/tokens/lookup.ts';
 import { tokenDeps } from '../kernel/matrix/steps.ts';
 import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
-/** Stands in for an engine: its answers are what the pipeline has to deal with. */
+/** A stub engine whose responses the pipeline has to handle. */
 const answers = declare({
   backend: 'kv-v1',
   path: '{path...}',
@@ -153,7 +153,7 @@ test('a client that names a namespace is served as if it named none', async () =
   }
 });
 
-test('nothing is written to a folder', async () => {
+test('a write to a folder path is refused', async () => {
   const { ask } = await node();
   for (const operation of ['update', 'patch'] as const) {
     for (const path of ['secret/data/a/', 'engine/a/', 'sys/mounts/new/']) {
@@ -163,7 +163,7 @@ test('nothing is written to a folder', async () => {
   }
 });
 
-test('what a policy says of parameters holds for those of a query', async () => {
+test("a policy's parameter constraints also apply to query parameters", async () => {
   const { ask, tokenWith } = await node();
   for (const n of [1, 2]) await ask('update', 'secret/data/a', { body: { data: { n } } });
   const token = await tokenWith(`
@@ -178,7 +178,7 @@ test('what a policy says of parameters holds for those of a query', async () => 
   assert.equal(await read('secret/metadata/a', { why: 'audit' }), 200);
 });
 
-test('a wrapped token is known by its accessor to whoever holds the wrapping', async () => {
+test("the holder of a wrapping token learns the wrapped token's accessor", async () => {
   const { ask } = await node();
   const { body } = await ask('update', 'auth/token/create', { wrapTtlMs: 60_000 });
   assert.equal(body.auth, null);
@@ -189,7 +189,7 @@ test('a wrapped token is known by its accessor to whoever holds the wrapping', a
   assert.equal('wrapped_accessor' in plain.body.wrap_info, false);
 });
 
-test('every operation leaves a line before it is done and one before it is answered', async () => {
+test('every operation is audited before it runs and before it responds', async () => {
   const { ask, lines } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const calls: [OperationName, string, RequestOptions, number][] = [
@@ -204,7 +204,7 @@ test('every operation leaves a line before it is done and one before it is answe
   for (const [operation, path, asked, status] of calls) {
     lines.length = 0;
     assert.equal((await ask(operation, path, asked)).status, status, `${operation} ${path}`);
-    // The first write makes the entry, and the line says what the policies were asked for.
+    // The first write creates the entry, and the line names the capability that was checked.
     const logged = operation === 'update' && path === 'secret/data/a' ? 'create' : operation;
     assert.deepEqual(
       lines.map(({ type, request }) => [type, request.operation, request.path]),
@@ -265,7 +265,7 @@ test('a command about the node itself spends a token use', async () => {
   assert.deepEqual([statuses, stepDowns()], [[204, 204, 403], 2]);
 });
 
-test('a DR operation is let in by the token in its body, else by that of the call, and recorded before it runs', async () => {
+test('a DR operation is authorized by the token in its body, else by that of the request, and logged before it runs', async () => {
   const { ask, become, core } = await node();
   const recorded: (string | undefined)[] = [];
   let full = false;
@@ -339,7 +339,7 @@ test('fields that a listener redacts are empty in status responses, and only the
   }
 });
 
-test('a mount whose type this version does not know answers like none', async () => {
+test('a mount whose type this version does not know behaves like a missing one', async () => {
   const { ask, core } = await node();
   await core.store.transact(async (tx) => {
     const found = await findMount(tx, 'engine/a');

@@ -1,4 +1,4 @@
-/** What the request pipeline itself promises, whatever the endpoint: over a real ledger, where transactions do conflict. */
+/** Tests the guarantees of the request pipeline for any endpoint, over a real ledger, where transactions do conflict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
@@ -31,7 +31,7 @@ async function node() {
     close: async () => undefined,
   };
   const openDevice = async () => device;
-  /** Once, in the next transaction of a request: before its steps, or behind them and before its commit. */
+  /** Runs once in the next transaction of a request: before its steps, or after them and before its commit. */
   let meanwhile: { readonly when: 'before' | 'behind'; readonly act: () => Promise<unknown> } | undefined;
   const happens = async (when: 'before' | 'behind') => {
     if (meanwhile?.when !== when) return;
@@ -71,7 +71,7 @@ async function node() {
   };
 }
 
-test('a request that ran again after a conflict leaves one line of each kind, and one version', async () => {
+test('a request that is retried after a conflict leaves one audit line of each kind, and one version', async () => {
   const { ask, lines, during } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const before = lines.length;
@@ -82,14 +82,14 @@ test('a request that ran again after a conflict leaves one line of each kind, an
   assert.deepEqual(types.sort(), ['request', 'request', 'response', 'response']);
 });
 
-test('a request that ran again warns of what the last run found', async () => {
+test('a retried request has the warnings of its last attempt', async () => {
   const { ask, during } = await node();
   during('behind', () => ask('update', 'sys/policies/acl/one', { body: { policy: 'path "x" {}' } }));
   const { body } = await ask('update', 'auth/token/create', { body: { policies: ['one', 'two'] } });
   assert.deepEqual(body.warnings, ['Policy "two" does not exist']);
 });
 
-test('a request whose mount was replaced on its way reaches neither the old one nor the new one', async () => {
+test('a request whose mount is replaced in flight reaches neither the old one nor the new one', async () => {
   const { ask, during } = await node();
   await ask('update', 'secret/data/a', { body: { data: { old: 1 } } });
   during('before', async () => {
@@ -100,7 +100,7 @@ test('a request whose mount was replaced on its way reaches neither the old one 
   assert.equal((await ask('read', 'secret/data/b')).status, 404);
 });
 
-test('a refused request takes a use, also the last one', async () => {
+test('a refused request consumes a token use, even the last one', async () => {
   const { ask, create } = await node();
   const token = await create({ policies: ['default'], num_uses: 2 });
   for (const path of ['secret/data/a', 'sys/mounts']) {
@@ -119,7 +119,7 @@ test('a token bound to CIDR ranges is refused from outside of them', async () =>
   assert.equal(await self('192.0.2.1'), 403);
 });
 
-test('only those whose policies reach a path are told that nothing is there', async () => {
+test('only callers whose policies cover a path learn that it does not exist', async () => {
   const { ask, create } = await node();
   const token = await create({ policies: ['default'] });
   for (const path of ['nowhere/a', 'sys/nothing', 'secret/nothing/at/all']) {
@@ -129,7 +129,7 @@ test('only those whose policies reach a path are told that nothing is there', as
   }
 });
 
-test('help is for an active node', async () => {
+test('help requires an active node', async () => {
   const { ask, become } = await node();
   const help = () => ask('read', 'sys/mounts', { query: { help: '1' } });
   assert.equal((await help()).status, 200);
@@ -195,7 +195,7 @@ test('every request spends a token use, also one for an unknown path', async () 
   assert.equal((await ask('read', 'sys/mounts', { query: { help: '1' }, token })).status, 403);
 });
 
-test('an audit device of a request that failed is not in use', async () => {
+test('an audit device whose enable request failed is not in use', async () => {
   const { ask, lines, during } = await node();
   during('behind', () => Promise.reject(new Error('the disk is full')));
   const body = { type: 'file', options: { file_path: 'x' } };
@@ -205,7 +205,7 @@ test('an audit device of a request that failed is not in use', async () => {
   assert.equal(lines.length, before);
 });
 
-test('a removed audit device gets no lines any more, one whose removal failed gets them still', async () => {
+test('a removed audit device gets no more lines, but one whose removal failed still does', async () => {
   const { ask, lines, during } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   during('behind', () => Promise.reject(new Error('the disk is full')));

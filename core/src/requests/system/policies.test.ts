@@ -50,7 +50,7 @@ test('a policy may come as base64', async () => {
   });
 });
 
-test('mistakes are refused as Vault words them', async () => {
+test("invalid policies are refused with Vault's errors", async () => {
   const { call } = handlerFixture();
   const write = (name: string, body: object) =>
     call(policiesAclNameRoute, 'update', { path: { name }, body: { ...body } });
@@ -109,7 +109,7 @@ test('a generated password follows its policy', async () => {
   );
 });
 
-test('password policies that cannot be kept are refused', () => {
+test('unsatisfiable password policies are refused', () => {
   const rule = 'rule "charset" { charset = "abc" min-chars = 3 }';
   for (const [text, message] of [
     [rule, /"length" must be a whole number/],

@@ -7,7 +7,7 @@ import { systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown>;
 
-/** What the node of these tests takes for its DR operation token. */
+/** The DR operation token that the test node accepts. */
 const DR_TOKEN = 'batch-dr-token';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
 
@@ -220,7 +220,7 @@ describe('sys/unseal', () => {
     );
   });
 
-  test('is closed on an open DR secondary', async () => {
+  test('is refused on an unsealed DR secondary', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     node.become('dr-secondary');
@@ -256,7 +256,7 @@ describe('sys/seal', () => {
     }
   });
 
-  test('R25: a DR secondary that can keep no record of it does not seal', async () => {
+  test('R25: a DR secondary that cannot log the request does not seal', async () => {
     const node = await systemNode();
     await node.open();
     node.become('dr-secondary');

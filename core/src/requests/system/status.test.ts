@@ -14,7 +14,7 @@ function refused(answer: { status: number; body: unknown }, status: number, mess
 }
 
 describe('sys/health', () => {
-  test('the status says what the node is, and a parameter replaces it', async () => {
+  test("the status code reflects the node's state, and a parameter overrides it", async () => {
     const node = await systemNode();
     const status = async (query: Record<string, string> = {}) =>
       (await node.ask('read', 'sys/health', { query })).status;
@@ -78,7 +78,7 @@ describe('sys/health', () => {
     }
   });
 
-  test('the body shows the cluster only while the node is open', async () => {
+  test('the body shows the cluster only while the node is unsealed', async () => {
     const node = await systemNode();
     const body = async () => (await node.ask('read', 'sys/health')).body as Body;
     const closed = {
@@ -117,7 +117,7 @@ describe('sys/health', () => {
 /** What each status endpoint reports for one node. `leads` is undefined if it reports that there is no leader. */
 type Said = { readonly initialized: boolean; readonly sealed: boolean; readonly leads: boolean | undefined };
 
-test('health, seal-status, leader and ha-status never contradict each other, whatever the node is', async () => {
+test('health, seal-status, leader and ha-status never contradict each other, in any node state', async () => {
   const expected: readonly (readonly [Exclude<NodeState, 'standby'>, Said])[] = [
     ['uninitialized', { initialized: false, sealed: true, leads: undefined }],
     ['sealed', { initialized: true, sealed: true, leads: undefined }],
@@ -176,7 +176,7 @@ describe('sys/leader', () => {
     assert.ok(Number(lastWal) > 0);
   });
 
-  test('with raft storage it says how far the log is, but not while sealed', async () => {
+  test('with raft storage it reports the log indexes, but not while sealed', async () => {
     const node = await systemNode({ storageType: 'raft' });
     const indexes = async () => {
       const body = (await node.ask('read', 'sys/leader')).body as Body;
@@ -238,7 +238,7 @@ describe('facts of the node', () => {
     assert.deepEqual(config.data, { api_addr: 'https://a.example:8200' });
   });
 
-  test('what the seal protects is under its present keys, and asking for it again changes nothing', async () => {
+  test('seal-protected data is under the current keys, and a repeated request changes nothing', async () => {
     const node = await systemNode();
     const { rootToken: token } = await node.open();
     assert.equal((await node.ask('update', 'sys/sealwrap/rewrap', { token })).status, 204);
@@ -252,7 +252,7 @@ describe('facts of the node', () => {
     const { rootToken: token } = await node.open();
     const { core, env } = node;
     const written = [{ version: '0.1.0', buildDate: '2024-01-01T00:00:00Z', time: 0 }];
-    // As the first release wrote it, which did not say whose API it speaks.
+    // As the first release wrote it, without saying whose API it implements.
     await node.barrier.transact(async (tx) => putJson(tx, 'shared/core/version-history', written));
     const ran = [
       ['0.1.0', '1.18.3'],

@@ -1,4 +1,4 @@
-/** What a client asks for is done or refused: namespaces, fields of Vault that we lack, and settings inside of objects. */
+/** A request is either honoured or refused, never ignored: namespaces, unsupported Vault fields, and nested settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
@@ -19,7 +19,7 @@ async function node() {
   return { env: made.env, ask, write };
 }
 
-test('a namespace is named in answers that have a body, and once in the log', async () => {
+test('a namespace is named in responses that have a body, and once in the log', async () => {
   const { env, ask } = await node();
   const from = (name: string) => ({ headers: { 'x-vault-namespace': name } });
   for (const name of ['team-a', 'team-b/', 'team-a/'])

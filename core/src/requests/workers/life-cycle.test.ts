@@ -154,7 +154,7 @@ test('with slow messages, laps, rotations and deaths, no read is older than an a
   assert.ok(workers.served > 50, `${workers.served} requests on workers`);
 });
 
-test('workers serve the next vault of their process', async () => {
+test('workers serve the next `Vault` instance of their process', async () => {
   const { site, one, two } = await servedSite();
   await one.put('x', 1);
   await two.get('x');

@@ -79,7 +79,7 @@ test('a worker uses no key that the secondary has not confirmed', async () => {
   assert.match((await encrypt()).text('data.ciphertext'), /^vault:v2:/);
 });
 
-test('with stop_reads, no answer of a worker leaves after the write lease', async () => {
+test('with stop_reads, no worker sends a response after the write lease ends', async () => {
   const { sites, a, b, one, two, clock } = await pair({
     writeLease: { ttlMs: 4000, secondaries: 1, stopsReads: true },
   });

@@ -152,7 +152,7 @@ test('failed logins on different workers add up to a lockout, and a success forg
   assert.deepEqual([await login(right), await login(right)], [403, 403]);
 });
 
-test('no answer leaves before its audit lines, and nothing is stored without the request line', async () => {
+test('no response is sent before its audit lines, and nothing is stored without the request line', async () => {
   const { site, one, two, audit, enableAudit } = await servedSite();
   await one.put('x', 1);
   await enableAudit();
@@ -237,7 +237,7 @@ test('transit operations run on workers, and key generation runs on the writer',
   );
 });
 
-test('a wrapped answer of a worker is unwrapped once', async () => {
+test('a wrapped response of a worker is unwrapped once', async () => {
   const { site, one } = await servedSite();
   await one.put('x', 1);
   const token = (await one.send('read', 'kv/data/x', {}, site.keys.root, 60_000)).text('wrap_info.token');

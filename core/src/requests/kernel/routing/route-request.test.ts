@@ -65,7 +65,7 @@ test('the state of node and cluster decides between serving, forwarding and refu
   );
 });
 
-test('a former primary forwards to its successor what is not about itself', () => {
+test('a former primary forwards to its successor every request that is not about itself', () => {
   assertTable(
     ([undefined, PORT, 'unreachable'] as const).map((successor) => ({ ...alone('dr-secondary'), successor })),
     `read kv-v1 a               | dr-secondary | successor    | successor-unreachable
@@ -104,7 +104,7 @@ test('on a performance secondary only the main thread of the active node writes,
   );
 });
 
-test('a request that leaves for its path alone would also leave with its endpoint', () => {
+test('a request that is forwarded by its path alone would also be forwarded by its endpoint', () => {
   for (const route of routes) {
     for (const operation of Object.keys(route.endpoint.operations) as OperationName[]) {
       const request = located(route, operation);

@@ -1,4 +1,4 @@
-/** Calls a single handler with validated fields, without the matrix around it. For unit tests of endpoints. */
+/** Calls a single handler with validated fields, without the request pipeline. For unit tests of endpoints. */
 
 import type { OperationName } from '@holdfast/api';
 import { AssertionError } from '../../../base/assert.ts';
@@ -122,7 +122,7 @@ export function externalContextOf(
   };
 }
 
-/** What a handler of `mount` gets for a request without a caller. */
+/** Returns the context of a handler of `mount`, for a request without a caller. */
 export function contextOf(
   core: Core,
   tx: Tx,

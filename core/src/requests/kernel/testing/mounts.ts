@@ -26,7 +26,10 @@ export function testMounts(parts: Parts): MountInstances {
   });
 }
 
-/** One round of each job of `backend` and the tasks that it spawns, on a node that has just become active. Gives the pause. */
+/**
+ * Runs one round of each job of `backend`, and the tasks that it spawns, on a node that has just become active. Returns the delay
+ * until the next round.
+ */
 export async function runJobs(backend: Backend, parts: Parts): Promise<number> {
   const { env, store, outside = unreachableOutside } = parts;
   const tasks: Promise<void>[] = [];

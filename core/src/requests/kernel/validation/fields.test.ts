@@ -174,7 +174,7 @@ test('a misspelled parameter gets a suggestion', () => {
   assert.equal(check({ tagz: 'a', tags: 'b' }).warnings.length, 1, 'that one was given already');
 });
 
-test('a private key is refused where public ones are asked for, and not shown', () => {
+test('a private key is refused where a public one is expected, and not echoed', () => {
   const { privateKey, publicKey } = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
     privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
@@ -261,7 +261,7 @@ test('the query is read for requests without a body, and query-only fields nowhe
   assert.equal(both['plain'], 'b', 'the body wins');
 });
 
-test('a field that an object inherits was not given', () => {
+test('an inherited property does not count as given', () => {
   const inherits = declare({
     backend: 'sys',
     path: 'z',

@@ -102,7 +102,7 @@ test('the lease of a token is listed, shown and not renewed here', async () => {
   );
 });
 
-test('what is missing or unknown: status and text', async () => {
+test('status and error text for missing or unknown leases', async () => {
   const { ask } = await leaseNode();
   const rows: [path: string, body: object, status: number, text: string | undefined][] = [
     ['sys/leases/lookup', {}, 400, 'lease_id must be specified'],

@@ -114,7 +114,7 @@ for (const parent of ['', 'org/']) {
   });
 }
 
-test('the revocation of a mount goes on behind many leases of another at its path, and leaves those alone', async () => {
+test('the revocation of a mount continues past many leases of another mount at its path, and leaves those alone', async () => {
   const { site, lease_id, post, world, clock } = await withLease();
   const { store } = site.vault.core;
   await store.transact(async (tx) => {

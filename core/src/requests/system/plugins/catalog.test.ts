@@ -21,7 +21,7 @@ test('the catalog lists what can be mounted, by kind and in detail', async () =>
   );
 });
 
-test('one kind and one backend can be asked for', async () => {
+test('the catalog can be queried by kind and by backend', async () => {
   const { ask } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/plugins/catalog/secret')).data, {
     keys: mountableTypes('secret'),
@@ -47,7 +47,7 @@ test('everything in the catalog can really be mounted', async () => {
   }
 });
 
-test('a reload of mounts is done at once; what is no mount is named', async () => {
+test('a reload of mounts completes at once, and names the paths that are not mounts', async () => {
   const { ask } = await mountedFixture(systemRoutes);
   const reload = (body: Record<string, unknown>) => ask('update', 'sys/plugins/reload/backend', { body });
   const mounts = { mounts: 'cubbyhole/,sys/auth/token' };

@@ -70,7 +70,7 @@ test('a full quota refuses batch and wrapping tokens, but no root token and no a
   assert.equal(await counter(site, 'all'), 3);
 });
 
-test('quotas that cannot hold are refused', async () => {
+test('invalid quotas are refused', async () => {
   const { site } = await alone();
   await site.write(`${QUOTA}/all`, { max_leases: 3 });
   for (const [body, error] of [

@@ -44,7 +44,7 @@ test('a limit is set, shown, listed and deleted, and holds for its mount', async
   await vault.close();
 });
 
-test('limits that cannot hold are refused', async () => {
+test('invalid limits are refused', async () => {
   const { vault, set } = await limited();
   assert.equal(await set('rate-limit/all', { rate: '500' }), 204);
   for (const [body, error] of [

@@ -110,7 +110,7 @@ test('a limit for a role counts only its logins, and a limit by entity each enti
   assert.deepEqual(statuses, [200, 429, 200, 200, 200, 429]);
 });
 
-test('quotas follow a mount into another namespace, and go with a namespace', async () => {
+test('quotas follow a mount into another namespace, and are deleted with a namespace', async () => {
   const { sites, site, root, team, limit } = await teams();
   await limit(root, 'q', 'team/kv/config', 1);
   await team.write('sys/quotas/lease-count/own', { path: 'kv', max_leases: 1 });

@@ -148,7 +148,7 @@ test('recovering only what is missing overwrites nothing', async () => {
     created += (await past.recover(mount, '', { missing_only: true })).counts.create;
   assert.ok(created > 40, `${created}`);
   const now = await probeAll();
-  // These answers also list other items, which have returned.
+  // These responses also list other items, which have returned.
   const content = (answer = '') => answer.replace(/"\w*group_ids":\[[^\]]*\]/g, '');
   const overwritten = below(lasting).filter(
     (step) =>

@@ -91,7 +91,7 @@ for (const mishap of MISHAPS) {
     );
   });
 
-  test(`the role tags of an AWS role that was created anew stay invalid: ${mishap}`, async () => {
+  test(`the role tags of an AWS role that was recreated stay invalid: ${mishap}`, async () => {
     const { write, remove, accepts, snapshot, recover } = await mounted('auth/aws');
     const create = async () => {
       await write('role/r', EC2_ROLE);

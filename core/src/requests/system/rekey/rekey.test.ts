@@ -30,7 +30,7 @@ async function rekey(node: Node, keys: readonly string[], body: Body) {
   return last as Body & { keys: string[]; keys_base64: string[]; verification_nonce?: string };
 }
 
-/** Seals and says whether these shares open the node. */
+/** Seals the node and returns whether these shares unseal it. */
 async function opens(node: Node, rootToken: string, keys: readonly string[]): Promise<boolean> {
   await node.ask('update', 'sys/seal', { token: rootToken });
   for (const key of keys) await node.ask('update', 'sys/unseal', { body: { key } });
@@ -104,11 +104,11 @@ describe('a rekey', () => {
     await update(node, keys[0], nonce);
     const before = node.barrier.ledger.head().index;
     assert.equal((await update(node, keys[1], nonce)).status, 200);
-    // Half of it would be a cluster that no shares open.
+    // A partial write would leave a cluster that no shares unseal.
     assert.equal(node.barrier.ledger.head().index, before + 1);
   });
 
-  test('shares that were handed in for one that was cancelled do not count for the next', async () => {
+  test('shares submitted for a cancelled rekey do not count for the next', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const first = await start(node, { secret_shares: 1, secret_threshold: 1 });
@@ -209,7 +209,7 @@ test('OpenBao rotates the shares at sys/rotate/root, with a token and in the usu
 describe('a rekey with verification', () => {
   const numbers = { secret_shares: 3, secret_threshold: 2, require_verification: true };
 
-  test('puts the new shares to use when a threshold of them came back', async () => {
+  test('activates the new shares once a threshold of them is verified', async () => {
     const node = await systemNode();
     const { keys, rootToken } = await node.open();
     const last = await rekey(node, keys, numbers);
@@ -245,7 +245,7 @@ describe('a rekey with verification', () => {
     assert.equal(await opens(node, rootToken, keys.slice(0, 2)), true);
   });
 
-  test('shares that came back for one that was cancelled do not count for the next', async () => {
+  test('shares verified for a cancelled rekey do not count for the next', async () => {
     const node = await systemNode();
     const { keys } = await node.open();
     const first = await rekey(node, keys, numbers);

@@ -150,7 +150,7 @@ test('a write that was put back and then deleted comes again only with its cas',
   assert.deepEqual(await putBack({ all: true, cas: await listedCas(), to: 'moved' }), ['put-back']);
 });
 
-test('new mounts, entities and groups come back whole, and the answer says why tokens do not', async () => {
+test('new mounts, entities and groups come back whole, and the response says why tokens do not', async () => {
   const login = { role_id: 'one', secret_id: 'two' };
   const { b, set, list, putBack } = await failover({
     async lost(a) {

@@ -62,7 +62,7 @@ test('every kind of lost revocation is listed once the former primary is back, a
   assert.equal((await b.send('update', 'sys/leases/lookup', lease)).status, 400);
 });
 
-test('a token that expired on a primary that was cut off, and was renewed here, is no revived one, nor is what it owns', async () => {
+test('a token that expired on a primary that was cut off, and was renewed here, is not listed as revived, nor is what it owns', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   const token = await tokenOf(a, { ttl: '20s' });
   await tokenOf(a, { ttl: '1h' }, token);

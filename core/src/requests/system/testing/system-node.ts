@@ -140,7 +140,7 @@ export async function systemNode(
       store: roleStore,
       view: newSecondaryView,
     }),
-    // The pipeline and sys/health reach these parts of it only.
+    // The pipeline and sys/health use only these parts of it.
     performance: {
       mode: () => 'disabled',
       reportedMode: () => 'disabled',
@@ -188,7 +188,7 @@ export async function systemNode(
         operationTokens.push(token);
       },
     }),
-    // The endpoints under test reach these parts of them only.
+    // The endpoints under test use only these parts of them.
     replication: replication as Core['replication'],
     events: new EventBus(() => core),
     backups: {} as Core['backups'],
@@ -296,7 +296,7 @@ export async function systemNode(
     /** The headers of the latest response. */
     headers: () => headers,
     stepDowns: () => stepDowns,
-    /** Hands a line to everybody who watches the log. Returns how many do. */
+    /** Sends a line to every log subscriber, and returns their number. */
     log(line: string) {
       for (const watcher of watchers) watcher(line);
       return watchers.size;

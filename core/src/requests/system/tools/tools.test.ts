@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
-test('random bytes come in the number, form and from the source asked for', async () => {
+test('random bytes have the requested count, format and source', async () => {
   const { ask } = await mountedFixture(systemRoutes);
   const bytes = async (path: string, body: object = {}) => {
     const { data } = await ask('update', path, { body: { ...body } });

@@ -80,7 +80,7 @@ test('of twenty requests at once exactly one unwraps', async () => {
   }
 });
 
-test('a wrapped login ends nothing when it is unwrapped: its token works', async () => {
+test('unwrapping a login does not revoke its token', async () => {
   const { ask, rootToken } = await wrappingNode();
   const made = await ask('update', 'auth/token/create', {
     token: rootToken,
@@ -93,7 +93,7 @@ test('a wrapped login ends nothing when it is unwrapped: its token works', async
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 200);
 });
 
-test('lookup needs no token of the caller and leaves the wrapping token whole', async () => {
+test('lookup needs no caller token and does not consume the wrapping token', async () => {
   const { ask, wrap } = await wrappingNode();
   const token = String((await wrap())['token']);
   const expected = {
@@ -141,7 +141,7 @@ test('rewrap moves the response, and invalidates the old token', async () => {
   assert.equal(answer.data?.['display_name'], 'root');
 });
 
-test('old clients read the answer from the cubbyhole of the wrapping token, once', async () => {
+test('old clients read the response from the cubbyhole of the wrapping token, once', async () => {
   const { ask, wrap } = await wrappingNode();
   const token = String((await wrap())['token']);
   const first = await ask('read', 'cubbyhole/response', { token });

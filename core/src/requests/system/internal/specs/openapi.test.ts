@@ -94,7 +94,7 @@ test('operation ids are unique and every referenced schema exists', async () => 
   }
 });
 
-test('with generic_mount_paths the path of a mount is a parameter, of those that exist once it is not', async () => {
+test('with generic_mount_paths the mount path is a parameter, except for singleton mounts', async () => {
   const doc = await document({ generic_mount_paths: 'true' });
   assert.ok(doc.paths['/{secret_mount_path}/data/{path}']);
   assert.ok(doc.paths['/{kv_mount_path}/{path}']);

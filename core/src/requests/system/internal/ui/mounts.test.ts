@@ -13,7 +13,7 @@ async function world() {
   return made;
 }
 
-test('without a token only mounts that want it are shown, with little about them', async () => {
+test('without a token only mounts that opt in are listed, with few details', async () => {
   const { ask } = await world();
   assert.deepEqual(await ask('read', 'sys/internal/ui/mounts'), {
     status: 200,
@@ -52,7 +52,7 @@ test('the preflight of the kv commands answers any caller with access below the 
   }
 });
 
-test('a mount out of reach and one that does not exist cannot be told apart', async () => {
+test('an inaccessible mount cannot be distinguished from a missing one', async () => {
   const { ask } = await world();
   const caller = callerWith('path "secret/*" { capabilities = ["read"] }');
   for (const path of ['kv/app', 'none/app']) {

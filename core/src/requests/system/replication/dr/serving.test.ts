@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DR, Sites } from '../../../../testing/sites.ts';
 
-test('a cluster tells only its state, and only under its own id', async () => {
+test('a cluster reports only its state, and only under its own id', async () => {
   const { sites, a, b } = await Sites.pair();
   const path = `${DR}/serving/${b.vault.core.identity()?.clusterId}`;
   const said = async () => (await b.send('read', path, {}, '')).at('data');

@@ -20,7 +20,7 @@ export type Request = {
   readonly line: string;
   readonly body?: Json;
   readonly token?: string;
-  /** By name, dotted paths into the answer. */
+  /** Values to keep for later steps: dotted paths into the response, by name. */
   readonly keep?: Readonly<Record<string, string>>;
 };
 
@@ -28,7 +28,7 @@ export type Step = Request & {
   readonly fate: Fate;
   /** The path that it is listed under. Absent: its own. */
   readonly name?: string;
-  /** A request whose answer shows the effect. Absent: a GET of its name. Null where no answer does. */
+  /** A request whose response shows the effect. Defaults to a GET of its name. Null if no response shows it. */
   readonly probe?: Request | null;
 };
 

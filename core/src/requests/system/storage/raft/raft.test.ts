@@ -15,7 +15,7 @@ const DEFAULTS = {
   disable_upgrade_migration: false,
 };
 
-/** An open node of storage type raft whose config names it n1. */
+/** An unsealed node of storage type raft whose config names it n1. */
 async function raftNode() {
   const node = await systemNode({ storageType: 'raft', raftNodeId: 'n1' });
   const { rootToken: token } = await node.open();
@@ -65,7 +65,7 @@ test('a DR secondary shows its node for a DR operation token, to updates and to 
   assert.deepEqual(errors(await node.ask('update', path, { token }), 403), ['permission denied']);
 });
 
-test('the only node cannot be removed, one that is not there is removed already', async () => {
+test('the only node cannot be removed, and removing an unknown one succeeds', async () => {
   const { node, token } = await raftNode();
   const remove = (body: Readonly<Record<string, string>>) =>
     node.ask('update', 'sys/storage/raft/remove-peer', { token, body });
@@ -156,7 +156,7 @@ test('settings that would remove nodes too soon are refused, and nothing changes
   assert.deepEqual(data(await node.ask('read', AUTOPILOT, { token })), DEFAULTS);
 });
 
-test('a snapshot is a file, with any storage, and a restore wants one', async () => {
+test('a snapshot is a file, with any storage, and a restore requires one', async () => {
   for (const storageType of ['raft', 'file']) {
     const node = await systemNode({ storageType });
     const { rootToken: token } = await node.open();
