@@ -137,7 +137,7 @@ async function world() {
     return all;
   };
   const first = await outcomes(a);
-  /** The mistakes whose answer is another than at first. */
+  /** Returns the mistaken requests whose response differs from the first one. */
   const changedOn = async (site: Site) =>
     [...(await outcomes(site))].filter(
       ([mistake, now]) => JSON.stringify(now) !== JSON.stringify(first.get(mistake)),
@@ -157,7 +157,7 @@ const labelsOf = (rows: Iterable<readonly [Mistake, Outcome]>) => [...rows].map(
 const namesTarget = ({ step, how }: Mistake) =>
   how !== 'typo' && how !== 'malformed' && UNIQUE_IDENTIFIER.test(JSON.stringify([step.line, step.body]));
 
-/** After a loss: only the listed mistakes get another answer, which is a success with a warning. */
+/** After a loss: only the listed mistakes get a different response, which is a success with a warning. */
 function assertLenient(changed: readonly (readonly [Mistake, Outcome])[], expected: readonly string[]): void {
   assert.deepEqual(labelsOf(changed.filter(([, { status, isWarned }]) => status >= 300 || !isWarned)), []);
   assert.deepEqual(labelsOf(changed.filter(([mistake]) => namesTarget(mistake))), []);
@@ -196,7 +196,7 @@ test('every ending has a case or a reason, and no mistaken revocation succeeds s
   assert.deepEqual(labelsOf(silent), []);
 });
 
-test('a restore or a switchover that cannot have lost the item changes no answer, unlike a failover', async () => {
+test('a restore or a switchover that cannot have lost the item changes no response, unlike a failover', async () => {
   const { sites, a, changedOn, restore } = await world();
   const isGated = ({ vault }: Site) => vault.core.barrier.ledger.features().includes(MARKS_FEATURE);
   await restore();

@@ -150,7 +150,7 @@ test('a target with data, with an unknown key, or without -partial for a loss is
   await mustServe();
 });
 
-test('while it holds, writes are refused and no lease is revoked; a silent operator ends that', async (t) => {
+test('while an export is in progress, writes are refused and no lease is revoked; an inactive operator ends it', async (t) => {
   const { sites, clock, a, send, read, status, mustServe } = await pair(t);
   await a.write('auth/token/create', { ttl: '20s' });
   const accessors = async () =>
@@ -250,7 +250,7 @@ test('a write that passes the write guard fails the export', async (t) => {
   await mustServe();
 });
 
-test('failed logins and denied requests store nothing while it holds, so they cannot fail the export', async (t) => {
+test('failed logins and denied requests store nothing during an export, so they cannot fail the export', async (t) => {
   const { a, send, read, step, download } = await pair(t);
   await a.write('sys/auth/apps', { type: 'approle' });
   await a.write('auth/apps/role/web', { role_id: 'web' });
@@ -282,7 +282,7 @@ test('a rekey ends the consent of the former key holders', async (t) => {
   refused(await step('start', nonce), 400, /a rekey has replaced/);
 });
 
-test('a lock that has ended is not deleted while it holds', async (t) => {
+test('an expired lock is not deleted during an export', async (t) => {
   const { a, clock, sites, read, status } = await pair(t);
   const lock = { user: 'ann', until: clock.now() + 1000 };
   await a.vault.core.store.transact(async (tx) => putLock(tx, sites.env, 'auth_userpass_1', lock));
@@ -291,7 +291,7 @@ test('a lock that has ended is not deleted while it holds', async (t) => {
   assert.equal((await status()).state, 'ready');
 });
 
-test('a read that would store something is refused while it holds', async (t) => {
+test('a read that would store something is refused during an export', async (t) => {
   const { a, clock, send, read, step, download } = await pair(t);
   await a.write('sys/mounts/pki', { type: 'pki' });
   await a.write('pki/config/crl', { expiry: '10s' });

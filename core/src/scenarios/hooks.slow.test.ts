@@ -55,7 +55,7 @@ class HookedSites extends Regions {
     return { name, type: 'exec', events, run };
   }
 
-  /** What the hook has accepted, after `ms` more. */
+  /** Returns what the hook has accepted after another `ms`. */
   async received(hook: string, ms = 2500): Promise<string> {
     for (let left = ms; left > 0; left -= 500) await this.env.clock.advance(500);
     const accepted = this.attempts.filter(({ to, ok }) => to === hook && ok);

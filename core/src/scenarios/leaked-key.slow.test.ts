@@ -1,6 +1,6 @@
 /**
- * What the old key shares, the old root key, an old snapshot and the storage of a revoked secondary are worth after a rekey. Each
- * test has a control without the rekey, in which the same steps succeed.
+ * Tests that the old key shares, the old root key, an old snapshot and the storage of a revoked secondary are useless after a
+ * rekey. Each test has a control without the rekey, in which the same steps succeed.
  */
 
 import assert from 'node:assert/strict';

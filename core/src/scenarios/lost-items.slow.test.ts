@@ -1,4 +1,4 @@
-/** Clients end items that a failover has lost, and put-back revives none of those credentials. */
+/** Clients revoke or delete items that a failover has lost, and put-back revives none of those credentials. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ROLES } from '../backends/auth/approle/role.ts';
@@ -227,7 +227,7 @@ for (const isPlanned of [true, false])
     assert.equal(isGated(b), !isPlanned);
   });
 
-test("the answer tells a tenant nothing about another tenant's secret ID", async () => {
+test("the response reveals nothing to a tenant about another tenant's secret ID", async () => {
   const { sites, a, b } = await pair();
   for (const name of ['shop', 'payroll']) {
     await a.write(`sys/namespaces/${name}`);

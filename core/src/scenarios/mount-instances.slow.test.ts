@@ -1,4 +1,4 @@
-/** Mount instances in a whole vault, seen through an engine that counts in memory and runs a job. */
+/** Mount instances in a complete server, seen through an engine that counts in memory and runs a job. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -88,7 +88,7 @@ test('each mount has its own memory, which survives a tune and a remount', async
   await vault.close();
 });
 
-test('two vaults in one process share neither mount memory nor policies, even over the same data', async () => {
+test('two servers in one process share neither mount memory nor policies, even over the same data', async () => {
   const [one, two] = [await counterVault(), await counterVault()];
   assert.equal((await one.entryAt('a')).uuid, (await two.entryAt('a')).uuid);
   assert.deepEqual([await one.count('a'), await one.count('a'), await two.count('a')], [1, 2, 1]);

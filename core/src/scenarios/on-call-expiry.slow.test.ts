@@ -1,4 +1,4 @@
-/** The gauge of the on-call token's expiry, through whole vaults. The sites of a test share their metrics. */
+/** The gauge of the on-call token's expiry, with complete servers. The sites of a test share their metrics. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ON_CALL_ROLE } from '@holdfast/api/operator-policies';

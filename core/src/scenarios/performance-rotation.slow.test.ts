@@ -1,4 +1,4 @@
-/** Root key rotations in a performance replication set, through whole vaults. */
+/** Root key rotations in a performance replication set, with complete servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Bytes } from '../base/bytes.ts';

@@ -1,4 +1,4 @@
-/** Nothing comes between a plugin's change in an external system and its write, or the mount is named (R59). */
+/** Nothing interrupts a plugin between its change in an external system and its write; otherwise the mount is reported (R59). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Check } from '@holdfast/api/failover';
@@ -97,7 +97,7 @@ async function findings(site: Site): Promise<string> {
     .join();
 }
 
-/** The statuses that another client gets while the clock stands still. */
+/** The statuses that another client gets while the clock is stopped. */
 async function seenAt(site: Site) {
   return {
     write: (await site.send('update', 'kv/data/meanwhile', { data: { a: 'b' } })).status,

@@ -439,7 +439,7 @@ test('a secret that no client gets is revoked', async (t) => {
   await refused(404);
 });
 
-test("a plugin's renewal changes external groups only by an answer that is new", async (t) => {
+test("a plugin's renewal changes external groups only if its response differs from the request", async (t) => {
   const { a, replies, login } = await world(t);
   const accessor = (await a.read('sys/auth/p')).text('data.accessor');
   for (const name of ['admins', 'staff']) {

@@ -352,7 +352,7 @@ test('templates see the alias metadata of the own login, in service, batch and c
   }
 });
 
-test('on a DR secondary a batch token needs sudo where the primary asks for it, and a denial stops a verb', async (t) => {
+test('on a DR secondary a batch token needs sudo where the primary requires it~a verb~a command, and a denial stops a verb', async (t) => {
   const { sites, a, b } = await Sites.pair();
   t.after(() => Promise.all([a, b].map(({ vault }) => vault.close())));
   const status = async (policy: string, operation: OperationName, path: string, body: Json = {}) => {
@@ -382,7 +382,7 @@ test('on a DR secondary a batch token needs sudo where the primary asks for it, 
   assert.equal(await status(promote + monitoring, 'update', 'switchover', { dry_run: true }), 200);
 });
 
-test('each operation below dr/secondary asks for sudo when its twin on a primary does', () => {
+test('each operation below dr/secondary requires sudo when its counterpart on a primary does', () => {
   const declared = new Map(
     HANDLERS.routes.map(({ endpoint }) => [`${endpoint.backend}/${endpoint.path}`, endpoint.operations]),
   );

@@ -1,4 +1,4 @@
-/** Dynamic secrets on an external server, through the whole vault: no account created there is ever orphaned. */
+/** Dynamic secrets on an external server, with a complete Holdfast server: no account created there is ever orphaned. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from '../backends/backends.ts';
@@ -81,7 +81,7 @@ test('a lease shows why the revocation of its prefix failed, before the next att
   assert.equal(shown['revoke_error'], 'the account server answers with 500');
 });
 
-test('an account whose creation got no answer is dropped, and its caller has no secret', async () => {
+test('an account whose creation got no response is dropped, and its caller has no secret', async () => {
   const { env, server, make, behave, turns, leases } = await world();
   behave('obeys in silence', 'create');
   const making = make();

@@ -10,7 +10,7 @@ import { NO_SUCCESSOR } from '../requests/kernel/routing/admission.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 
-/** As the edge asks: over a connection of this age. */
+/** Reads as the edge does, over a connection of the given age. */
 function read(site: Site, path: string, connectedMs = 0) {
   return site.vault.handle(
     testRequest({ id: path, operation: 'read', path, token: site.keys.root, connectedMs }),

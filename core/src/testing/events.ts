@@ -1,4 +1,4 @@
-/** Subscribers of vaults in memory. */
+/** Event subscribers for in-memory servers. */
 import { text } from '../base/bytes.ts';
 import type { TestClock } from '../base/testing/env.ts';
 import type { Event, SubscriptionEnd } from '../model/events/event.ts';
@@ -9,7 +9,7 @@ import type { RequestHandler } from '../requests/kernel/answer.ts';
 export type Listener = {
   readonly events: readonly Event[];
   readonly ending: SubscriptionEnd | undefined;
-  /** What has come since the last call: `TYPE PATH` for an event, `end KIND` for the ending. */
+  /** Returns what has arrived since the last call: `TYPE PATH` for an event, `end KIND` for the ending. */
   news(): Promise<string[]>;
   stop(): void;
 };

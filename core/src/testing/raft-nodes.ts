@@ -94,7 +94,7 @@ export const addressOf = (name: string): string => `https://${name}.test:8200`;
 export class RaftNodes extends SeveralNodes {
   /** What any `auto_join` finds. */
   discovered: readonly string[] = [];
-  /** Stands between a joining node and the cluster. */
+  /** Intercepts the requests of a joining node to the cluster. */
   intercept: (request: ApiRequest, send: (request: ApiRequest) => Promise<ApiReply>) => Promise<ApiReply> = (
     request,
     send,

@@ -134,7 +134,7 @@ export class Loaded {
     return { status, data: JSON.parse(text(body)).data };
   }
 
-  /** Of all pages, sorted. */
+  /** Returns the changes of all pages, sorted. */
   async changes(prefix = ''): Promise<string[]> {
     const rows: string[] = [];
     let cursor = '';
@@ -156,7 +156,7 @@ export class Loaded {
   }
 }
 
-/** As retention does, for a snapshot that is older than the WAL. */
+/** Drops the WAL as retention does, so that a snapshot is older than the WAL. */
 export function dropWal({ vault }: Site): Promise<void> {
   const { ledger } = vault.core.barrier;
   return ledger.truncateBefore(ledger.head().index);

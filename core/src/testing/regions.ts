@@ -40,7 +40,7 @@ export class Regions extends Sites {
     return (await primary.write(`${PERFORMANCE}/primary/secondary-token`, { id })).text('wrap_info.token');
   }
 
-  /** Until the secondary has every shared write, and the Merkle roots have matched. */
+  /** Waits until the secondary has every shared write, and the Merkle roots have matched. */
   inStep(primary: Site, secondary: Site): Promise<void> {
     return this.until(`${secondary.name} is in step with ${primary.name}`, async () => {
       const [from, to] = [await performanceStatus(primary), await performanceStatus(secondary)];

@@ -1,10 +1,10 @@
-/** What the tests of root key rotation do to a site, and ask of it. */
+/** Shared operations and queries of the root key rotation tests. */
 import { type Answer, DR, type Site, type Sites } from './sites.ts';
 
 export const rotate = (sites: Sites, site: Site): Promise<Answer> =>
   sites.settle(site.write('sys/rotate/root'));
 
-/** Its ID. */
+/** Returns the ID of the site's root key. */
 export const rootKeyOf = (site: Site): string => site.vault.core.barrier.rootKeyInfo().id;
 
 /** What readiness says of the root key; '' if nothing. */
@@ -13,7 +13,7 @@ export async function rootKeyCheck(site: Site, kind = DR): Promise<string> {
   return rows.filter((row) => row.startsWith('sys/rotate/root')).join();
 }
 
-/** A secondary that is behind then needs a Merkle sync. */
+/** Drops the retained WAL. A secondary that is behind then needs a Merkle sync. */
 export async function dropWal(site: Site): Promise<void> {
   const { ledger } = site.vault.core.barrier;
   await site.write('sys/policy/last', { policy: '# The WAL keeps only this write.' });

@@ -23,7 +23,7 @@ const STEP_MS = 1000;
 
 export class SealedSite {
   readonly env: TestEnv = testEnv();
-  /** As the configuration has them. Assigning it is a reload. */
+  /** The configured seals. Assigning them simulates a reload. */
   seals: SealSettings = sealsOf();
   keys: readonly string[] = [];
   token = '';
@@ -42,7 +42,7 @@ export class SealedSite {
     return this.#vault.node;
   }
 
-  /** That of the running node, or of the next start. */
+  /** The disk of the running node, or of the next start. */
   get disk(): VolumeDisk {
     return this.#disk;
   }
@@ -100,7 +100,7 @@ export class SealedSite {
     await this.pass(0);
   }
 
-  /** Submits a threshold of the keys at `path`. Gives the last answer, or the first refusal. */
+  /** Submits a threshold of the keys at `path`. Returns the last response, or the first refusal. */
   async submit(path: string, more: Json = {}, keys = this.keys): Promise<Answer> {
     const first = await this.write(path, { key: keys[0], ...more });
     return first.status === 200 ? this.write(path, { key: keys[1], ...more }) : first;
@@ -115,7 +115,7 @@ export class SealedSite {
     return (await this.send('read', 'sys/policy/kept')).status === 200;
   }
 
-  /** The given fields of an answer. */
+  /** Returns the given fields of a response. */
   async read(path: string, ...fields: readonly string[]): Promise<readonly unknown[]> {
     const { json } = await this.send('read', path);
     return fields.map((field) => json[field]);

@@ -46,9 +46,9 @@ export async function servedSite(options: Partial<WorkersOptions> = {}) {
 /** Requests that go to one worker. */
 export type Client = {
   readonly worker: SimulatedWorker;
-  /** Whoever answers. */
+  /** Sends a request that either the worker or the main thread may serve. */
   try: Site['send'];
-  /** The worker must answer it. One at a time. */
+  /** Sends a request that the worker must serve. Use it for one request at a time. */
   send: Site['send'];
   put(name: string, value: unknown, options?: Json): Promise<Answer>;
   get(name: string): Promise<unknown>;

@@ -1,6 +1,6 @@
 /**
- * Several nodes over one store in one process: real vaults, a lease in memory, one clock. A node can be cut off from the
- * store, and stand still, for a while or for ever.
+ * Several real server nodes over one store in one process, with an in-memory lease and one clock. A node can be cut off from the
+ * store or paused, temporarily or permanently.
  */
 
 import { strict as assert } from 'node:assert';
@@ -37,7 +37,7 @@ import type { SealSettings } from '../storage/seal/key-wrapper.ts';
 import { configOf } from './stage.ts';
 import { SimulatedWorkers, type WorkersOptions } from './workers.ts';
 
-/** Something that takes more steps of the clock than this never comes about. */
+/** A wait fails if its condition does not hold within this many clock steps. */
 const STEPS_MAX = 4000;
 const STEP_MS = 50;
 const METHODS = { read: 'GET', list: 'GET', update: 'PUT', delete: 'DELETE', patch: 'PATCH' } as const;
@@ -82,7 +82,7 @@ export class Node {
     this.metrics = metrics;
   }
 
-  /** Nothing that this node begins comes back until `resume`. */
+  /** Pauses the node: no call that it starts returns until `resume`. */
   pause(): void {
     this.#still = new Promise((resolve) => {
       this.#go = resolve;
@@ -94,7 +94,7 @@ export class Node {
     this.#go();
   }
 
-  /** What `does` gives, while this node runs. */
+  /** Wraps `does` so that it returns only while this node is not paused. */
   through<A extends unknown[], T>(does: (...asked: A) => Promise<T>): (...asked: A) => Promise<T> {
     return async (...asked) => {
       await this.#still;
@@ -127,7 +127,7 @@ export class SeveralNodes {
   readonly env: TestEnv;
   readonly leases: MemoryLeases;
   readonly nodes: Node[] = [];
-  /** What the nodes store in: a test may put a replica in its place. */
+  /** The shared storage. A test may replace it with a replica. */
   disk: MemoryDisk = new MemoryDisk();
   keys: readonly string[] = [];
   token = '';
@@ -162,7 +162,7 @@ export class SeveralNodes {
     readonly env?: TestEnv;
     readonly prefix?: string;
     readonly leaserOf?: (name: string) => Leaser;
-    /** Each of the nodes is set up to have the store to itself. */
+    /** Configures each node as the only user of the store. */
     readonly alone?: boolean;
     readonly config?: Partial<CoreConfig>;
     /** The seals of the node with this name. */
@@ -279,7 +279,7 @@ export class SeveralNodes {
     return this.nodes.find((node) => node.state !== 'standby' && node.vault.forwardedBy?.() !== undefined);
   }
 
-  /** Asks this very node. */
+  /** Sends a request to exactly this node. */
   async ask(
     node: Node,
     operation: OperationName,
@@ -304,7 +304,7 @@ export class SeveralNodes {
     return { status, json, headers, by: node.name, misdirected: answer.misdirected === true };
   }
 
-  /** Asks by way of `node`, as a client does: it may send the request to another. */
+  /** Sends a request through `node`, as a client does. The node may forward it. */
   async call(
     node: Node,
     operation: OperationName,
@@ -367,7 +367,7 @@ export class SeveralNodes {
     return target.through(async () => target.vault.commitVersion?.())();
   }
 
-  /** An engine over whatever disk is there now; a fence of another disk is none. */
+  /** Returns an engine over the current disk. A fencing token of another disk is invalid. */
   #engineOf(node: Node): RowEngine {
     const madeOn = new WeakMap<FencingToken, MemoryDisk>();
     let inner = { disk: this.disk, engine: memoryEngine('inmem', this.disk) };

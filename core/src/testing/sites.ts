@@ -1,4 +1,4 @@
-/** Whole vaults of one replication set over a network in memory, driven through their API. They share an account server. */
+/** Complete servers of one replication set over an in-memory network, driven through their API. They share an account server. */
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
@@ -40,11 +40,11 @@ export const PERFORMANCE = 'sys/replication/performance';
 export type Answer = {
   readonly status: number;
   readonly json: Json;
-  /** Those of a 204, joined by spaces. */
+  /** The header warnings of a 204, joined by spaces. */
   readonly headerWarnings: string;
   readonly durability: string | undefined;
   readonly headers: Readonly<Record<string, string>>;
-  /** The member of the body at a dotted path. */
+  /** The field of the body at a dotted path. */
   at(path: string): unknown;
   text(path: string): string;
   /** The given fields of each row of a list, joined by spaces. */
@@ -155,7 +155,7 @@ export class Sites extends World {
     await this.inSync(primary, secondary);
   }
 
-  /** Until the secondary has everything, and a heartbeat has told both sides so. */
+  /** Waits until the secondary has everything, and a heartbeat has told both sides so. */
   async inSync(primary: Site, secondary: Site): Promise<void> {
     const root = ({ vault }: Site) => vault.core.barrier.ledger.head().root;
     await this.until(
@@ -165,7 +165,7 @@ export class Sites extends World {
     await this.env.clock.advance(1100);
   }
 
-  /** Cuts the link for good, once the secondary has everything. */
+  /** Cuts the link permanently, once the secondary has everything. */
   async part(primary: Site, secondary: Site): Promise<void> {
     await this.inSync(primary, secondary);
     this.network.cut(primary.address, secondary.address);
@@ -211,7 +211,7 @@ export class Site {
     this.vault = await this.#start(image);
   }
 
-  /** The clock stands still meanwhile: a call that waits for a time needs `Sites.settle`. */
+  /** Sends a request without advancing the clock. A call that waits for a timer needs `Sites.settle`. */
   async send(
     operation: OperationName,
     path: string,
@@ -267,7 +267,7 @@ export class Site {
     return (await this.read(`${DR}/status`)).at(`data.${member}`);
   }
 
-  /** A command of a secondary. */
+  /** Runs a DR secondary command. */
   async operate(command: string, body: Json = {}): Promise<Answer> {
     await this.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
     return this.write(`${DR}/secondary/${command}`, body, OPERATION_TOKEN);

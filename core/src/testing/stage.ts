@@ -1,4 +1,4 @@
-/** The whole vault over a disk in memory, in a pretended world. */
+/** A complete server over an in-memory disk, in a simulated environment. */
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
@@ -91,7 +91,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
         state.listening += 1;
         return {
           close: async () => {
-            // Links take their time to end.
+            // Connections take a few event loop iterations to close.
             for (let n = 0; n < 50; n++) await untilIdle();
             state.listening -= 1;
           },

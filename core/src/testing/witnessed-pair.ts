@@ -1,4 +1,4 @@
-/** Two whole vaults with a witness, which each reaches over a network link of its own. */
+/** Two complete servers with a witness, which each reaches over a network link of its own. */
 
 import type { SettingsChange } from '../replication/dr/witness/settings.ts';
 import { MemoryWitness } from '../replication/dr/witness/testing/memory-witness.ts';

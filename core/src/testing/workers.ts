@@ -79,7 +79,7 @@ export class SimulatedWorker {
     this.#detach = pool.attach(portOf(this.toWorker, this.toWriter), async () => this.kill());
   }
 
-  /** As the edge does it: `main` gets what the worker does not answer. Rejects with WorkerDied. */
+  /** Handles a request as the edge does: `main` gets what the worker does not serve. Rejects with WorkerDied. */
   async handle(request: Request, main: RequestHandler['handle']): Promise<HttpResult> {
     if (!this.isAlive) throw new WorkerDied('the worker has ended');
     if (!this.#worker.tries(request.path)) return main(request);

@@ -28,7 +28,7 @@ async function put(ledger: Ledger, key: string, value: string | undefined): Prom
   await ledger.commit(transaction);
 }
 
-/** A reign begins, then `count` entries are written. */
+/** Opens an epoch, then writes `count` entries. */
 async function filled(count: number, layout?: Layout): Promise<Ledger> {
   const ledger = await newLedger(layout);
   const epoch = {
@@ -84,7 +84,7 @@ async function messagesOf(bytes: Bytes): Promise<Message[]> {
 }
 
 for (const [from, to] of LAYOUT_PAIRS)
-  test(`a state that was saved comes back with the same head, however the bytes are cut (${from} to ${to})`, async () => {
+  test(`a saved state is restored with the same head, however the bytes are chunked (${from} to ${to})`, async () => {
     const ledger = await filled(300, from);
     const bytes = await saved(ledger);
     for (const size of [1, 1000, bytes.length]) {
@@ -100,7 +100,7 @@ for (const [from, to] of LAYOUT_PAIRS)
 
 test('what is written while a snapshot is taken is in it, up to its head', async () => {
   const ledger = await filled(3000);
-  // Whole pieces would leave no room between: the values fill some.
+  // Large values fill several pieces, so that writes can happen between them.
   for (let i = 0; i < 40; i++) await put(ledger, `shared/large/${i}`, 'x'.repeat(30_000));
   let round = 0;
   const bytes = await saved(ledger, async () => {
@@ -144,7 +144,7 @@ test('a state that is cut off, changed, foreign, empty or of another version is 
     await refusal(joined([other, ...messages.slice(1)])),
     /format 4, this version reads formats up to 3/,
   );
-  // One entry less, another value, a key that no cluster replicates: each under an end that promises the rest.
+  // A missing entry, a changed value, a key that no cluster replicates: each with the trailer of the original.
   const at = messages.findIndex(({ name }) => name.startsWith('shared/k/'));
   assert.match(await refusal(joined(messages.toSpliced(at, 1))), /damaged/);
   const changed = { name: messages[at]?.name ?? '', value: utf8('another') };
@@ -152,7 +152,7 @@ test('a state that is cut off, changed, foreign, empty or of another version is 
   assert.match(await refusal(joined(messages.with(at, { ...changed, name: 'other/role' }))), /damaged/);
 });
 
-test('no change of a single byte of a state brings other data', async () => {
+test('no single-byte change of a state restores different data', async () => {
   const original = await filled(8);
   const bytes = await saved(original);
   for (let at = 0; at < bytes.length; at++) {

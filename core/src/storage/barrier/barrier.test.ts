@@ -37,7 +37,7 @@ const get = (store: Store, key: string) =>
 const isSealed = (error: unknown) =>
   error instanceof Refusal && error.status === 503 && error.message === 'Vault is sealed';
 
-/** Everything on the disk and in the log as one text, to look for plaintext. */
+/** Returns everything on the disk and in the WAL as one string, to search for plaintext. */
 function everything(disk: MemoryDisk): string {
   return [...disk.rows.entries('', undefined)]
     .map(([, value]) => new TextDecoder('latin1').decode(value))
@@ -45,7 +45,7 @@ function everything(disk: MemoryDisk): string {
 }
 
 describe('initialize', () => {
-  it('makes keyring, first epoch and the extra entries in one record, and leaves the barrier unsealed', async () => {
+  it('creates the keyring, the first epoch and the extra entries in one WAL entry, and leaves the barrier unsealed', async () => {
     const { ledger, env } = await open();
     const barrier = createBarrier(ledger, env);
     assert.equal(await barrier.initialized(), false);
@@ -234,7 +234,7 @@ describe('what is stored', () => {
     await assert.rejects(get(b.barrier, 'shared/a'), Fault);
   });
 
-  it('does not open when any byte of it is changed, and the fault tells no secret', async () => {
+  it('fails to decrypt when any byte is changed, and the fault reveals no secret', async () => {
     const { barrier, ledger } = await unsealed();
     await put(barrier, 'shared/a', 'secret');
     const stored = (await ledger.begin().get('shared/a')) ?? new Uint8Array();
@@ -297,7 +297,7 @@ describe('what is stored', () => {
 });
 
 describe('transact', () => {
-  it('is one record, whatever it writes, and none when it writes nothing', async () => {
+  it('is one WAL entry, whatever it writes, and none when it writes nothing', async () => {
     const { barrier, ledger } = await unsealed();
     const { index } = ledger.head();
     const result = await barrier.transact(async (tx) => {
@@ -340,7 +340,7 @@ describe('transact', () => {
     assert.deepEqual(await barrier.read((tx) => tx.list('shared/d/')), ['b']);
   });
 
-  it('runs again after a conflict until it gets through, so that no update is lost', async () => {
+  it('is retried after a conflict until it commits, so that no update is lost', async () => {
     const { barrier } = await unsealed();
     await Promise.all(
       Array.from({ length: 150 }, () =>
@@ -353,7 +353,7 @@ describe('transact', () => {
     assert.equal(await get(barrier, 'shared/n'), '150');
   });
 
-  it('gets through although others write without end what it reads', async () => {
+  it('commits although others continuously write what it reads', async () => {
     const { barrier } = await unsealed();
     let stop = false;
     const others = [1, 2, 3].map(async (id) => {
@@ -376,7 +376,7 @@ describe('transact', () => {
     assert.equal(await get(barrier, 'shared/slow'), 'done');
   });
 
-  it('does not believe a failure that came of a view that was already stale', async () => {
+  it('ignores a failure that was caused by a stale view', async () => {
     const { barrier } = await unsealed();
     await barrier.transact(async (tx) => {
       tx.put('shared/a', utf8('0'));
@@ -398,7 +398,7 @@ describe('transact', () => {
     assert.equal(tries, 2);
   });
 
-  it('runs what follows a commit once, with its position, and not when nothing was committed', async () => {
+  it("runs its after-commit effects once, with the commit's position, and not when nothing was committed", async () => {
     const { barrier, ledger } = await unsealed();
     const seen: number[] = [];
     let tries = 0;
@@ -476,7 +476,7 @@ describe('read', () => {
     );
   });
 
-  it('shows one moment: never a part of a transaction', async () => {
+  it('shows a consistent snapshot, never part of a transaction', async () => {
     const { barrier } = await unsealed();
     let stop = false;
     const writer = (async () => {
@@ -541,7 +541,7 @@ describe('list and scan', () => {
     );
   });
 
-  it('a view scans on behind a key of its own', async () => {
+  it('a view resumes a scan after one of its own keys', async () => {
     const { barrier } = await filled();
     await barrier.read(async (tx) => {
       const view = viewOf(tx, 'shared/');
@@ -558,7 +558,7 @@ describe('list and scan', () => {
     assert.deepEqual(await barrier.read((tx) => tx.list('shared/none/')), []);
   });
 
-  it('list pages: any limit and any name to begin after give the same list in parts', async () => {
+  it('list pages: any limit and any start name give the same list in parts', async () => {
     const { barrier } = await filled();
     for (let limit = 1; limit <= listed.length + 1; limit++) {
       const found: string[] = [];
@@ -596,7 +596,7 @@ describe('list and scan', () => {
     assert.deepEqual(await barrier.read((tx) => tx.scan('shared/dir/', 100, 'z')), []);
   });
 
-  it('jumps over what is in folders and reads no values', async () => {
+  it('skips the contents of folders and reads no values', async () => {
     let entries = 0;
     let bytes = 0;
     const { barrier } = await unsealed((engine) => ({
@@ -739,7 +739,7 @@ describe('changeRootKey', () => {
 });
 
 describe('openEpoch', () => {
-  it('opens the next reign with a new data key, which already encrypts what its record holds (R30)', async () => {
+  it('opens the next epoch with a new data key, which already encrypts the values in its WAL entry (R30)', async () => {
     const { barrier, ledger } = await unsealed();
     await put(barrier, 'shared/a', '1');
     const { index } = ledger.head();
@@ -751,13 +751,13 @@ describe('openEpoch', () => {
     assert.equal(epoch.clusterId, 'cluster-b');
     assert.deepEqual(ledger.epochs().at(-1), epoch);
     assert.equal(ledger.head().index, index + 1);
-    // It leaves room for the terms that the former primary may have used.
+    // It skips the terms that the former primary may have used.
     assert.equal(barrier.keyStatus().term, 1001);
     assert.equal(Buffer.from((await ledger.begin().get('shared/a')) ?? []).readUInt32BE(), 1001);
     assert.equal(await get(barrier, 'shared/a'), '2');
   });
 
-  it('two clusters that part from one state never have the same key', async () => {
+  it('two clusters that diverge from one state never have the same key', async () => {
     const { barrier, ledger, disk } = await unsealed();
     await put(barrier, 'shared/a', '1');
     await ledger.close();
@@ -808,7 +808,7 @@ describe('a follower', () => {
     assert.equal(await get(follower, 'shared/b'), '2', 'it goes on with what it has');
   });
 
-  it('begins to count anew under a key that its primary made, also across a restart', async () => {
+  it('restarts its count under a key that its primary generated, also across a restart', async () => {
     const primary = await unsealed();
     await put(primary.barrier, 'shared/a', '1');
     await primary.ledger.close();
@@ -824,7 +824,7 @@ describe('a follower', () => {
     assert.deepEqual([follower.keyStatus().term, follower.keyStatus().encryptions], [2, 0]);
   });
 
-  it('that writes under a key that its primary made keeps the count of that key from the first write on', async () => {
+  it('that writes under a key that its primary generated keeps the count of that key from the first write on', async () => {
     const primary = await unsealed();
     await put(primary.barrier, 'shared/a', '1');
     const { ledger, env } = await open(primary.disk.clone());
@@ -972,7 +972,7 @@ describe('the cache', () => {
     }
   });
 
-  it('is exact: it follows commits, deletions and records of a primary', async () => {
+  it('is exact: it follows commits, deletions and WAL entries of a primary', async () => {
     const { barrier, ledger } = await counting();
     barrier.setCaching(true);
     await put(barrier, 'shared/a', '1');
@@ -1083,7 +1083,7 @@ it('the end of a class comes after all its keys', () => {
 describe('a large transaction', () => {
   const keys = Array.from({ length: 200 }, (_, i) => `shared/k${i}`);
 
-  /** Writes all keys; `between` runs in the tenth turn that the encryption gives to others. */
+  /** Writes all keys; `between` runs the tenth time that the encryption yields. */
   async function interrupted(between: (barrier: BarrierControl) => unknown) {
     const { ledger, env } = await open();
     let ms = 0;

@@ -10,7 +10,7 @@ it('keeps nothing while it is not enabled', () => {
   assert.equal(cache.get('a'), undefined);
 });
 
-it('tells an entry known to be missing from one not known', () => {
+it('distinguishes an entry known to be missing from an uncached one', () => {
   const cache = new EntryCache();
   cache.enable(true);
   cache.set('gone', undefined);
@@ -19,7 +19,7 @@ it('tells an entry known to be missing from one not known', () => {
   assert.equal(cache.get('unknown'), undefined);
 });
 
-it('forgets the longest unused first', () => {
+it('evicts the least recently used entry first', () => {
   const cache = new EntryCache(1300);
   cache.enable(true);
   for (const key of ['a', 'b', 'c']) cache.set(key, utf8(key));
@@ -74,7 +74,7 @@ function cacheWithA(): EntryCache {
   return cache;
 }
 
-/** A commit as the ledger makes it: it names the key before it resolves. */
+/** Simulates a ledger commit, which announces the key before it resolves. */
 function write(cache: EntryCache, key: string, meanwhile?: () => unknown): Promise<void> {
   return cache.through(new Map([[key, utf8('new')]]), async () => {
     cache.forget(key);
@@ -164,7 +164,7 @@ it('keeps the parsed form that a writer gave, unless another commit touched the 
 
 const RED = { id: 'aaaaa', path: 'red/' };
 
-/** With room for 1,000 entries. `fill` returns a function that counts how many of its entries are left. */
+/** A cache with capacity for 1,000 entries. `fill` returns a function that counts how many of its entries are left. */
 function tenantCache() {
   const cache = new EntryCache(1000 * 500);
   cache.enable(true);

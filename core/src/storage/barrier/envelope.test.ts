@@ -27,7 +27,7 @@ it('seals the worked example of the format description, and opens it', () => {
   assert.deepEqual(openEnvelope(KEY, PLACE, fromHex(EXAMPLE) ?? new Uint8Array()), utf8('hi'));
 });
 
-it('opens at its own place only: not for another use, in another barrier or under another name', () => {
+it('decrypts only in its own context: not for another purpose, in another barrier or under another name', () => {
   const envelope = fromHex(EXAMPLE) ?? new Uint8Array();
   const others: readonly Partial<EnvelopeContext>[] = [
     { use: USE_CIPHER },

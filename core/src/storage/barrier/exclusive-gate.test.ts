@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ExclusiveGate } from './exclusive-gate.ts';
 
-it('lets others pass only when nobody is alone, also after a failure', async () => {
+it('admits others only while there is no exclusive holder, also after a failure', async () => {
   const gate = new ExclusiveGate();
   const seen: string[] = [];
   await gate.pass();

@@ -11,7 +11,7 @@ engineConformance('memory', async () => {
   return { open: async () => memoryEngine('inmem', disk), remove: async () => undefined };
 });
 
-it('a cloned disk and its original go separate ways', async () => {
+it('a cloned disk is independent of its original', async () => {
   const disk = new MemoryDisk();
   const engine = memoryEngine('inmem', disk);
   await engine.commit([{ key: 'k', value: utf8('1') }], await engine.acquire());

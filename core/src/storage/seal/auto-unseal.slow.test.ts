@@ -233,7 +233,7 @@ describe('strict recovery keys', () => {
     assert.doesNotMatch(String(await site.status('seal_reason')), /-recover/);
   });
 
-  test('cannot be had afterwards, but a stanza that asks for them forbids a recovery on this node', async () => {
+  test('cannot be enabled later, but a stanza that requests them forbids a recovery on this node', async () => {
     const { site, kms } = await setUp();
     site.seals = { ...site.seals, strictRecovery: true };
     await site.pass(SEAL_RETRY_MS);
@@ -312,7 +312,7 @@ describe('the regular check', () => {
     assert.deepEqual(await site.read(BACKEND_STATUS, 'healthy'), [true]);
   });
 
-  test('takes up a rotated service key, so that the old version can be deleted', async () => {
+  test('adopts a rotated service key, so that the old version can be deleted', async () => {
     const { site, kms } = await setUp();
     const { index } = site.core.barrier.ledger.head();
     kms.rotate();
@@ -326,7 +326,7 @@ describe('the regular check', () => {
     assert.ok(await site.serves());
   });
 
-  test('takes up another key that a reload names', async () => {
+  test('adopts another key that a reload names', async () => {
     const { site } = await setUp();
     const other = new TestKeyService(site.env);
     site.seals = sealsOf(other.wrapper());

@@ -153,7 +153,7 @@ describe('init', () => {
     });
   }
 
-  test('a wrong number of PGP keys or a key that is none is refused and nothing is stored', async () => {
+  test('a wrong number of PGP keys or an invalid key is refused and nothing is stored', async () => {
     const { seal, barrier } = await setUp(testEnv());
     await assert.rejects(
       seal.initialize(options(3, 2, { pgpKeys: ['a', 'b'] })),
@@ -211,7 +211,7 @@ describe('init', () => {
     assert.equal((await seal.status()).sealed, false);
   });
 
-  test('a root token that cannot be made leaves the cluster without init', async () => {
+  test('a failure to create the root token leaves the cluster uninitialized', async () => {
     const { seal, barrier } = await setUp(testEnv(), {
       createRootToken: async () => {
         throw new Error('no token');
@@ -238,7 +238,7 @@ describe('unseal', () => {
     assert.equal(env.metrics.value('vault.core.unsealed'), 1);
   });
 
-  test('a share that comes while the others open the node begins no new count', async () => {
+  test('a share that arrives while the others unseal the node starts no new count', async () => {
     const { seal, shares } = await initialized(testEnv('control'));
     const answers = await Promise.all([0, 1, 2, 3].map((i) => seal.unseal(share(shares, i))));
     const last = answers.at(-1);
@@ -251,14 +251,14 @@ describe('unseal', () => {
     assert.deepEqual(await seal.unseal(share(shares, 0)), first);
   });
 
-  test('on an open node a share is taken and ignored', async () => {
+  test('on an unsealed node a share is accepted and ignored', async () => {
     const { seal, shares } = await initialized(testEnv());
     for (const i of [0, 1, 2]) await seal.unseal(share(shares, i));
     assert.equal((await seal.unseal(share(shares, 3))).sealed, false);
     assert.equal((await seal.unseal(Uint8Array.of(1))).progress, 0);
   });
 
-  test('reset forgets all shares, and is refused on an open node', async () => {
+  test('reset forgets all shares, and is refused on an unsealed node', async () => {
     const { seal, shares } = await initialized(testEnv());
     const before = await seal.unseal(share(shares, 0));
     await seal.unseal(share(shares, 1));
@@ -290,7 +290,7 @@ describe('unseal', () => {
     assert.equal((await seal.status()).progress, 0);
   });
 
-  test('a wrong share shows at the threshold, and the right ones go on to count', async () => {
+  test('a wrong share is detected at the threshold, and the valid ones still count', async () => {
     const { seal, shares } = await initialized(testEnv());
     await seal.unseal(new Uint8Array(33).fill(7));
     await seal.unseal(share(shares, 0));
@@ -303,7 +303,7 @@ describe('unseal', () => {
     assert.equal((await seal.unseal(share(shares, 2))).sealed, false);
   });
 
-  test('garbage of a stranger cannot keep the holders from unsealing', async () => {
+  test('invalid shares from an outsider cannot keep the holders from unsealing', async () => {
     const { seal, shares, env } = await initialized(testEnv());
     const garbage = () => seal.unseal(env.entropy.bytes(33)).catch(() => undefined);
     for (const i of [0, 1, 2]) {
@@ -358,7 +358,7 @@ describe('seal', () => {
     assert.equal((await seal.unseal(share(shares, 0))).progress, 1);
   });
 
-  test('closes the barrier even when work does not end in order', async () => {
+  test('closes the barrier even when work does not stop cleanly', async () => {
     const { seal, shares, barrier } = await initialized(testEnv(), {
       async sealing() {
         throw new Error('stuck');
@@ -377,7 +377,7 @@ describe('seal', () => {
 });
 
 describe('a quorum', () => {
-  test('is recognised on a sealed node, and wrong shares are none', async () => {
+  test('is recognised on a sealed node, and wrong shares are not a quorum', async () => {
     const { seal, shares, barrier } = await initialized(testEnv());
     assert.equal(await seal.isQuorum(shares.slice(1, 4)), true);
     assert.equal(await seal.isQuorum([share(shares, 4), share(shares, 0), share(shares, 2)]), true);

@@ -5,7 +5,7 @@ import { decodeShare } from './share-text.ts';
 
 const INVALID = /'key' must be a valid hex or base64 string/;
 
-test('a share may be handed in as hex of either case or as base64', () => {
+test('a share may be submitted as hex of either case or as base64', () => {
   for (const length of [16, 32, 33]) {
     const share = Uint8Array.from({ length }, (_, i) => (i * 37) & 255);
     assert.deepEqual(decodeShare(toHex(share)), share);
@@ -14,7 +14,7 @@ test('a share may be handed in as hex of either case or as base64', () => {
   }
 });
 
-test('a share may be pasted with what stood around it', () => {
+test('a share may be pasted with surrounding characters', () => {
   const share = Uint8Array.from({ length: 33 }, (_, i) => (i * 37) & 255);
   for (const encoded of [toHex(share), toBase64(share)]) {
     for (const pasted of [

@@ -1,4 +1,4 @@
-/** A vault with one mount that manages accounts elsewhere, and its successors after a crash or a failover. */
+/** A cluster with one mount that manages external accounts, and its successors after a crash or a failover. */
 
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
@@ -8,7 +8,7 @@ import type { Json } from '../../model/logical/request.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { type Staged, stage } from '../stage.ts';
 
-/** `write`, `read` and `refusal` count paths from `mount`. The warnings of a 204 are returned as if they were in a body. */
+/** `write`, `read` and `refusal` take paths relative to `mount`. The warnings of a 204 are returned as if they were in a body. */
 export async function clusterWith(mount: string, outside: Partial<Outside>, options: Staged) {
   const staged = await stage({ ...options, outside: { ...unreachableOutside, ...outside } });
   const must = async (operation: OperationName, path: string, body?: Json): Promise<Json> => {
@@ -21,7 +21,7 @@ export async function clusterWith(mount: string, outside: Partial<Outside>, opti
     must,
     write: (path: string, body?: Json) => must('update', `${mount}/${path}`, body),
     read: async (path: string) => (await must('read', `${mount}/${path}`))['data'] as Json,
-    /** The status and the errors of an answer. */
+    /** Returns the status and the errors of a response. */
     async refusal(operation: OperationName, path: string, body?: Json) {
       const { status, json } = await staged.call(operation, `${mount}/${path}`, body);
       return `${status} ${json['errors']}`;
@@ -43,7 +43,7 @@ export async function worldWith(mount: string, outside: Partial<Outside>) {
     next.env.clock.setNow(first.env.clock.now());
     return next;
   }
-  /** A cluster that has only what `copy` holds begins a new epoch. */
+  /** Starts a cluster from `copy` and opens a new epoch. */
   async function promote(copy: MemoryDisk) {
     const next = await restart(copy);
     await next.vault.core.barrier.openEpoch('standby', async () => undefined);

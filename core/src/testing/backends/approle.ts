@@ -20,7 +20,7 @@ export async function approleWorld() {
   const node = await systemNode({}, [...tokenRoutes, ...approleRoutes]);
   const { rootToken } = await node.open();
 
-  /** Asks with the root token unless told otherwise. */
+  /** Sends a request, by default with the root token. */
   async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return { ...(body === '' ? {} : (body as object)), status } as Answer;
@@ -30,7 +30,7 @@ export async function approleWorld() {
     ask('update', at(path), { body, ...asked });
   const read = (path: string) => ask('read', at(path));
 
-  /** Makes the role `name`, unless it is there, and a secret id for it. */
+  /** Creates the role `name` if it does not exist, and a secret id for it. */
   async function credentials(
     name: string,
     role: RequestOptions['body'] = {},

@@ -40,7 +40,7 @@ export function identityXml(arn: string, userId: string, account = arn.split(':'
 </GetCallerIdentityResponse>\n`;
 }
 
-/** The answer of STS for a session of the IAM role `web`. */
+/** The response of STS for a session of the IAM role `web`. */
 export function sessionReply(session = INSTANCE_ID, roleId = 'AROAWEB', account = ACCOUNT_ID): HttpReply {
   return xmlReply(identityXml(`arn:aws:sts::${account}:assumed-role/web/${session}`, `${roleId}:${session}`));
 }

@@ -1,4 +1,4 @@
-/** A whole vault with the cert auth method, and so with its caches. */
+/** A complete server with the cert auth method, including its caches. */
 import assert from 'node:assert/strict';
 import { text } from '../../base/bytes.ts';
 import type { TestCertificate } from '../../base/x509/testing/authority.ts';

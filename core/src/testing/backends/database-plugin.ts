@@ -23,7 +23,7 @@ export class AcmeDatabase {
   readonly entry: CatalogEntry;
   lastConfig: PluginDocument = {};
   verifiesLogins = true;
-  /** Runs once, between the next change and its answer. */
+  /** Runs once, between the next change and its response. */
   afterChange: (() => void) | undefined;
   #serial = 0;
 

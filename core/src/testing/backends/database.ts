@@ -1,4 +1,4 @@
-/** A vault with a database engine, and a server in memory that knows the ACL commands of Redis. */
+/** A cluster with a database engine, and a server in memory that knows the ACL commands of Redis. */
 import { createHash } from 'node:crypto';
 import { DatabaseFailure, type Databases, type Query } from '../../base/databases.ts';
 import type { Json } from '../../model/logical/request.ts';
@@ -22,10 +22,10 @@ export class AclServer implements Databases {
     ['app', hashed('own')],
   ]);
   isAway = false;
-  /** So many logins are still turned away. */
+  /** The number of upcoming logins that are refused as busy. */
   busyFor = 0;
   failedLogins = 0;
-  /** Runs once, between the next change and its answer. */
+  /** Runs once, between the next change and its response. */
   afterChange: (() => void | Promise<void>) | undefined;
 
   letsIn({ username, password }: Json): boolean {

@@ -1,4 +1,4 @@
-/** A store in memory with an engine at the path of its type, asked as a client asks. */
+/** An in-memory store with an engine mounted at the name of its type, called as a client would. */
 
 import assert from 'node:assert/strict';
 import type { Json } from '../../model/logical/request.ts';

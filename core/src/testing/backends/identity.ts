@@ -24,7 +24,7 @@ export async function identityWorld() {
   const keys = async (route: Route) => (await call(route, 'list')).data?.['keys'];
   const entity = async (name: string, body: object = {}) =>
     String((await write(entityRoute, { name, ...body }))?.['id']);
-  /** Makes something and answers with its id. */
+  /** Creates an item and returns its id. */
   const made = async (route: Route, body: Record<string, unknown>) => {
     const id = (await write(route, body))?.['id'];
     assert.ok(typeof id === 'string', `nothing was made of ${JSON.stringify(body)}`);

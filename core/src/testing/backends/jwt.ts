@@ -1,4 +1,4 @@
-/** A whole node with the jwt auth method at `auth/jwt` and `auth/oidc`, and an issuer that it can ask. */
+/** A whole node with the jwt auth method at `auth/jwt` and `auth/oidc`, and a fake issuer. */
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
@@ -24,7 +24,7 @@ export async function jwtWorld() {
   const { rootToken } = await node.open();
   const { env, barrier } = node;
   const issuer = await testIssuer(env.crypto, 'https://issuer.test', env.clock.now);
-  /** Answers instead of the issuer while it is there. */
+  /** If set, responds instead of the issuer. */
   const other: { answer?: (question: OutboundRequest) => Promise<HttpReply> } = {};
   const outside = {
     ...unreachableOutside,
@@ -32,12 +32,12 @@ export async function jwtWorld() {
   };
   const scope = createScope();
   const mounts = testMounts({ env, store: barrier, outside, role: scope.signal });
-  // The node of the tests knows nobody outside.
+  // The test node has no external services of its own.
   Object.assign(node.core, { mounts });
   // It has no other nodes or secondaries that could lack a feature.
   Object.assign(node.core.replication, { versionGate: { use: async () => undefined } });
 
-  /** Asks with the root token unless told otherwise. */
+  /** Sends a request, by default with the root token. */
   async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
     const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
     return {
@@ -56,7 +56,7 @@ export async function jwtWorld() {
   return { ...node, rootToken, issuer, other, outside, key, ask, write, login };
 }
 
-/** What a token has to claim at least, and may claim besides. */
+/** Returns the claims that a token requires, plus `more`. */
 export function claimsAt(now: number, more: Readonly<Record<string, unknown>> = {}) {
   const seconds = Math.trunc(now / 1000);
   return { iss: 'me', aud: 'app', sub: 'ann', iat: seconds, exp: seconds + 300, ...more };

@@ -44,7 +44,7 @@ export async function mfaWorld(sites: Sites, a: Site) {
     (await a.write(`${TOTP}/admin-generate`, { method_id, entity_id })).text('data.url');
   const enforce = (name: string, targets: Json = { auth_method_types: 'approle' }) =>
     a.write(`${ENFORCEMENT}/${name}`, { mfa_method_ids: method, ...targets });
-  /** Someone who has an entity and a secret of `method`. */
+  /** Creates a user with an entity and a secret of `method`. */
   const addUser = async (name: string) => {
     await addRole(name);
     const alias = await a.write('identity/entity-alias', { name, mount_accessor: accessor });

@@ -1,4 +1,4 @@
-/** A user and a client that log in through a provider, for tests on whole vaults. */
+/** A user and a client that log in through a provider, for tests on complete servers. */
 import { fromBase64, text } from '../../base/bytes.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { Answer, Site, Sites } from '../sites.ts';
@@ -12,7 +12,7 @@ export function claimsIn(idToken: string): Json {
   return JSON.parse(text(fromBase64(idToken.split('.')[1] ?? '') ?? new Uint8Array()));
 }
 
-/** Status, error and description of an OAuth answer. */
+/** Status, error and description of an OAuth response. */
 export function outcome(answer: Answer): string {
   return answer.status === 200
     ? 'ok'
@@ -77,7 +77,7 @@ export class Flow {
     return this.send(`${OIDC}/provider/${provider}/token`, { ...usual, ...client, ...more }, '');
   }
 
-  /** The answer of the token endpoint after a whole login. */
+  /** The response of the token endpoint after a whole login. */
   async tokens(token: string, client: Credentials, more: Json = {}, provider = 'default'): Promise<Answer> {
     return this.exchange(await this.code(token, client, more, provider), client, {}, provider);
   }

@@ -1,4 +1,4 @@
-/** A node with the engine at `pki/`, a root "root" and a role "web". Node and @peculiar/x509 read its answers. */
+/** A node with the engine at `pki/`, a root "root" and a role "web". Node and @peculiar/x509 parse its responses. */
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -21,7 +21,7 @@ export async function pkiWorld(validation?: AcmeValidation) {
     outside: { ...unreachableOutside, ...(validation && { validation }) },
   });
   const { rootToken: token } = await node.open();
-  /** A path counts from the mount, unless it begins with a slash. */
+  /** A path is relative to the mount, unless it begins with a slash. */
   const ask = (
     operation: OperationName,
     path: string,
@@ -71,7 +71,7 @@ export async function pkiWorld(validation?: AcmeValidation) {
 
 export const parsed = ({ certificate }: { certificate: string }) => new X509Certificate(certificate);
 
-/** Of a CRL in PEM or base64, with colons. */
+/** Returns the serial numbers, with colons, of a CRL in PEM or base64. */
 export function serialsOn(crl: string): readonly string[] {
   return new X509Crl(crl).entries.map(({ serialNumber }) => serialNumber.replace(/..(?!$)/g, '$&:'));
 }

@@ -1,4 +1,4 @@
-/** auth/token with real tokens, policies and handlers, without the matrix around them. */
+/** auth/token with real tokens, policies and handlers, without the request pipeline. */
 import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import type { TestEnv } from '../../base/testing/env.ts';
@@ -46,7 +46,7 @@ export async function tokenEndpoints() {
     return { token, tokenText: text, acl, policies: token.policies };
   }
 
-  /** Calls auth/token/<path> with the token `as` (the root token when absent), or as a caller of before. */
+  /** Calls auth/token/<path> with the token `as` (the root token when absent), or as a previously resolved caller. */
   async function call(
     path: string,
     body: Json = {},
@@ -65,7 +65,7 @@ export async function tokenEndpoints() {
     return { ...response, warnings: response.warnings ?? [] };
   }
 
-  /** Makes a token and returns its `auth` block. */
+  /** Creates a token and returns its `auth` block. */
   async function create(body: Json = {}, as = root, path = 'create'): Promise<AuthBlock> {
     const { auth } = await call(path, body, as);
     if (auth === undefined) throw new Error('no auth block');

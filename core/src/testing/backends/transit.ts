@@ -1,4 +1,4 @@
-/** A store in memory with the engine at `transit/`, asked as a client asks. */
+/** A store in memory with the engine at `transit/`, called as a client would. */
 import type { Json } from '../../model/logical/request.ts';
 import { engineWorld } from './engine.ts';
 
@@ -20,7 +20,7 @@ export async function transitWorld() {
   return { ...world, refusal };
 }
 
-/** How Vault shows a failure that it takes for its own. */
+/** Formats an error as Vault shows an internal failure. */
 export function listed(text: string): string {
   return `1 error occurred:\n\t* ${text}\n\n`;
 }

@@ -30,7 +30,7 @@ type Options = {
   readonly registered?: readonly CatalogEntry[];
   /** The snapshot is taken at the time of its clock. */
   readonly env?: TestEnv;
-  /** Of the serving vault. */
+  /** The external services of the server that serves the result. */
   readonly outside?: Outside;
   readonly converters?: typeof converterOf;
 };

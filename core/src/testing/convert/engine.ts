@@ -7,7 +7,7 @@ import { testEnv } from '../../base/testing/env.ts';
 import { converted } from './converted.ts';
 import { TestSource } from './source.ts';
 
-/** As a stored duration. */
+/** One hour as a stored duration, in nanoseconds. */
 export const HOUR = 3600e9;
 
 export function sha256Hex(message: string): string {
@@ -54,7 +54,7 @@ export function engineSource(t: TestContext, type: string) {
         exclude,
         outside: { ...isolationOf(env, () => undefined).outside, ...outside },
       }),
-    /** Jumps to so many hours after the snapshot, and lets the jobs run. */
+    /** Jumps to `hours` after the snapshot, and lets the jobs run. */
     async reach(hours: number): Promise<void> {
       env.clock.setNow(Date.parse(at(hours)));
       await env.clock.advance(12_000);

@@ -94,7 +94,7 @@ class TestNamespace {
     };
   }
 
-  /** A child as OpenBao stores it. `path` counts from the root. */
+  /** A child as OpenBao stores it. `path` is relative to the root. */
   namespace(path: string, id: string, fields: Json = {}): TestNamespace {
     const uuid = this.#newUuid();
     this.put(`core/namespaces/${uuid}`, { id, uuid, path, ...fields });

@@ -1,4 +1,4 @@
-/** What the tests of paths filters share. */
+/** Shared helpers of the paths filter tests. */
 import type { Json } from '../../model/logical/request.ts';
 import { Regions } from '../regions.ts';
 import { PERFORMANCE, type Site } from '../sites.ts';

@@ -1,4 +1,4 @@
-/** What the tests of keys, restores and DR do to the sites of a set. */
+/** Shared steps of the key, restore and DR tests on the sites of a performance replication set. */
 
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
 import { fileOf, type Snapshot } from '../../replication/testing/snapshot.ts';
@@ -50,7 +50,7 @@ export async function reopen(regions: Regions, site: Site, key?: string): Promis
   await regions.until(`${site.name} serves`, () => site.vault.core.activeSince() !== undefined);
 }
 
-/** Of a Shamir seal. The last answer has the new key. */
+/** Rekeys a Shamir seal. The last response has the new key. */
 export async function rekey(regions: Regions, site: Site): Promise<Answer> {
   const started = await regions.settle(
     site.write('sys/rekey/init', { secret_shares: 1, secret_threshold: 1 }),
@@ -89,7 +89,7 @@ export async function accepts(site: Site, token: string): Promise<boolean> {
   return (await site.send('read', 'auth/token/lookup-self', {}, token)).status === 200;
 }
 
-/** Until all that `site` has yet to replace after a root key rotation is `pending`. */
+/** Waits until `pending` is all that `site` has yet to replace after a root key rotation. */
 export function untilRenewed(sites: Sites, site: Site, ...pending: string[]): Promise<void> {
   return sites.until(
     `${site.name} has renewed all but [${pending}]`,

@@ -16,7 +16,7 @@ import {
 } from '../engine.ts';
 import { compareKeys } from '../key-order.ts';
 
-/** A place for one engine's data. */
+/** A storage location for one engine's data. */
 export type EngineSite = {
   /** Opens an engine over the data of this site; called again after `close`, it finds them. */
   open(): Promise<StorageEngine>;
@@ -87,7 +87,7 @@ export function engineConformance(name: string, makeSite: () => Promise<EngineSi
     );
 
     it(
-      'hands out bytes of its own: changing them changes nothing stored',
+      'returns copies: changing them changes nothing stored',
       opened(async (engine) => {
         const value = utf8('value');
         await engine.commit([{ key: 'k', value }], await engine.acquire());
@@ -264,7 +264,7 @@ export function engineConformance(name: string, makeSite: () => Promise<EngineSi
     );
 
     it(
-      'shows a commit whole or not at all, to reads that run beside it',
+      'shows a commit atomically to concurrent reads',
       opened(async (engine) => {
         const fence = await engine.acquire();
         const keys = Array.from({ length: 50 }, (_, i) => `k${String(i).padStart(2, '0')}`);
@@ -283,7 +283,7 @@ export function engineConformance(name: string, makeSite: () => Promise<EngineSi
     );
 
     it(
-      'takes commits that do not wait for one another',
+      'accepts concurrent commits',
       opened(async (engine) => {
         const fence = await engine.acquire();
         await Promise.all(
@@ -295,7 +295,7 @@ export function engineConformance(name: string, makeSite: () => Promise<EngineSi
       }),
     );
 
-    it('has after a close and an open what was committed before', async () => {
+    it('keeps committed data across a close and reopen', async () => {
       const site = await makeSite();
       try {
         const first = await site.open();

@@ -1,4 +1,4 @@
-/** The store of the unit tests gives what the real one gives: else no test above it could see a wrong order. */
+/** The unit tests' store must behave like the real one, or no test above it could detect a wrong order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
@@ -20,7 +20,7 @@ function names(): readonly string[] {
   return found;
 }
 
-/** Everything that the store can be asked about `prefix`, also in the middle of a transaction. */
+/** Returns the results of every query about `prefix`, also in the middle of a transaction. */
 async function told(store: Store): Promise<unknown> {
   const answers: unknown[] = [];
   const look = async (tx: ReadTx) => {

@@ -6,7 +6,7 @@ import { compareKeys } from '../key-order.ts';
 
 type Effect = (position: { epoch: { counter: number; id: string }; index: number; hash: string }) => void;
 
-/** Structurally a barrier `Store` (this floor may not import it); `dump` shows the keys. */
+/** Structurally a barrier `Store` (this layer may not import it); `dump` shows the keys. */
 export function mapStore(checkWrite?: (key: string, value: Bytes) => void) {
   const data = new Map<string, Bytes>();
   const mutex = new Mutex();

@@ -35,7 +35,7 @@ export function memoryFileOf(descriptor: number): Pick<VolumeFile, 'read' | 'rea
   return descriptors[descriptor]?.deref() ?? { readNow: closed, read: async () => closed() };
 }
 
-/** What a machine keeps when its process dies. */
+/** The disk state that survives the death of a process. */
 export class VolumeDisk {
   readonly files = new Map<string, FileContent>();
   readonly tables = new Map<string, TableContent>();
@@ -229,7 +229,7 @@ function fileOf(bytes: Bytes): FileContent {
   return { bytes, size: bytes.length, durable: bytes.slice(), unsynced: [] };
 }
 
-/** Each sector of an unsynced write is there or not. */
+/** Each sector of an unsynced write either survives or is lost. */
 function surviving(content: FileContent, choose: Choice | undefined): Bytes {
   if (choose === undefined) return content.bytes.slice(0, content.size);
   const after = { bytes: content.durable.slice(), size: content.durable.length };

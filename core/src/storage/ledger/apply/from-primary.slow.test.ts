@@ -75,7 +75,7 @@ describe('a follower', () => {
     assert.deepEqual((await again.ledger.verify()).corrupted, []);
   });
 
-  it('keeps its own entries, and commits them between records', async () => {
+  it('keeps its own entries, and commits them between WAL entries', async () => {
     const source = await primary(5);
     const { ledger } = await open();
     await ledger.apply(await source.read(1, 1));
@@ -97,7 +97,7 @@ describe('a follower', () => {
     assert.equal(source.epochs().at(-1)?.id, epoch.id);
   });
 
-  it('takes records it has already as none', async () => {
+  it('ignores WAL entries that it already has', async () => {
     const source = await primary();
     const follower = await open();
     const records = await source.read(1, 1e9);
@@ -112,7 +112,7 @@ describe('a follower', () => {
     assert.deepEqual(follower.ledger.head(), source.head());
   });
 
-  it('applies more records at once than one engine commit holds', async () => {
+  it('applies more WAL entries at once than one engine commit holds', async () => {
     const source = (await open()).ledger;
     for (let i = 0; i < 10; i++) {
       const tx = source.begin();
@@ -124,7 +124,7 @@ describe('a follower', () => {
     assert.deepEqual(ledger.head(), source.head());
   });
 
-  it('tells its listeners and wakes who waits', async () => {
+  it('notifies its listeners and wakes waiters', async () => {
     const source = await primary(4);
     const { ledger } = await open();
     const keys = new Set<string>();
@@ -138,7 +138,7 @@ describe('a follower', () => {
   });
 
   for (const when of ['before', 'after'] as const) {
-    it(`that crashes ${when} any commit goes on where its head is`, async () => {
+    it(`that crashes ${when} any commit resumes at its head`, async () => {
       const source = await primary();
       for (let at = 2; at < 12; at++) {
         const disk = new MemoryDisk();
@@ -170,13 +170,13 @@ describe('a follower refuses and writes nothing of', () => {
     return { follower, records, next, record: decodeRecord(next.bytes) };
   };
 
-  it('a record that does not follow its head', async () => {
+  it('a WAL entry that does not follow its head', async () => {
     const { follower, records } = await prepared();
     await assertRefused(follower, records.slice(11, 12), /does not follow entry 10/);
     await assertRefused(follower, [...records.slice(10, 12), ...records.slice(13, 14)], /does not follow/);
   });
 
-  it('a record whose bytes do not have its hash, wherever the bit is flipped', async () => {
+  it('a WAL entry whose bytes do not match its hash, wherever the bit is flipped', async () => {
     const { follower, records, next } = await prepared();
     for (let at = 0; at < next.bytes.length; at += 3) {
       const bytes = next.bytes.slice();
@@ -191,7 +191,7 @@ describe('a follower refuses and writes nothing of', () => {
     );
   });
 
-  it('a record that follows another one than ours', async () => {
+  it('a WAL entry whose predecessor is not ours', async () => {
     const { follower, record } = await prepared();
     await assertRefused(
       follower,
@@ -200,13 +200,13 @@ describe('a follower refuses and writes nothing of', () => {
     );
   });
 
-  it('a record that says another index than it came with', async () => {
+  it('a WAL entry whose index differs from the one it was sent with', async () => {
     const { follower, record, next } = await prepared();
     await assertRefused(follower, [{ ...next, index: 12 }], /contains the index 11/);
     await assertRefused(follower, [{ ...seal(record), index: 3 }], /contains the index 11/);
   });
 
-  it('a record that replaces a value that we do not have', async () => {
+  it('a WAL entry that replaces a value that we do not have', async () => {
     const { follower, record } = await prepared();
     const [first, ...rest] = record.ops;
     assert.ok(first !== undefined);
@@ -220,7 +220,7 @@ describe('a follower refuses and writes nothing of', () => {
     }
   });
 
-  it('a good record before a bad one', async () => {
+  it('a good WAL entry that precedes a bad one', async () => {
     const { follower, next, records } = await prepared();
     const bad = decodeRecord((records[11] as EncodedRecord).bytes);
     await assertRefused(
@@ -230,7 +230,7 @@ describe('a follower refuses and writes nothing of', () => {
     );
   });
 
-  it('records of more than one engine commit with a bad one at their end', async () => {
+  it('WAL entries of more than one engine commit with a bad one at their end', async () => {
     const source = (await open()).ledger;
     for (let i = 0; i < 10; i++) {
       const tx = source.begin();
@@ -253,7 +253,7 @@ describe('a follower refuses and writes nothing of', () => {
     await assertRefused(follower, [next], /a repair is in progress/);
   });
 
-  it('a record of another epoch that no record opened', async () => {
+  it('a WAL entry of another epoch that was never opened', async () => {
     const { follower, record } = await prepared();
     const epoch = { counter: 2, id: 'ab'.repeat(16) };
     await assertRefused(follower, [seal({ ...record, epoch })], /another epoch/);
@@ -315,7 +315,7 @@ describe('a follower refuses and writes nothing of', () => {
     }
   });
 
-  it('another record at an index that it has', async () => {
+  it('a different WAL entry at an index that it has', async () => {
     const { follower, records } = await prepared();
     for (const index of [10, 4]) {
       const record = decodeRecord((records[index - 1] as EncodedRecord).bytes);
@@ -323,7 +323,7 @@ describe('a follower refuses and writes nothing of', () => {
     }
   });
 
-  it('a record of a format that it does not know: that is a fault, not a reason to compare', async () => {
+  it('a WAL entry of an unknown format, which is a fault and no reason for a Merkle sync', async () => {
     const { follower, next } = await prepared();
     const bytes = next.bytes.slice();
     bytes[0] = 9;

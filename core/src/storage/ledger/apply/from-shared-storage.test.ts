@@ -19,7 +19,7 @@ async function takeOver(ledger: StandbyLedger, disk: MemoryDisk) {
 }
 
 describe('a ledger that another node writes', () => {
-  it('follows commits, tells of them, and reads what is newer than it knows', async () => {
+  it('follows commits, reports them, and reads what is newer than it knows', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1', 'local/b': '1', 'own/role': 'primary' });
     const reader = await follower(disk);
@@ -93,7 +93,7 @@ describe('a ledger that another node writes', () => {
     assert.ok(reader.head().index >= index);
   });
 
-  it('never sees half of a record', async () => {
+  it('never sees half of a WAL entry', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
     const reader = await follower(disk);
@@ -150,7 +150,7 @@ describe('a ledger that another node writes', () => {
     assert.deepEqual(reader.head(), ledger.head());
   });
 
-  it('begins over an empty store, and sees what the first writer makes', async () => {
+  it('starts on an empty store, and sees what the first writer creates', async () => {
     const disk = new MemoryDisk();
     const reader = await follower(disk);
     assert.equal(await valueAt(reader, 'shared/a'), undefined);
@@ -187,7 +187,7 @@ describe('a ledger that becomes the writer', () => {
     assert.deepEqual(await contents(again.ledger), { 'shared/a': '2', 'shared/b': '1' });
   });
 
-  it('puts back from memory the last records that the store has lost', async () => {
+  it('restores from memory the last WAL entries that the store has lost', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1' });
     const reader = await follower(disk);
@@ -224,7 +224,7 @@ describe('a ledger that becomes the writer', () => {
     assert.deepEqual(await contents(third), { 'shared/a': '2', 'shared/b': '3' });
   });
 
-  it('says which records are lost when others stand in their place', async () => {
+  it('reports which WAL entries are lost when others have replaced them', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1' });
     const replica = disk.clone();

@@ -51,7 +51,7 @@ describe('commit', () => {
     assert.deepEqual(verdict.corrupted, []);
   });
 
-  it('writes one record for one transaction, chained, with the hash of what each op replaces', async () => {
+  it('writes one WAL entry for one transaction, chained, with the hash of what each op replaces', async () => {
     const { ledger, env } = await open();
     await write(ledger, { 'shared/a': '1' });
     await write(ledger, { 'shared/a': '2', 'local/b': 'x' });
@@ -76,7 +76,7 @@ describe('commit', () => {
     ]);
   });
 
-  it('keeps own entries out of the log and out of the roots', async () => {
+  it('keeps own entries out of the WAL and out of the Merkle roots', async () => {
     const { ledger } = await open();
     await write(ledger, { 'shared/a': '1' });
     const before = ledger.head();
@@ -214,7 +214,7 @@ describe('a transaction', () => {
     await assert.rejects(ledger.commit(tx), Conflict);
   });
 
-  it('conflicts when a key has appeared in a range that it read, and not behind its last page', async () => {
+  it('conflicts when a key has appeared in a range that it read, and not beyond its last page', async () => {
     const { ledger } = await open();
     await write(ledger, { 'own/b': '1', 'own/d': '1', 'own/f': '1' });
     const all = ledger.begin();
@@ -230,7 +230,7 @@ describe('a transaction', () => {
     await ledger.commit(last);
   });
 
-  it('conflicts when the entry is gone with which a page of its range ended', async () => {
+  it('conflicts when the last entry of a page that it read is deleted', async () => {
     for (const reverse of [false, true]) {
       const { ledger } = await open();
       await write(ledger, { 'own/b': '1', 'own/d': '1', 'own/f': '1' });
@@ -265,7 +265,7 @@ describe('a transaction', () => {
     await increment(ledger, 'shared/m');
   });
 
-  it('hears of a conflict with its own group only when that is durable, so that it reads the news at once', async () => {
+  it('learns of a conflict within its own group only when that is durable, so that its retry reads the new values', async () => {
     let held: ReturnType<typeof heldEngine> | undefined;
     const { ledger } = await open(new MemoryDisk(), (engine) => {
       held = heldEngine(engine);
@@ -324,7 +324,7 @@ describe('a transaction', () => {
     await assert.rejects(ledger.commit(tx), Conflict);
   });
 
-  it('names as the parent of a record its neighbour in the same group', async () => {
+  it('names as the parent of a WAL entry its neighbour in the same group', async () => {
     const { ledger } = await open();
     await write(ledger, { 'shared/a': '0' });
     await Promise.all([1, 2, 3].map((i) => write(ledger, { [`shared/${i}`]: 'x' })));
@@ -387,7 +387,7 @@ describe('a transaction', () => {
 });
 
 describe('against a model', () => {
-  it('random transactions give what a plain map gives in the order of the records', async () => {
+  it('random transactions give what a plain map gives in WAL order', async () => {
     const { ledger, env } = await open();
     const random = dice(testEnv('model'));
     const done: { readonly index: number; readonly apply: (model: Map<string, string>) => void }[] = [];
@@ -488,7 +488,7 @@ describe('group commit', () => {
 });
 
 describe('a failure of the engine', () => {
-  it('fails the commit, everything waiting and everything later, and wakes who waits with the fault', async () => {
+  it('fails the commit, everything waiting and everything later, and wakes waiters with the fault', async () => {
     const { ledger } = await open(new MemoryDisk(), (engine) => failingAt(engine, 3, 'before'));
     await write(ledger, { 'shared/a': '1' });
     const wait = ledger.advanced(1);
@@ -613,7 +613,7 @@ describe('freeze', () => {
 });
 
 describe('epochs', () => {
-  it('a new ledger opens its first epoch with its first record', async () => {
+  it('a new ledger opens its first epoch with its first WAL entry', async () => {
     const { ledger, env } = await open();
     assert.deepEqual(ledger.epochs(), []);
     assert.equal(ledger.head().epoch.counter, 0);
@@ -627,7 +627,7 @@ describe('epochs', () => {
     assert.deepEqual(ledger.head().epoch, { counter: 1, id: epoch?.id });
   });
 
-  it('openEpoch writes the new reign and the extra writes in one record', async () => {
+  it('openEpoch writes the new epoch and the extra writes in one WAL entry', async () => {
     const { ledger, env } = await open();
     await write(ledger, { 'shared/a': '1' });
     const epoch = nextEpoch(ledger.epochs(), ledger.head(), 'cluster', { entropy: env.entropy, now: 5 });
@@ -719,7 +719,7 @@ describe('advanced', () => {
   });
 });
 
-describe('the log', () => {
+describe('the WAL', () => {
   it('is read from memory and from the engine alike, from any index, within the bytes', async () => {
     const disk = new MemoryDisk();
     const first = await open(disk);
@@ -737,7 +737,7 @@ describe('the log', () => {
     assert.deepEqual(await first.ledger.read(0, 1e9), []);
   });
 
-  it('a damaged or missing row is a hole, never a record', async () => {
+  it('a damaged or missing row is a hole, never a WAL entry', async () => {
     const disk = new MemoryDisk();
     const first = await open(disk);
     for (let i = 0; i < 5; i++) await write(first.ledger, { 'shared/a': `${i}` });
@@ -758,7 +758,7 @@ describe('the log', () => {
     assert.deepEqual([ledger.oldest(), ledger.unbrokenFrom()], [1, 4]);
   });
 
-  it('is cut at an index; what is cut is gone and what stays is readable', async () => {
+  it('is truncated at an index; earlier entries are gone and the rest are readable', async () => {
     const disk = new MemoryDisk();
     const { ledger } = await open(disk);
     for (let i = 0; i < 20; i++) await write(ledger, { 'shared/a': `${i}` });
@@ -781,7 +781,7 @@ describe('the log', () => {
     assert.equal((await again.ledger.read(21, 1)).length, 1);
   });
 
-  it('a cut that crashes leaves no rows that it says are gone', async () => {
+  it('a truncation that crashes leaves no rows that it reports as deleted', async () => {
     for (let at = 1; at <= 4; at++) {
       const disk = new MemoryDisk();
       const first = await open(disk);
@@ -799,7 +799,7 @@ describe('the log', () => {
 });
 
 describe('listeners', () => {
-  it('hear the keys of each commit once, until they stop', async () => {
+  it('receive the keys of each commit once, until they unsubscribe', async () => {
     const { ledger } = await open();
     await write(ledger, { 'shared/first': '1' });
     const heard: { readonly keys: readonly string[]; readonly index: number }[] = [];
@@ -857,7 +857,7 @@ describe('opening', () => {
   });
 });
 
-it('others read between the steps of a large record, see none of it, and conflict with it', async () => {
+it('others read between the steps of a large WAL entry, see none of it, and conflict with it', async () => {
   const env = testEnv();
   let now = 0;
   env.clock.monotonic = () => now++;

@@ -8,7 +8,7 @@ const HASHES_PER_MS = 50;
 const HASHES_IN_A_TURN_MAX = 8 * HASHES_PER_MS;
 const ALL_BYTES = 64 * 1024 * 1024;
 
-/** A ledger whose clock goes by its hashes, and the most of them between two turns of others. */
+/** A ledger whose clock advances with each hash. It tracks the most hashes computed between two yields. */
 async function counted() {
   const env = testEnv();
   let hashes = 0;
@@ -36,7 +36,7 @@ async function counted() {
   };
 }
 
-/** Two large records, and many small ones. */
+/** Two large WAL entries, and many small ones. */
 async function writeMuch(ledger: Ledger): Promise<Ledger> {
   for (const part of ['a', 'b']) {
     await write(
@@ -51,14 +51,14 @@ async function writeMuch(ledger: Ledger): Promise<Ledger> {
 const source = await writeMuch((await open()).ledger);
 const records = await source.read(1, ALL_BYTES);
 
-it('a secondary gives others turns while it applies a backlog', async () => {
+it('a secondary yields while it applies a backlog', async () => {
   const { ledger, assertShortTurns } = await counted();
   await ledger.apply(records);
   assertShortTurns();
   assert.deepEqual(ledger.head(), source.head());
 });
 
-it('a primary gives others turns while it commits a large record', async () => {
+it('a primary yields~record~WAL entry while it commits a large record', async () => {
   const { ledger, assertShortTurns } = await counted();
   await write(ledger, Object.fromEntries(Array.from({ length: 4000 }, (_, i) => [`shared/${i}`, 'x'])));
   assertShortTurns();
@@ -81,7 +81,7 @@ const REPAIRS: Readonly<Record<string, (staged: Ledger) => Promise<void>>> = {
 };
 
 for (const [name, repair] of Object.entries(REPAIRS)) {
-  it(`a secondary gives others turns while it is mended with ${name}`, async () => {
+  it(`a secondary yields~mended~repaired while it is mended with ${name}`, async () => {
     const { ledger, assertShortTurns } = await counted();
     const staged = await ledger.stage();
     await staged.beginRepair();

@@ -34,7 +34,7 @@ async function fill(source: Ledger, filling: BulkLoad): Promise<void> {
   await filling.finish(() => undefined);
 }
 
-it('a filling leaves the very rows that commits leave, and no own entry', async () => {
+it('a bulk load leaves exactly the rows that commits leave, and no own entry', async () => {
   const source = await sourceOf(3000);
   const { staged, filling, disk } = await emptyTarget();
   await fill(source.ledger, filling);
@@ -49,7 +49,7 @@ it('a filling leaves the very rows that commits leave, and no own entry', async 
   assert.equal(staged.bulkLoad(), undefined);
 });
 
-it('a filling goes on after a full disk, whichever commit met it', async () => {
+it('a bulk load resumes after a full disk, whichever commit hit it', async () => {
   const source = await sourceOf(300);
   let refused = 0;
   for (let full = 1; refused === full - 1; full++) {
@@ -74,7 +74,7 @@ it('a filling goes on after a full disk, whichever commit met it', async () => {
   assert.ok(refused > 10);
 });
 
-it('a filling refuses own entries, repeated keys and keys out of order', async () => {
+it('a bulk load refuses own entries, repeated keys and keys out of order', async () => {
   for (const key of ['own/role', 'local/b', 'local/a', 'nothing']) {
     const { filling } = await emptyTarget();
     await filling.add([{ key: 'local/b', value: utf8('b') }]);
@@ -82,7 +82,7 @@ it('a filling refuses own entries, repeated keys and keys out of order', async (
   }
 });
 
-it('only a staged ledger without entries is filled', async () => {
+it('only an empty staged ledger can be bulk loaded', async () => {
   const { ledger, staged } = await emptyTarget();
   assert.equal(ledger.bulkLoad(), undefined);
   await staged.patch([{ key: 'shared/a', value: utf8('a') }]);

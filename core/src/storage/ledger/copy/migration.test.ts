@@ -39,7 +39,7 @@ async function copy(
   return { ...done, steps };
 }
 
-it('copies everything, and the ledger there is the same one', async () => {
+it('copies everything, and the destination ledger is identical', async () => {
   const from = await filled();
   const to = new MemoryDisk();
   const { ledger } = await open(from);
@@ -52,7 +52,7 @@ it('copies everything, and the ledger there is the same one', async () => {
   assert.equal(await valueAt(there.ledger, 'own/role'), '39');
 });
 
-it('goes on where it was cut off, at whichever commit', async () => {
+it('resumes after an interruption at any commit', async () => {
   const from = await filled();
   let at = 1;
   for (let cut = true; cut; at++) {
@@ -98,7 +98,7 @@ it('marks missing WAL entries as lost, also at either end', async () => {
   assert.deepEqual(rowsOf(to), rowsOf(from));
 });
 
-it('begins anew when the source was written since, and when it is told to', async () => {
+it('restarts when the source was written since, and when it is told to', async () => {
   const from = await filled();
   const to = new MemoryDisk();
   await assert.rejects(copy(from, failingAt(small(to), 4, 'before')));
@@ -119,7 +119,7 @@ it('refuses an empty source, and a destination with data', async () => {
   await assert.rejects(copy(from, small(await filled())), /the destination already contains data/);
 });
 
-it('finds what is not equal, and makes no server start on it', async () => {
+it('detects differences, and prevents a server from starting on the copy', async () => {
   const from = await filled();
   const rows = ['data/shared/7', 'data/local/7', 'data/own/role', 'log/0000000000000009'];
   for (const row of rows) {

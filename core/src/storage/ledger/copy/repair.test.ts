@@ -153,7 +153,7 @@ describe('repair', () => {
     assert.equal(await valueAt(ledger, 'own/progress'), '1');
   });
 
-  it('leaves the log as it is, since what is given up may have to be looked at again', async () => {
+  it('leaves the WAL unchanged, because the abandoned entries may have to be read again', async () => {
     const ledger = await filled('a', 20);
     await ledger.beginRepair();
     await ledger.truncateBefore(15);
@@ -161,7 +161,7 @@ describe('repair', () => {
     assert.equal((await ledger.read(1, 1e9)).length, 20);
   });
 
-  it('settles only on equal roots and an equal epoch', async () => {
+  it('completes only when the Merkle roots and the epoch match', async () => {
     const source = await filled('a', 20);
     const { ledger } = await open();
     await ledger.beginRepair();
@@ -175,7 +175,7 @@ describe('repair', () => {
     assert.deepEqual(ledger.head(), source.head());
   });
 
-  it('clears away the log of what was given up, before the new head and beyond it', async () => {
+  it('deletes the abandoned WAL entries, before the new head and beyond it', async () => {
     const source = await filled('b', 10);
     const { ledger, disk } = await open();
     for (let i = 0; i < 20; i++) await write(ledger, { 'shared/a': `${i}` });

@@ -326,7 +326,7 @@ test('a full disk refuses commits, serves reads, and takes commits again', async
   assert.equal(await valueAt((await start(disk.crashed())).ledger, 'shared/late'), '2');
 });
 
-test('a compaction leaves no trace of deleted entries whose records are truncated', async () => {
+test('a compaction leaves no trace of deleted entries whose WAL entries are truncated', async () => {
   const { ledger, disk } = await start();
   await fill(ledger, 400);
   await write(ledger, { 'shared/~filtered': 'x' });
@@ -341,7 +341,7 @@ test('a compaction leaves no trace of deleted entries whose records are truncate
   assert.deepEqual(await everyRecord((await start(disk.crashed())).ledger), kept);
 });
 
-test('a staged generation is filled, adopted with its index, and the old folder goes', async () => {
+test('a staged generation is filled, adopted with its index, and the old folder is deleted', async () => {
   const source = await open();
   await fill(source.ledger, 2000);
   const { ledger, disk } = await start();
@@ -390,7 +390,7 @@ test('a store of rows is converted whole, also when the conversion is cut off, a
   await assert.rejects(open(disk.root), /the data has format 3, which this version cannot read/);
 });
 
-test('an entry that was damaged before the conversion is still found to be', async () => {
+test('an entry that was damaged before the conversion is still detected', async () => {
   const old = await open();
   await fill(old.ledger, 100);
   const row = 'g/1/data/shared/key-7';

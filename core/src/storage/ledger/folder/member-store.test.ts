@@ -104,7 +104,7 @@ test('after a failed sync nothing counts as durable, and no commit is taken', as
     await assert.rejects(work(), /restart is needed/);
 });
 
-test('a copy that is taken during commits has one state, and outlives its generation and the room on its disk', async () => {
+test('a copy that is taken during commits has one state, and survives the removal of its generation and a full disk', async () => {
   const source = await member(10, { segmentBytes: 4096 });
   await source.node.checkpointIndex();
   const [copy] = await Promise.all([source.node.export(), source.node.count(20)]);
@@ -195,7 +195,7 @@ test('a table that is too damaged to be written refuses new writes, and those of
   await store.checkRoom(1, 1, 'urgent');
 });
 
-test('a failure that may pass stops a start at any step, and is not taken for damage', async () => {
+test('a transient failure stops a start at any step, and is not mistaken for damage', async () => {
   const { disk } = await member(3);
   let steps = 0;
   await openFolderEngine(disk.crashed(), testEnv(), { beforeEffect: async () => void steps++ });

@@ -19,7 +19,7 @@ import { decodeRecord, encodeRecord } from '../wal/record.ts';
 import { durableIndex } from './durable-index.ts';
 import { FileInbox } from './file-inbox.ts';
 
-/** A primary with 30 records. `between` gives those from one index to another. */
+/** A primary with 30 WAL entries. `between` gives those from one index to another. */
 async function primary() {
   const { ledger } = await open();
   for (let n = 1; n <= 30; n++) await write(ledger, { [`shared/k/${n % 7}`]: `${n} `.repeat(60) });
@@ -35,7 +35,7 @@ async function secondary(disk = new VolumeDisk(), beforeEffect = async () => und
   return { env, disk, engine, ledger, inbox: ledger.inbox };
 }
 
-/** A secondary that has applied record 1, and has stored those up to `last` from a primary that has more. */
+/** A secondary that has applied WAL entry 1, and has stored those up to `last` from a primary that has more. */
 async function withBacklog(last = 20) {
   const [theirs, ours] = [await primary(), await secondary()];
   await ours.ledger.apply(theirs.between(1, 1));
@@ -67,7 +67,7 @@ test('a backlog is stored first, and applied once the primary has nothing more o
   inbox.throwDivergence();
 });
 
-test('a record that does not continue the chain is refused with its whole batch', async () => {
+test('a WAL entry that does not continue the chain is refused with its whole batch', async () => {
   const { between, ledger, inbox } = await withBacklog();
   const [next, second] = between(21, 22);
   assert.ok(next !== undefined && second !== undefined);
@@ -83,14 +83,14 @@ test('a record that does not continue the chain is refused with its whole batch'
   }
 });
 
-test('a change of the keyring is applied before it is acknowledged, behind all that waits', async () => {
+test('a change of the keyring is applied before it is acknowledged, after all pending entries', async () => {
   const { source, ledger, inbox } = await withBacklog(30);
   await write(source, { 'shared/core/keyring': 'rotated' });
   await inbox.receive(await source.read(31, 1e6), undefined);
   assert.deepEqual(ledger.head(), source.head());
 });
 
-test('the ledger writes no record of its own while acknowledged ones wait', async () => {
+test('the ledger writes no WAL entry of its own while acknowledged ones wait', async () => {
   const { env, ledger, inbox } = await withBacklog();
   const promote = () =>
     ledger.openEpoch(nextEpoch(ledger.epochs(), ledger.head(), 'b', { ...env, now: 0 }), ledger.begin());
@@ -128,7 +128,7 @@ test('a power cut at any moment loses nothing that was acknowledged', async () =
   }
 });
 
-test('an acknowledged record over another value than it expects is applied, and reported once', async () => {
+test('an acknowledged WAL entry that replaces an unexpected value is applied, and reported once', async () => {
   const { between, ledger, inbox } = await withBacklog(29);
   const misfit = changed(between(30, 30)[0], ({ ops }) => ({
     ops: ops.map((op) => ({ ...op, was: undefined })),
@@ -169,7 +169,7 @@ test('a start reports damage before an intact batch as a loss', async () => {
   assert.match(JSON.stringify(env.log.lines), /has lost WAL entries/);
 });
 
-test('a record that the engine refuses never enters the inbox', async () => {
+test('a WAL entry that the engine refuses never enters the inbox', async () => {
   const { between, disk, ledger, inbox } = await withBacklog();
   const ops = Array.from({ length: 66_000 }, (_, n) => ({
     key: `shared/${n}`,
@@ -204,7 +204,7 @@ test('a file of a newer format stops the start', async () => {
   await assert.rejects(secondary(image), /inbox file has format 2/);
 });
 
-test('on a full disk nothing more is acknowledged, and what waits is applied when there is room', async () => {
+test('on a full disk nothing more is acknowledged, and pending entries are applied when space is freed', async () => {
   const { between, env, disk, ledger, inbox } = await withBacklog();
   disk.isFull = true;
   await assert.rejects(inbox.receive(between(21, 30), undefined), NoFreeSpace);

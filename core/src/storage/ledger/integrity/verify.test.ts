@@ -17,7 +17,7 @@ const rowsLike = (disk: MemoryDisk, part: string) =>
   Object.keys(rowsOf(disk)).filter((key) => key.includes(part));
 
 describe('verify', () => {
-  it('finds nothing in what is whole, while it is written to', async () => {
+  it('finds nothing in intact data, while it is written to', async () => {
     const { ledger } = await filled();
     let stop = false;
     const writer = (async () => {
@@ -37,7 +37,7 @@ describe('verify', () => {
     assert.deepEqual(verdict, { root, sharedRoot, localRoot, corrupted: [] });
   });
 
-  it('finds one flipped bit in a value, and names the place', async () => {
+  it('finds one flipped bit in a value, and names its location', async () => {
     const { ledger, disk } = await filled();
     const row = 'g/1/data/shared/k77';
     await tamper(disk, [{ key: row, value: flipped(disk.rows.get(row)) }]);
@@ -145,7 +145,7 @@ describe('reindex', () => {
 });
 
 describe('opening a damaged ledger', () => {
-  it('writes a damaged index anew when the data fits the head', async () => {
+  it('rebuilds a damaged index when the data matches the head', async () => {
     for (const keyClass of ['shared', 'local']) {
       const { ledger, disk } = await filled(40);
       await ledger.close();
@@ -176,7 +176,7 @@ describe('opening a damaged ledger', () => {
     await assert.rejects(valueAt(again.ledger, 'shared/k7'), /damaged/);
   });
 
-  it('opens when data was lost, says so for ever, and is whole again only after it was repaired', async () => {
+  it('opens when data was lost, and keeps reporting that until it is repaired', async () => {
     const { ledger, disk } = await filled(40);
     const before = await contents(ledger);
     await ledger.truncateBefore(ledger.head().index);
@@ -202,7 +202,7 @@ describe('opening a damaged ledger', () => {
     assert.equal(Object.keys(await contents(third.ledger)).length, Object.keys(before).length);
   });
 
-  it('is whole again when a repair has brought back what was lost', async () => {
+  it('is intact again when a repair has restored what was lost', async () => {
     const { ledger, disk } = await filled(40);
     const value = await ledger.begin().get('shared/k5');
     await ledger.truncateBefore(ledger.head().index);

@@ -47,7 +47,7 @@ describe('a staged ledger', () => {
     assert.deepEqual(again.ledger.head(), from.head());
   });
 
-  it('is told of, and read, only when its adoption is durable', async () => {
+  it('is announced, and read, only when its adoption is durable', async () => {
     const from = await source();
     let held: ReturnType<typeof heldEngine> | undefined;
     const { ledger } = await open(new MemoryDisk(), (engine) => {
@@ -87,7 +87,7 @@ describe('a staged ledger', () => {
     assert.deepEqual((await again.ledger.verify()).corrupted, []);
   });
 
-  it('after its adoption no record of the old log is given out', async () => {
+  it('after its adoption no entry of the old WAL is returned', async () => {
     const from = await source();
     const { ledger } = await open();
     for (let i = 0; i < 40; i++) await write(ledger, { [`shared/old${i}`]: `${i}` });
@@ -101,7 +101,7 @@ describe('a staged ledger', () => {
     assert.deepEqual(await ledger.read(from.head().index, 1e9), newest);
   });
 
-  it('after its adoption the old rows are cleared away, whole', async () => {
+  it('after its adoption all old rows are deleted', async () => {
     const from = await source();
     const { ledger, disk } = await open();
     for (let i = 0; i < 3000; i++) void write(ledger, { [`shared/old${i}`]: 'x' });

@@ -9,7 +9,7 @@ import { RowKeys } from '../layout/rows.ts';
 import { type CommitResult, Conflict, type Ledger } from '../ledger.ts';
 import { openLedger } from '../open.ts';
 
-/** What `open` makes: a ledger, the disk below it and the engine between them. */
+/** What `open` returns: a ledger, the disk below it and the engine between them. */
 export type Opened = {
   readonly ledger: Ledger;
   readonly engine: StorageEngine;
@@ -99,7 +99,7 @@ export function failingAt(
   });
 }
 
-/** An engine whose commits wait until they are let go. */
+/** An engine whose commits block until they are released. */
 export function heldEngine(engine: StorageEngine): StorageEngine & {
   readonly hold: () => void;
   readonly release: () => void;
@@ -157,7 +157,7 @@ export function flipped(bytes: Bytes | undefined): Bytes {
   return copy;
 }
 
-/** Small whole numbers that follow from a seed: `next(n)` is below n. */
+/** Returns a seeded generator of small integers: `next(n)` is below n. */
 export function dice(env: TestEnv): (below: number) => number {
   let pool: number[] = [];
   return (below) => {

@@ -57,7 +57,7 @@ it('refuses a record that is cut short, at every length', () => {
   }
 });
 
-it('refuses bytes behind the end, unknown versions and unknown flags: it halts and never skips', () => {
+it('refuses bytes after the end, unknown versions and unknown flags: it halts and never skips', () => {
   const bytes = encodeRecord(EXAMPLE);
   const longer = new Uint8Array(bytes.length + 1);
   longer.set(bytes);
@@ -79,7 +79,7 @@ it('refuses lengths that reach beyond the record, without allocating them', () =
   assert.throws(() => decodeRecord(count), Fault);
 });
 
-it('knows beforehand at most how large an op gets', () => {
+it('gives an upper bound for the encoded size of an op', () => {
   const empty = encodeRecord({ ...EXAMPLE, ops: [] }).length;
   // The last key takes three bytes for each of its units: there the bound is exact.
   for (const key of ['shared/a', 'shared/é€\u{1F511}', '€€€']) {

@@ -82,7 +82,7 @@ function refusal(status: number, message: string) {
   };
 }
 
-/** Hands in shares and gives the last answer. */
+/** Submits shares and returns the last response. */
 async function hand(ceremony: TokenCeremony, nonce: string, shares: readonly Bytes[]) {
   let last = await ceremony.status();
   for (const share of shares) last = await ceremony.update(share, nonce, HOLDER);
@@ -93,7 +93,7 @@ for (const [name, of] of BOTH) {
   const root = name === 'generate-root';
 
   describe(`${name}: the calls of a ceremony`, () => {
-    test('idle status has ten members with their idle values', async () => {
+    test('idle status has ten fields with their idle values', async () => {
       const all = await node();
       assert.deepEqual(await of(all).status(), {
         nonce: '',
@@ -109,7 +109,7 @@ for (const [name, of] of BOTH) {
       });
     });
 
-    test('the server makes an OTP and shows it once', async () => {
+    test('the server generates an OTP and shows it once', async () => {
       const all = await node();
       const started = await of(all).start(NO_OTP, HOLDER);
       assert.match(started.otp, /^[0-9A-Za-z]{28}$/);
@@ -118,7 +118,7 @@ for (const [name, of] of BOTH) {
       assert.deepEqual(await of(all).status(), { ...started, otp: '' });
     });
 
-    test('how the last attempt ended is told until the next one starts', async () => {
+    test('the outcome of the last attempt is reported until the next one starts', async () => {
       const all = await node();
       const first = await of(all).start(NO_OTP, HOLDER);
       assert.equal('last_attempt' in (await of(all).status()), false);
@@ -222,7 +222,7 @@ for (const [name, of] of BOTH) {
       assert.deepEqual([last.progress, last.complete], [1, false], 'earlier shares are forgotten');
     });
 
-    test('wrong shares show at the threshold: the count begins again, attempt and nonce stay', async () => {
+    test('wrong shares are detected at the threshold: the count restarts, and attempt and nonce remain', async () => {
       const all = await node();
       const { nonce, otp } = await of(all).start(NO_OTP, HOLDER);
       for (const fill of [1, 2]) {
@@ -268,7 +268,7 @@ for (const [name, of] of BOTH) {
       });
     }
 
-    test('a PGP key that is none is refused and starts nothing', async () => {
+    test('an invalid PGP key is refused and starts nothing', async () => {
       const all = await node();
       await assert.rejects(of(all).start({ otp: '', pgpKey: 'aGVsbG8=' }, HOLDER), /error parsing PGP key: /);
       assert.equal((await of(all).status()).started, false);
@@ -332,7 +332,7 @@ for (const [name, of] of BOTH) {
       }
     });
 
-    test('when the token cannot be made the attempt stays, and the holders begin again', async () => {
+    test('when the token cannot be created the attempt stays, and the holders begin again', async () => {
       let frozen = true;
       const make = async () => {
         if (frozen) throw new Refusal(503, 'frozen');
@@ -359,7 +359,7 @@ for (const [name, of] of BOTH) {
 }
 
 describe('the one slot of both ceremonies', () => {
-  test('an attempt of one is seen by the other, blocks it, and takes its shares from nobody else', async () => {
+  test('an attempt of one is visible to the other, blocks it, and takes no shares through it', async () => {
     const all = await node();
     const { generateRoot, drOperationToken } = all.ceremonies;
     const { nonce } = await drOperationToken.start(NO_OTP, HOLDER);
@@ -380,8 +380,8 @@ describe('the one slot of both ceremonies', () => {
   });
 });
 
-describe('garbage of a stranger who knows the nonce', () => {
-  test('does not keep the holders from completing, whenever it comes', async () => {
+describe('invalid shares from an outsider who knows the nonce', () => {
+  test('do not keep the holders from completing, whenever they arrive', async () => {
     const all = await node();
     const ceremony = all.ceremonies.drOperationToken;
     const { nonce, otp } = await ceremony.start(NO_OTP, HOLDER);
@@ -396,7 +396,7 @@ describe('garbage of a stranger who knows the nonce', () => {
     assert.deepEqual([decodeToken(last ?? '', otp)], all.operationTokens);
   });
 
-  test('between the shares in every position still gives the token to the third right share', async () => {
+  test('in any position between the shares still give the token to the third valid share', async () => {
     for (let position = 0; position <= 3; position++) {
       const all = await node();
       const ceremony = all.ceremonies.generateRoot;
@@ -413,7 +413,7 @@ describe('garbage of a stranger who knows the nonce', () => {
     }
   });
 
-  test('a holder who hands in the same share again after the count began again is not refused', async () => {
+  test('a holder who resubmits the same share after the count restarted is not refused', async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
     const { nonce } = await ceremony.start(NO_OTP, HOLDER);
@@ -425,7 +425,7 @@ describe('garbage of a stranger who knows the nonce', () => {
     assert.deepEqual([last.progress, last.complete], [3, true]);
   });
 
-  test('one share handed in many times never counts as several', async () => {
+  test('one share submitted many times never counts as several', async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
     const { nonce } = await ceremony.start(NO_OTP, HOLDER);
@@ -436,7 +436,7 @@ describe('garbage of a stranger who knows the nonce', () => {
     assert.deepEqual(all.rootTokens, []);
   });
 
-  test('is refused with 429 beyond a number per address, while right shares of the same address pass', async () => {
+  test('are refused with 429 beyond a limit per address, while valid shares from that address pass', async () => {
     const all = await node();
     const ceremony = all.ceremonies.drOperationToken;
     const { nonce } = await ceremony.start(NO_OTP, HOLDER);
@@ -463,7 +463,7 @@ describe('garbage of a stranger who knows the nonce', () => {
     assert.equal(progress, 1, 'a new window');
   });
 
-  test('from many addresses meets the limit for all, and fills no memory', async () => {
+  test('from many addresses hit the global limit, and use bounded memory', async () => {
     const all = await node();
     const ceremony = all.ceremonies.drOperationToken;
     const { nonce } = await ceremony.start(NO_OTP, HOLDER);
@@ -479,7 +479,7 @@ describe('garbage of a stranger who knows the nonce', () => {
   });
 });
 
-describe('a stranger who starts and cancels over and over', () => {
+describe('an outsider who starts and cancels repeatedly', () => {
   test('is refused with 429, while a holder who names the attempt may always cancel it', async () => {
     const all = await node();
     const ceremony = all.ceremonies.drOperationToken;
@@ -506,7 +506,7 @@ describe('a stranger who starts and cancels over and over', () => {
     assert.equal((await ceremony.status()).started, false, 'a new window');
   });
 
-  test('meets a limit for all from many addresses', async () => {
+  test('hits a global limit when using many addresses', async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
     for (let n = 0; n < ATTEMPTS_MAX; n++) {
@@ -516,7 +516,7 @@ describe('a stranger who starts and cancels over and over', () => {
     await assert.rejects(ceremony.start(NO_OTP, ATTACKER), (error: Refusal) => error.status === 429);
   });
 
-  test('is possible again when the time of the limit for all is over', async () => {
+  test("is admitted again when the global limit's interval is over", async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
     for (let n = 0; n < ATTEMPTS_MAX; n++) {
@@ -562,7 +562,7 @@ describe('a stranger who starts and cancels over and over', () => {
   });
 });
 
-describe('right shares that were handed in', () => {
+describe('submitted valid shares', () => {
   test('are forgotten after a day without another', async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
@@ -573,7 +573,7 @@ describe('right shares that were handed in', () => {
     assert.deepEqual([progress, complete], [1, false]);
   });
 
-  test('are worthless when the shares of the cluster are replaced meanwhile', async () => {
+  test("are invalid when the cluster's shares are replaced meanwhile", async () => {
     const all = await node();
     const ceremony = all.ceremonies.generateRoot;
     const { nonce } = await ceremony.start(NO_OTP, HOLDER);
@@ -590,7 +590,7 @@ describe('right shares that were handed in', () => {
   });
 });
 
-describe('shares that somebody who can write to the storage made for himself', () => {
+describe('shares forged by an attacker with write access to the storage', () => {
   const FORGED = new Uint8Array(32).fill(5);
 
   async function forged() {
@@ -619,7 +619,7 @@ describe('shares that somebody who can write to the storage made for himself', (
     assert.equal(all.barrier.ledger.head().index, head);
   });
 
-  test('are worth nothing either with a root key of his own', async () => {
+  test('are also useless with a forged root key', async () => {
     const all = await forged();
     const sealed = sealRootKey(all.env, FORGED, new Uint8Array(32).fill(6));
     await all.barrier.transact(async (tx) => tx.put(SEALED_ROOT_KEY, sealed));
@@ -638,7 +638,7 @@ test('the last key holder can leave the encoded token for the starter, until the
   assert.deepEqual((await ceremony.status()).last_attempt, { nonce, outcome: 'completed' });
 });
 
-test('a holder who asks for it has a wrong share refused uncounted, and the status tells of a failed round', async () => {
+test('on request a wrong share is refused without being counted, and the status reports a failed round', async () => {
   const { ceremonies, share } = await node();
   const ceremony = ceremonies.drOperationToken;
   const { nonce } = await ceremony.start(NO_OTP, HOLDER);

@@ -51,7 +51,7 @@ describe('one-time passwords', () => {
     assert.equal(decodeToken(encoded, otp), token);
   });
 
-  test('a legacy one asks for a token in UUID form', () => {
+  test('a legacy one requires a token in UUID form', () => {
     assert.match(newToken(env, parseOtp(V2_OTP)), /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
   });
 
@@ -60,7 +60,7 @@ describe('one-time passwords', () => {
     assert.deepEqual(parseOtp(otp), { kind: 'otp', otp: utf8(otp) });
   });
 
-  test('neither era takes one of another length', () => {
+  test('neither the legacy nor the modern form accepts another length', () => {
     const refused = (otp: string, message: string) =>
       assert.throws(
         () => parseOtp(otp),

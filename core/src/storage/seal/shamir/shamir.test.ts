@@ -111,7 +111,7 @@ describe('shares', () => {
     assert.equal(new Set(orders).size, 3);
   });
 
-  test('numbers that cannot be are a bug of the caller', () => {
+  test('invalid share counts are a bug of the caller', () => {
     const { entropy } = testEnv();
     for (const [shares, threshold] of [
       [0, 0],

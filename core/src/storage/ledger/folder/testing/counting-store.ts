@@ -91,7 +91,7 @@ export class CountingStore {
     this.machine = await load(engine, fence, env);
   }
 
-  /** Takes a new store through all that a member's does. `durable` hears which commit a power cut must keep. */
+  /** Runs a new store through every operation of a member's store. `durable` receives the commit that a power cut must keep. */
   async exercise(durable: (count: number) => void): Promise<void> {
     durable(await this.count(2));
     await this.become();
