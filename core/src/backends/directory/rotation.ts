@@ -42,7 +42,7 @@ export type DueTime = (password: Password) => Promise<number | undefined>;
 
 /** A session bound as root, and the account that it works on. */
 type AccountSession = {
-  readonly world: ExternalContext;
+  readonly external: ExternalContext;
   readonly root: Root;
   readonly session: DirectorySession;
   readonly account: Account;
@@ -116,7 +116,7 @@ async function withAccountSession<T>(
   const isRoot = account.owner === ROOT;
   const bound = async (session: DirectorySession) => {
     const dn = await (isRoot ? dnOfRoot(session, settings) : dnOfAccount(session, settings, account));
-    return work({ world: external, root, session, account, dn });
+    return work({ external, root, session, account, dn });
   };
   const failed = isRoot
     ? LDAP_EVENTS.event('root-rotate-fail')
@@ -127,7 +127,7 @@ async function withAccountSession<T>(
 }
 
 async function change(bound: AccountSession, before: Password): Promise<Password> {
-  const { world: external, root, session, account, dn } = bound;
+  const { external, root, session, account, dn } = bound;
   const { pending: retried, ...settledOn } = await withActiveSalt(external, before);
   // A refusal of this attempt says nothing about the earlier one.
   const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
@@ -155,7 +155,7 @@ async function change(bound: AccountSession, before: Password): Promise<Password
 
 /** Determines the password that the directory has. It stays pending if its change has not arrived yet. */
 async function reconcile(bound: AccountSession): Promise<Password> {
-  const { world: external, root, session, account } = bound;
+  const { external, root, session, account } = bound;
   const stored = await storedPassword(external, account);
   if (!isInDoubt(external, stored)) return stored;
   const { found, previous } = await newestSuccessor(bound, stored);
@@ -190,7 +190,7 @@ async function newestSuccessor(
   bound: AccountSession,
   stored: Password,
 ): Promise<{ found?: string; previous: string }> {
-  const { world: external, root, account } = bound;
+  const { external, root, account } = bound;
   let newest: { found?: string; previous: string } = { previous: '' };
   for (let step = 0; step < GUESSES_MAX; step++) {
     const current = newest.found ?? stored.current;

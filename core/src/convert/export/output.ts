@@ -14,7 +14,7 @@ export type TargetWrite = { readonly key: string; readonly value: Bytes; readonl
 
 export interface Output {
   write(writes: readonly TargetWrite[]): Promise<void>;
-  /** Of a mount that is left out after some of its items were written. */
+  /** Drops the entries of a mount that is left out after some of its items were written. */
   drop(prefix: string): void;
 }
 

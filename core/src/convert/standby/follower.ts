@@ -45,7 +45,7 @@ const FINISH_MS_MAX = 10_000;
 const CUT_OVER_HEARTBEAT_MS = 50;
 /** A cut-over that no request continues for this long was given up. */
 const CUT_OVER_MS_MAX = 15 * 60_000;
-/** Between two downloads, whatever asks for them. */
+/** The minimum pause between two downloads, whatever triggers them. */
 const PAUSE_MS_MIN = 250;
 /** The pause after a failure that may be transient. It doubles up to the interval. */
 const RETRY_MS_MIN = 1000;

@@ -16,7 +16,7 @@ import { targetDigest } from './session.ts';
 import { endOfLost, type User } from './user.ts';
 
 type Search = {
-  readonly world: ExternalContext;
+  readonly external: ExternalContext;
   readonly connection: Connection;
   readonly pace: Pace;
   readonly roles: readonly Role[];
@@ -38,7 +38,7 @@ export async function searchLostUsers(
     list: () => asRoot(external, connection, async (users) => (await users.list()) ?? [], { isAside: true }),
     async identifier(madeBy, pace) {
       const roles = await rolesOf(external, connection, pace);
-      return (suspect) => identify({ world: external, connection, pace, roles, limits, madeBy }, suspect);
+      return (suspect) => identify({ external, connection, pace, roles, limits, madeBy }, suspect);
     },
   });
 }
@@ -72,14 +72,14 @@ async function identify(
   if (best === undefined) return undefined;
   const { name: role, revocation } = best.role;
   const maxTime = search.madeBy + search.limits.maxTtlMs;
-  const target = targetDigest(search.world.env, search.connection);
+  const target = targetDigest(search.external.env, search.connection);
   const user: User = { ...id, name: found.name, isUnique: true, role, revocation, maxTime, target };
   return { user, expireTime: endOfLost(found, maxTime, best.life.expireTime) };
 }
 
 /** Picks the most likely role; among equals the one with the longest TTL, so that no user expires early. */
 async function likeliestRole(
-  { world: { env }, limits, madeBy, connection, roles, pace }: Search,
+  { external: { env }, limits, madeBy, connection, roles, pace }: Search,
   hash: Bytes,
   name: string,
 ) {

@@ -33,7 +33,7 @@ function contactsIn(payload: Json | undefined, before: readonly string[]): reado
 
 export function newAccount(message: Message): Promise<Response> {
   const {
-    world: external,
+    external,
     directory,
     payload,
     key: { jwk, thumbprint },
@@ -62,7 +62,7 @@ export function newAccount(message: Message): Promise<Response> {
 }
 
 export function changeAccount(message: Message): Promise<Response> {
-  const { world: external, directory, payload, fields } = message;
+  const { external, directory, payload, fields } = message;
   return asAccount(message, async (view, old) => {
     if (fields.kid !== old.id) throw problem('unauthorized', 'this is the URL of another account');
     const account: Account = {
@@ -80,7 +80,7 @@ export function changeAccount(message: Message): Promise<Response> {
 
 export async function changeKey(message: Message): Promise<Response> {
   const {
-    world: { env },
+    external: { env },
     directory,
   } = message;
   const inner = readJws(message.payload, message.url);

@@ -79,7 +79,7 @@ export function finalizeOrder(message: Message): Promise<Response> {
       env.clock.now() + directory.config.max_ttl,
     );
     const role = { ...directory.role, require_cn: false, not_after: rfc3339(end) };
-    const place = { ...times, view, instance: message.world.instance };
+    const place = { ...times, view, instance: message.external.instance };
     const authority = await authorityFor(place, directory.issuerId);
     const make = await planLeaf(place, {
       role,
@@ -116,7 +116,7 @@ const REASONS: readonly unknown[] = [0, 1, 2, 3, 4, 5, 9, 10];
 
 /** Revokes a certificate, authorized by the account that ordered it or by its own key. */
 export function revokeOrdered(message: Message): Promise<Response> {
-  const { world: external, payload, key, accountId } = message;
+  const { external, payload, key, accountId } = message;
   const revoke = async (view: Tx, account?: Account): Promise<Response> => {
     const given = readCertificate(fromBase64(textAt(payload, 'certificate')) ?? EMPTY);
     if (given === undefined) throw problem('malformed', '"certificate" must be DER in base64url');

@@ -46,7 +46,7 @@ function isDue({ clock }: Env, order: Order, { status, attempt }: Authorization)
 
 /** Makes a validation attempt if one is due. It is counted first, so that concurrent requests make only one. */
 async function attempted(message: Message, id: string, chosen?: string): Promise<Found> {
-  const { env } = message.world;
+  const { env } = message.external;
   const begun = await changed(message, id, (old, order) => {
     const type = chosen === undefined ? old.attempt?.type : offered(old, chosen);
     if (type === undefined || !isDue(env, order, old)) return undefined;
@@ -113,7 +113,7 @@ export async function handleChallenge(message: Message): Promise<Response> {
 
 export async function handleAuthorization(message: Message): Promise<Response> {
   const {
-    world: external,
+    external,
     payload,
     fields: { auth_id = '' },
   } = message;
@@ -136,6 +136,6 @@ export async function handleAuthorization(message: Message): Promise<Response> {
 /** Returns an order, after any validation attempt that is due: some clients poll only the order. */
 export async function handleOrder(message: Message): Promise<Response> {
   const order = await asAccount(message, (view, account) => ownOrder(view, account, message.fields.order_id));
-  const due = order.authorizations.findIndex((one) => one.attempt && isDue(message.world.env, order, one));
+  const due = order.authorizations.findIndex((one) => one.attempt && isDue(message.external.env, order, one));
   return orderResponse(message, due < 0 ? order : (await attempted(message, `${order.id}.${due}`)).order);
 }

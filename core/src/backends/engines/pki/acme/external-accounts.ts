@@ -84,7 +84,7 @@ const MAC_HASHES: ReadonlyMap<unknown, DigestAlgorithm> = new Map<unknown, Diges
 /** Consumes the binding key of a new account, and returns its ID. */
 export async function spendExternalKey(
   view: Tx,
-  { world: { env }, directory, payload, key, url }: Message,
+  { external: { env }, directory, payload, key, url }: Message,
 ): Promise<string | undefined> {
   const binding = payload?.['externalAccountBinding'];
   if (!binding) {

@@ -14,7 +14,7 @@ import { type Account, getAccount } from './records.ts';
 export type MessageFields = Call<typeof pkiAcmeMessage>['fields'];
 
 export type Exchange = {
-  readonly world: ExternalContext;
+  readonly external: ExternalContext;
   readonly times: MountTimes;
   readonly directory: Directory;
   /** The URL of this request. */
@@ -34,7 +34,7 @@ export function accountUrl({ url }: Directory, id: string): string {
 }
 
 export async function verifiedMessage(exchange: Exchange, fields: MessageFields): Promise<Message> {
-  const { world: external, directory } = exchange;
+  const { external, directory } = exchange;
   const jws = readJws(fields, exchange.url);
   const kid = textAt(jws.header, 'kid');
   if ((kid === '') === !jws.header['jwk'])
@@ -65,7 +65,7 @@ export function checkStanding({ config }: Directory, account: Account): void {
 
 /** A transaction for the account that signed, while it is valid and still has that key. */
 export function asAccount<T>(
-  { world: external, directory, accountId, key }: Message,
+  { external, directory, accountId, key }: Message,
   work: (view: Tx, account: Account) => Promise<T>,
 ): Promise<T> {
   return external.write(async (view) => {

@@ -28,11 +28,7 @@ export function orderStatus({ clock }: Env, order: Order): 'pending' | 'ready' |
   return statuses.includes('pending') ? 'pending' : 'ready';
 }
 
-export function orderResponse(
-  { world: external, directory }: Exchange,
-  order: Order,
-  status = 200,
-): Response {
+export function orderResponse({ external, directory }: Exchange, order: Order, status = 200): Response {
   const location = `${directory.url}order/${order.id}`;
   return {
     status,
@@ -74,7 +70,7 @@ function identifierIn(role: Role, given: Json): Identifier {
 
 export function newOrder(message: Message): Promise<Response> {
   const {
-    world: { env },
+    external: { env },
     directory,
     payload = {},
   } = message;

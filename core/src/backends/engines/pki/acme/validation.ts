@@ -70,7 +70,7 @@ export function isOnLoopback(url: string): boolean {
 
 /** Validates a challenge. Returns the problem, or undefined on success. */
 export async function validationProblem(
-  { world: external, directory, key }: Message,
+  { external, directory, key }: Message,
   { identifier, token }: Authorization,
   type: ChallengeType,
 ): Promise<Refusal | undefined> {
