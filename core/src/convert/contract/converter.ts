@@ -82,7 +82,7 @@ export type Item = Reporter & {
    * depend on every other mount.
    */
   mountOfAlias(accessor: string): Pick<MountEntry, 'local'> | undefined;
-  /** Undefined for one that does not exist or is excluded. The root namespace has the ID `root`. */
+  /** Returns a namespace, or undefined if it does not exist or is excluded. The root namespace has the ID `root`. */
   namespaceOf(id: string): SourceNamespace | undefined;
   /** All namespaces, parents first. */
   namespaces(): readonly SourceNamespace[];

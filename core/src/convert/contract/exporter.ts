@@ -119,7 +119,7 @@ export type ExportItem = {
   mountOf(path: string, within?: ExportedNamespace): ExportedMount | undefined;
   /** Finds a mount in any namespace. */
   mountByAccessor(accessor: string): ExportedMount | undefined;
-  /** Undefined for one that does not exist or is left out. The root namespace has the ID `root`. */
+  /** Returns a namespace, or undefined if it does not exist or is left out. The root namespace has the ID `root`. */
   namespaceOf(id: string): ExportedNamespace | undefined;
   /** All namespaces, parents first. */
   namespaces(): readonly ExportedNamespace[];

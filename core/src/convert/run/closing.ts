@@ -83,7 +83,7 @@ function accessorsOf(item: Item, closes: Closes): readonly string[] {
     .map(({ entry }) => entry.accessor);
 }
 
-/** Undefined for an entry that the source cannot decrypt either. */
+/** Reads a source entry, or returns undefined if the source cannot decrypt it either. */
 function readable(attempt: Attempt, key: string): Promise<Bytes | undefined> {
   return attempt
     .sourceAt('')

@@ -137,8 +137,8 @@ export class OpenSource implements SourceStorage {
   }
 
   /**
-   * Undefined for an entry that `operator migrate` has copied from `file` storage under its file name. On Raft, the source finds
-   * nothing under the former key, and cannot decrypt the new one.
+   * Decrypts an entry. Returns undefined for one that `operator migrate` has copied from `file` storage under its file name. On
+   * Raft, the source finds nothing under the former key, and cannot decrypt the new one.
    */
   #decrypt(key: string, stored: Bytes): Bytes | undefined {
     const keyring = this.#keyrings.of(namespacePrefixOf(key));

@@ -76,8 +76,8 @@ export type GivenPassword = { readonly password: string } | { readonly hash: str
 type PasswordFields = { readonly password: string | undefined; readonly password_hash: string | undefined };
 
 /**
- * Undefined when a request gives neither a password nor its hash. Refusal 400 for both at once, for a malformed hash or one
- * that takes long to check, and for a password that bcrypt would cut.
+ * Returns the request's password or hash, or undefined if it has neither. Throws Refusal 400 for both at once, for a malformed
+ * hash or one that is slow to check, and for a password that bcrypt would truncate.
  */
 export function givenPassword(given: PasswordFields): GivenPassword | undefined {
   const { password = '', password_hash: hash = '' } = given;

@@ -54,7 +54,7 @@ export function accountOfServer(access: ServerAccess): Account {
   return { ...UNCONFIGURED, settings: { ...UNCONFIGURED.settings, ...access } };
 }
 
-/** Undefined before the first write of `config/root`. */
+/** Returns the account, or undefined before the first write of `config/root`. */
 export async function findAccount(view: ReadTx): Promise<Account | undefined> {
   const settings = await getFrozenJson<Settings>(view, SETTINGS);
   return settings && { settings, root: await getRootKey(view) };

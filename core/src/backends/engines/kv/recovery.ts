@@ -157,7 +157,7 @@ async function documentOf(view: ReadTx, name: string, number: number): Promise<B
   return (await view.get(versionKey(name, number))) ?? view.get(V1_PREFIX + name);
 }
 
-/** Stores `base` with these versions of the snapshot. For one that has aged out since, deletion by age begins anew. */
+/** Stores `base` with these versions of the snapshot. For one that has aged out since, deletion by age starts again. */
 async function storeVersions(
   at: RecoveryContext,
   { from, to, past }: Secret,

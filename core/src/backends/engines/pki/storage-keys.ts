@@ -61,7 +61,7 @@ export const pkiKeys: KeyTable = keyTable([
     carry: recoverRevocation,
   },
 
-  // A recovered mount keeps the head of a CRL for its number, and builds the parts anew.
+  // A recovered mount keeps the head of a CRL for its number, and rebuilds the parts.
   { keys: 'crl/', names: /^[^/]+\/[^/]+\//, class: 'ephemeral', isLocal: true, path: 'crl' },
   { keys: 'crl/', class: 'index', isLocal: true, path: 'crl', carry: asLastStored },
   { keys: 'crl-stamp', class: 'index', path: 'crl' },

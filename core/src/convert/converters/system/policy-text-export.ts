@@ -111,7 +111,7 @@ function objectOf(values: ParameterValues | undefined): object | undefined {
   return values && Object.fromEntries(values);
 }
 
-/** Undefined for a rule that Go does not find. */
+/** Returns the bodies of an item's rules, with undefined for a rule that Go does not find. */
 function bodiesOf({ keys, value }: HclItem, isJson: boolean): readonly (HclValue | undefined)[] {
   if (!isJson) return [keys.length === 2 ? value : undefined];
   return (value.kind === 'list' ? value.items : [value]).flatMap((paths) =>

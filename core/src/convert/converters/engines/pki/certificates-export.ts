@@ -1,9 +1,9 @@
 /**
  * The inverse of `certificates.ts`: certificates and revocations.
  *
- * A revocation of the target names one issuer. OCSP finds it by its key, and answers for that issuer, or for all if it names none. A CRL
- * is built from all entries, whatever their keys. So a serial number that belongs on further CRLs gets one more entry for each, whose
- * key has leading zeros.
+ * A revocation of the target names one issuer. OCSP finds it by its key, and responds for that issuer, or for all if it names
+ * none. A CRL is built from all entries, whatever their keys. So a serial number that belongs on further CRLs gets one more entry
+ * for each, whose key has leading zeros.
  */
 
 import { canSign } from '../../../../backends/engines/pki/authority.ts';
