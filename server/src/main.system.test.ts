@@ -158,7 +158,7 @@ function health(port: number, ca: string): Promise<number | string> {
   });
 }
 
-test('a wrong configuration stops the start with 1 and every place', async () => {
+test('an invalid configuration exits with 1 and reports every position', async () => {
   using home = serverHome();
   const file = home.write(
     'c.hcl',
@@ -187,7 +187,7 @@ test('a wrong environment variable is named as it was given', async () => {
   assert.match(server.output, /VAULT_LOG_FORMAT must be one of/);
 });
 
-test('wrong flags, no configuration and a taken port stop the start with 1 and a sentence', async () => {
+test('invalid flags, no configuration and a port in use exit with 1 and a message', async () => {
   using home = serverHome();
   const port = await freePort();
   const file = home.write(
@@ -270,7 +270,7 @@ test('what was acknowledged is there after SIGTERM and after SIGKILL, and only f
   }
 });
 
-test('answers name the host and the node of raft when the configuration says so', async () => {
+test('responses name the host and the node of raft when the configuration says so', async () => {
   using home = serverHome();
   const port = await freePort();
   const settings = 'enable_response_header_hostname = true\nenable_response_header_raft_node_id = true';
@@ -440,7 +440,7 @@ test('SIGTERM while the server starts ends it, and the next start finds nothing 
     server.signal('SIGTERM');
     assert.equal(await server.exited, 0);
   }
-  // What a crash leaves behind names a process that is no more.
+  // A crash leaves a pid file that names a dead process.
   home.write('server.pid', '4194304');
   await using server = new ServerProcess(home.path, ['-config', config]);
   await server.says(STARTED);

@@ -34,7 +34,7 @@ async function folder(t: { after(work: () => Promise<void>): void }): Promise<st
 
 const open = auditDevices({ forbidden: [] });
 
-test('lines are appended in order, to what is there, in a file only its owner may read', async (t) => {
+test('lines are appended in order to the existing content, in a file only its owner may read', async (t) => {
   const path = join(await folder(t), 'logs', 'audit.log');
   const device = await open('file', { file_path: path });
   await Promise.all(Array.from({ length: 100 }, (_, i) => device.write(`line ${i}`)));

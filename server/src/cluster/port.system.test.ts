@@ -20,7 +20,7 @@ async function material(): Promise<TlsMaterial> {
 
 type Call = { readonly port: number; readonly material: TlsMaterial; readonly session?: Buffer };
 
-/** What the service says to a caller; undefined when it is not let in. */
+/** Returns the service's reply to a caller, or undefined if the caller is rejected. */
 function call(name: string, alpn: string, { port, material: shown, session }: Call) {
   return new Promise<{ readonly said: string | undefined; readonly session: Buffer | undefined }>(
     (resolve) => {
@@ -56,7 +56,7 @@ const service = (name: string, alpn: string, own: TlsMaterial): Service => ({
   accept: (socket: TLSSocket) => socket.end(name),
 });
 
-test('each name is a service of its own: protocol, certificates, and the end of it', async () => {
+test('each name is a separate service, with its own protocol, certificates and shutdown', async () => {
   const port = await freePort();
   const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
   const [first, second] = [await material(), await material()];

@@ -1,4 +1,4 @@
-/** The doctor against hops that are really wrong: servers on loopback, and a name server of its own. */
+/** Tests the doctor against real faults: servers on loopback, and a private name server. */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
@@ -32,7 +32,7 @@ const primaryTls = {
   requestCert: true,
 };
 
-/** Answers every question with "no such name". */
+/** Answers every query with "no such name". */
 const names = createSocket('udp4', (question, { port, address }) => {
   question.writeUInt16BE(0x8183, 2);
   names.send(question, port, address);

@@ -150,7 +150,7 @@ test('another ALPN protocol and TLS 1.2 are refused', async () => {
   await listener.close();
 });
 
-test('without material every connection is cut', async () => {
+test('without TLS material every connection is closed', async () => {
   const { client } = await material();
   const { port, listener, dial } = await listening(() => undefined);
   await assert.rejects(dial(client));
@@ -162,7 +162,7 @@ test('without material every connection is cut', async () => {
   await listener.close();
 });
 
-test('new material holds for the next connection', async () => {
+test('new TLS material applies to the next connection', async () => {
   const first = await material();
   const second = await material();
   let current = first.server;
@@ -196,7 +196,7 @@ test('idle connections without a handshake do not keep a secondary out', async (
   await listener.close();
 });
 
-test('a length that no frame of a secondary has ends the connection', async () => {
+test('a frame length beyond any that a secondary sends closes the connection', async () => {
   const { server, client } = await material();
   const { port, listener, next } = await listening(() => server);
   const pem = (label: string, der: Uint8Array) =>

@@ -34,7 +34,7 @@ test("the token is sent as the client token of one PUT, and the response's data 
   server.close();
 });
 
-test('every other status is a refusal by number, a redirect too, and the body is not repeated', async () => {
+test('every other status, including a redirect, is refused with its code, and the body is not echoed', async () => {
   for (const status of [400, 403, 404, 307, 501]) {
     const { address, server } = await serving((_request, response) => {
       response.writeHead(status, { location: 'http://127.0.0.1:1/' }).end('{"errors":["secret words"]}');

@@ -5,7 +5,7 @@ import { type DatabaseAddress, parseDatabaseAddress } from './database-address.t
 const read = (text: string, environment: Readonly<Record<string, string>> = {}): DatabaseAddress =>
   parseDatabaseAddress(text, environment);
 
-test('an address is read as PostgreSQL reads it, as URL and as words', () => {
+test('an address is parsed as PostgreSQL does, as a URL and as keyword/value pairs', () => {
   const rows: readonly (readonly [string, Partial<DatabaseAddress>])[] = [
     [
       'postgres://user123:secret123!@localhost:5432/vault',
@@ -91,7 +91,7 @@ test('the environment gives what the text leaves out', () => {
   assert.equal(read('postgres://other@a/x', variables).user, 'other');
 });
 
-test('a mistake is named without a word of what was written', () => {
+test('an error does not quote the input', () => {
   const rows: readonly (readonly [string, RegExp])[] = [
     ['hunter2', /neither a URL that begins with "postgres:\/\/" nor keyword\/value pairs/],
     ['host=db hunter2', /neither a URL/],

@@ -74,7 +74,7 @@ test('every setting without a value has its default', () => {
   });
 });
 
-test('every setting at the top of the file is taken', () => {
+test('every top-level setting is accepted', () => {
   const rows: readonly (readonly [string, (config: ServerConfig) => unknown, unknown])[] = [
     ['api_addr = "https://vault.example.com:8200"', (c) => c.apiAddr, 'https://vault.example.com:8200'],
     ['api_addr = "https://vault.example.com:8200/"', (c) => c.apiAddr, 'https://vault.example.com:8200'],
@@ -168,7 +168,7 @@ test('every setting at the top of the file is taken', () => {
   for (const [line, get, wanted] of rows) assert.deepEqual(get(withLine(line)), wanted, line);
 });
 
-test('every setting of a tcp listener is taken', () => {
+test('every setting of a tcp listener is accepted', () => {
   const rows: readonly (readonly [
     string,
     (listener: ServerConfig['listeners'][number]) => unknown,
@@ -233,7 +233,7 @@ test('every setting of a tcp listener is taken', () => {
   for (const [line, get, wanted] of rows) assert.deepEqual(get(listenerWith(line)), wanted, line);
 });
 
-test('the TLS settings of a listener are taken', () => {
+test('the TLS settings of a listener are accepted', () => {
   const tls = (lines: string) => {
     const text = `storage "inmem" {}\nlistener "tcp" {\n  tls_cert_file = "c"\n  tls_key_file = "k"\n${lines}\n}`;
     const found = read(text).listeners[0]?.tls;
@@ -283,7 +283,7 @@ test('a unix listener has a path and permissions', () => {
   });
 });
 
-test('every storage type of ours is taken, under both names of the stanza', () => {
+test('every storage type of ours is accepted, under both names of the stanza', () => {
   const storage = (text: string, environment: Readonly<Record<string, string>> = {}) =>
     read(`${text}\nlistener "tcp" {\n  tls_disable = true\n}\n`, environment).storage;
   for (const type of ['inmem', 'inmem_ha', 'inmem_transactional', 'inmem_transactional_ha']) {
@@ -315,7 +315,7 @@ test('every storage type of ours is taken, under both names of the stanza', () =
   });
 });
 
-test("every setting of a database is taken, in Vault's and OpenBao's forms", () => {
+test("every setting of a database is accepted, in Vault's and OpenBao's forms", () => {
   const database = (lines: string, environment: Readonly<Record<string, string>> = {}) => {
     const text = `storage "postgresql" {\n${lines}\n}\nlistener "tcp" {\n  tls_disable = true\n}\n`;
     const config = read(text, environment);
@@ -479,7 +479,7 @@ test('an unsupported storage type points to raft and to the import', () => {
   assert.throws(() => withLine('ha_storage "consul" {}'), way);
 });
 
-test('names are taken in every spelling of Vault, and the last of two values counts', () => {
+test('names are accepted in every spelling of Vault, and the last of two values wins', () => {
   for (const [line, get, wanted, warning] of [
     ['MaxLeaseTTL = "900h"', (c) => c.maxLeaseTtlMs / HOUR, 900, '"MaxLeaseTTL" is read as "max_lease_ttl"'],
     [
@@ -633,14 +633,14 @@ test('a unix socket speaks TLS only when the listener asks for it', () => {
   }
 });
 
-test('the empty texts that templates leave in a listener count as not set', () => {
+test('empty strings that templates leave in a listener count as unset', () => {
   const names = ['address', 'cluster_address', 'role', 'chroot_namespace', 'x_forwarded_for_hop_skips'];
   const { address, clusterAddress, metrics } = listenerWith(names.map((name) => `${name} = ""`).join('\n'));
   assert.deepEqual([address, clusterAddress, metrics], ['127.0.0.1:8200', '127.0.0.1:8201', 'served']);
   assert.equal(withLine('log_rotate_max_files = ""').log.maxFiles, 0);
 });
 
-test('a proxy may be written with its port or in brackets, and a port alone is nobody', () => {
+test('a proxy may be written with its port or in brackets, and a port alone matches no proxy', () => {
   const proxies = (list: string) => listenerWith(`x_forwarded_for_authorized_addrs = "${list}"`).forwardedFor;
   assert.deepEqual(proxies('10.0.0.1:8200, [::1], [fd00::2]:443')?.authorized.rules.toSorted(), [
     'Subnet: IPv4 10.0.0.1/32',
@@ -656,7 +656,7 @@ test('cluster_addr needs no scheme', () => {
   }
 });
 
-test('tls_ca_file, which Vault passes over, gets a warning', () => {
+test('tls_ca_file, which Vault ignores, gets a warning', () => {
   const lines = 'tls_cert_file = "c"\ntls_key_file = "k"\ntls_ca_file = "ca"';
   const { warnings } = read(`storage "inmem" {}\nlistener "tcp" {\n${lines}\n}`);
   assert.match(

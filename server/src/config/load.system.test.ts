@@ -83,7 +83,7 @@ test('no file and a missing file stop the start', () => {
   );
 });
 
-test('a file that is no text is reported at the first byte that is none, an empty one at its beginning', () => {
+test('a binary file is reported at its first invalid byte, and an empty one at its start', () => {
   const rows: readonly (readonly [Buffer, string])[] = [
     [Buffer.from([0xff, 0xfe, 0x00]), '1:1: the file is not UTF-8 text: invalid byte here'],
     [
@@ -186,7 +186,7 @@ test('the folder in VAULT_RAFT_PATH is the one that must be free of the data of 
   assert.partialDeepStrictEqual(start(old.path, empty.path), { path: empty.path });
 });
 
-test('the pid file is as it was after a look at the configuration', () => {
+test('checking the configuration leaves the pid file unchanged', () => {
   using folder = folderWith({ 'old.pid': '7' });
   for (const name of ['old.pid', 'new.pid']) {
     const file = join(folder.path, 'c.hcl');

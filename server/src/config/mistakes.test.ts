@@ -17,7 +17,7 @@ function problems(text: string, environment: Readonly<Record<string, string>> = 
 const LISTENER = 'listener "tcp" {\n  tls_disable = true\n}\n';
 const BASE = `storage "inmem" {}\n${LISTENER}`;
 
-test('a mistake at the top of the file is reported with its place and a hint', () => {
+test('a mistake at the top of the file is reported with its position and a hint', () => {
   const rows: readonly (readonly [string, string])[] = [
     ['api_adr = "http://a"', '3:0: unknown setting "api_adr"; did you mean "api_addr"?'],
     ['listner "tcp" {}', '1:1: unknown setting "listner"; did you mean "listener"?'],
@@ -125,7 +125,7 @@ test('a mistake at the top of the file is reported with its place and a hint', (
   }
 });
 
-test('a mistake in a listener is reported with its place and a hint', () => {
+test('a mistake in a listener is reported with its position and a hint', () => {
   const rows: readonly (readonly [string, string])[] = [
     ['adress = "a"', '3:1: unknown setting "adress" in listener "tcp"; did you mean "address"?'],
     [
@@ -248,7 +248,7 @@ test('TLS needs its files, and its settings must fit together', () => {
   }
 });
 
-test('a mistake in the storage stanza is reported with its place and a hint', () => {
+test('a mistake in the storage stanza is reported with its position and a hint', () => {
   const rows: readonly (readonly [string, string])[] = [
     ['storage "rafft" { path = "/d" }', '1:1: storage type "rafft" is unknown; did you mean "raft"?'],
     ['storage "consul" { address = "a" }', `1:1: storage type "consul" is not supported: ${USE_RAFT_HINT}`],
@@ -299,7 +299,7 @@ test('what is missing is reported', () => {
   assert.deepEqual(problems('storage "inmem" {}'), ['no listener: at least one "listener" block is needed']);
 });
 
-test('two listeners with one address are reported with both places', () => {
+test('two listeners with one address are reported with both positions', () => {
   const tcp = (address: string) => `listener "tcp" {\n  address = "${address}"\n  tls_disable = true\n}\n`;
   const both = (a: string, b: string) => problems(`storage "inmem" {}\n${a}${b}`);
   const taken = (a: string, b: string) => [
@@ -365,7 +365,7 @@ test('all mistakes are reported at once, in their order', () => {
   );
 });
 
-test('a file that is no HCL is reported with the place where reading stopped', () => {
+test('a file that is not HCL is reported with the position where parsing stopped', () => {
   assert.deepEqual(problems('ui = yes\n'), ['c.hcl:1:6: unknown word: strings must be quoted']);
   assert.match(problems('storage "inmem" {\n  path = \n}\n')[0] ?? '', /^c\.hcl:3:1: /);
   assert.match(problems('{"ui": tru}')[0] ?? '', /^c\.hcl:1:8: /);

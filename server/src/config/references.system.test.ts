@@ -45,7 +45,7 @@ test('every secret setting reads a reference as its value', () => {
   }
 });
 
-test('a reference that leads nowhere stops a new node, and any node where the text itself is invalid', () => {
+test('a dangling reference stops a new node, and any node where the text itself is invalid', () => {
   using home = serverHome();
   const problem = /is not set|cannot be read|is empty/;
   for (const [stanza, url] of SETTINGS) {

@@ -285,7 +285,7 @@ describe('threads', () => {
     assert.ok(ticks > 8);
   });
 
-  test('a full queue refuses at once, and everything that was taken is done', async () => {
+  test('a full queue refuses at once, and completes everything that it accepted', async () => {
     const { keys } = threadsOf(['a/']).crypto;
     const asked = await Promise.allSettled(
       Array.from({ length: 3000 }, (_, n) => keys.generate('ed25519', { turn: `mount ${n % 30}` })),
@@ -295,7 +295,7 @@ describe('threads', () => {
     for (const { reason } of refused) assert.equal(reason instanceof Refusal && reason.status, 503);
   });
 
-  test('a mount that wants many RSA keys fills its share only, and the key of another mount passes them', async () => {
+  test('a mount that wants many RSA keys fills its share only, and the key of another mount overtakes them', async () => {
     const keys = threadKeys();
     const stop = new AbortController();
     const greedy = { turn: 'greedy', signal: stop.signal };
@@ -306,7 +306,7 @@ describe('threads', () => {
       result.status === 'fulfilled' ? 200 : result.reason instanceof Refusal && result.reason.status,
     );
     const count = (status: number) => statuses.filter((one) => one === status).length;
-    // Ten wait, and up to three are in work at once.
+    // Ten wait, and up to three are running at once.
     assert.ok(count(429) >= 17 && count(429) <= 19, `${count(429)} refused`);
     assert.ok(count(503) > 0, 'the key of the other mount came last');
     assert.equal(count(200) + count(429) + count(503), 30);

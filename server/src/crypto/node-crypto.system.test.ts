@@ -171,7 +171,7 @@ describe('passwords', () => {
     assert.equal(await crypto.passwordMatches('p', hash, '198.51.100.66'), true);
   });
 
-  test('a login passes the new users of a mount, and a new user passes the logins', async () => {
+  test('a login overtakes the new users of a mount, and a new user overtakes the logins', async () => {
     const hash = await crypto.passwordHash('p', 4, { turn: 'test' });
     const create = () => crypto.passwordHash('p', 4, { turn: 'a' });
     const login = (n: number) => crypto.passwordMatches('p', hash, `192.0.2.${n % 10}`);
@@ -187,7 +187,7 @@ describe('passwords', () => {
     }
   });
 
-  test('new users of one mount are refused beyond their share, and what is given up is not begun', async () => {
+  test('new users of one mount are refused beyond their share, and cancelled work is not started', async () => {
     const stop = new AbortController();
     const asker = { turn: 'a', signal: stop.signal };
     const flood = Promise.allSettled(Array.from({ length: 300 }, () => crypto.passwordHash('p', 4, asker)));

@@ -9,7 +9,7 @@ import { Budget, sharedBudget } from './budget.ts';
 
 const MIB = 1024 * 1024;
 
-test('a process with little memory holds few bodies, one with much as many as the limit allows', () => {
+test('a process with little memory holds few bodies, and a large one as many as the limit allows', () => {
   assert.equal(bodiesBytesMaxFor(256 * MIB), 8 * MIB);
   assert.equal(bodiesBytesMaxFor(64 * MIB), 4 * MIB);
   assert.equal(bodiesBytesMaxFor(64 * 1024 * MIB), HTTP_BODIES_BYTES_MAX);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RecentChains } from './client-certificates.ts';
 
-test('remembered chains are bounded in bytes, and the longest unused goes first', () => {
+test('cached chains are bounded in bytes, and the least recently used is evicted first', () => {
   const chains = new RecentChains();
   const issuer = new Uint8Array(1024 * 1024);
   for (let client = 1; client <= 20; client++) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { COHORT_REQUESTS_MAX, createCohorts } from './cohort.ts';
 
-test('requests from separate events of one turn take each step together, up to the size of a cohort', async () => {
+test('requests from separate events of one event loop iteration take each step together, up to the size of a cohort', async () => {
   const join = createCohorts();
   let steps = '';
   const request = async () => {

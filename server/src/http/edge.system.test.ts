@@ -25,7 +25,7 @@ function errors(body: string | undefined): unknown {
   return JSON.parse(body ?? '').errors;
 }
 
-test('a request reaches the handler and its answer goes back as it is', async () => {
+test('a request reaches the handler, and its response is returned unchanged', async () => {
   const answer: HttpResult = { status: 200, headers: { 'x-custom': 'a' }, body: utf8('{"a":"\u00e9"}\n') };
   await using edge = await openEdge({ handle: async () => answer });
   const got = await exchange(edge.port, 'PUT', '/v1/secret/a?x=1', {
@@ -127,7 +127,7 @@ test('HTTP/1.1 needs one Host header, for each method alike; HTTP/1.0 none', asy
   }
 });
 
-test('malformed JSON is refused with 400 and the connection goes on', async () => {
+test('malformed JSON is refused with 400 and the connection stays open', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
   client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 5', ''], '{"a":');
@@ -138,7 +138,7 @@ test('malformed JSON is refused with 400 and the connection goes on', async () =
   assert.equal((await client.answer())?.status, 200);
 });
 
-test('a body that says it is too large is refused unread', async () => {
+test('a body whose declared length is too large is refused unread', async () => {
   await using edge = await openEdge({ settings: { max_request_size: 100 } });
   using client = new RawClient(edge.port);
   client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 101', '']);
@@ -149,7 +149,7 @@ test('a body that says it is too large is refused unread', async () => {
   assert.equal(edge.requests.length, 0);
 });
 
-test('a body that grows too large on the way is refused in the middle', async () => {
+test('a body that exceeds the limit while streaming is refused midway', async () => {
   await using edge = await openEdge({ settings: { max_request_size: '1kib' } });
   using client = new RawClient(edge.port);
   client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Transfer-Encoding: chunked', '']);
@@ -205,7 +205,7 @@ test('a refused request with Expect: 100-continue gets no 100 Continue', async (
   assert.equal((await small.answer())?.status, 200);
 });
 
-test('a head that comes too slowly is cut with 408', async () => {
+test('headers that arrive too slowly get 408', async () => {
   await using edge = await openEdge({ settings: { http_read_header_timeout: '100ms' } });
   using client = new RawClient(edge.port);
   client.write('GET /v1/a HTTP/1.1\r\nHost: x\r\nX-Slow: ');
@@ -214,7 +214,7 @@ test('a head that comes too slowly is cut with 408', async () => {
   assert.equal(edge.requests.length, 0);
 });
 
-test('a body that comes too slowly is cut', async () => {
+test('a body that arrives too slowly is cut off', async () => {
   await using edge = await openEdge({ settings: { http_read_timeout: '200ms' } });
   using client = new RawClient(edge.port);
   client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 10', ''], '{');
@@ -242,7 +242,7 @@ for (const [late, setting, begin, rest] of [
   });
 }
 
-test('too large a head is refused with 431', async () => {
+test('oversized headers are refused with 431', async () => {
   await using edge = await openEdge();
   const got = await exchange(edge.port, 'GET', '/v1/a', { headers: [`X-Big: ${'x'.repeat(70_000)}`] });
   assert.deepEqual([got?.status, errors(got?.body)], [431, ['request header fields too large']]);
@@ -286,7 +286,7 @@ test('pipelined requests are answered in their order', async () => {
   assert.deepEqual(bodies, ['first', 'second', 'third']);
 });
 
-test('a client that goes away in the middle of its body harms nobody', async () => {
+test('a client that disconnects in the middle of its body affects no other', async () => {
   await using edge = await openEdge({ front: { bodyBytes: new Budget(sharedBudget(1000)) } });
   for (let i = 0; i < 10; i++) {
     using client = new RawClient(edge.port);
@@ -299,7 +299,7 @@ test('a client that goes away in the middle of its body harms nobody', async () 
   assert.equal(edge.requests.length, 1);
 });
 
-test('a full node serves only probes and operators, and a client that goes away frees its place', async () => {
+test('a full node serves only probes and operators, and a client that disconnects frees its slot', async () => {
   const arrived = gate();
   const finish = gate();
   await using edge = await openEdge({
@@ -331,7 +331,7 @@ test('a full node serves only probes and operators, and a client that goes away 
   assert.equal((await exchange(edge.port, 'GET', '/v1/b'))?.status, 200);
 });
 
-test('a connection beyond the limit takes the place of a silent one, then of one that was idle for long', async () => {
+test('a connection beyond the limit evicts a silent one, then one that has long been idle', async () => {
   await using edge = await openEdge({ connectionsMax: 2 });
   const ask = ['GET /v1/a HTTP/1.1', 'Host: x', ''];
   using served = new RawClient(edge.port);
@@ -375,7 +375,7 @@ test('a connection that carries a request is never ended for a new one', async (
   assert.equal((await busy.answer())?.status, 200);
 });
 
-test('a request that takes too long is given up with 500', async () => {
+test('a request that takes too long times out with 500', async () => {
   const never = gate();
   await using edge = await openEdge({
     settings: { max_request_duration: '50ms' },
@@ -455,7 +455,7 @@ test('a listener for metrics serves nothing else, and another one may hide them'
   }
 });
 
-test('custom response headers go by status over class over default', async () => {
+test('custom response headers by status override those by class, which override the default', async () => {
   await using edge = await openEdge({
     settings: {
       custom_response_headers: {
@@ -481,7 +481,7 @@ test("the namespace and the node's identity are returned in headers", async () =
   assert.equal(got?.headers['x-vault-hostname'], 'node-1');
 });
 
-test('the switches of the listener travel with each request', async () => {
+test("the listener's flags are passed with each request", async () => {
   await using edge = await openEdge({
     settings: {
       disable_replication_status_endpoints: true,
@@ -521,7 +521,7 @@ test('CORS: off without rules, then only for allowed origins', async () => {
   assert.equal(on.requests.length, 2);
 });
 
-test('lines are sent as they come, until the client goes, the lines end or the server stops', async () => {
+test('lines are streamed until the client disconnects, the lines end or the server stops', async () => {
   const takers: ((line: string) => void)[] = [];
   const ends: (() => void)[] = [];
   let stopped = 0;

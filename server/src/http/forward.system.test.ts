@@ -15,7 +15,7 @@ import { clusterMaterial, type Lead, type Node, openNode } from './testing/nodes
 
 const material = await clusterMaterial();
 
-/** What a request brings besides its own id, and what concerns the connection that it came over. */
+/** Returns the request without its own id and the details of its connection. */
 function facts({ id, remotePort, headers, ...rest }: Request): unknown {
   assert.match(id, /^[0-9a-f-]{36}$/);
   assert.ok(remotePort > 0);
@@ -162,7 +162,7 @@ test('a client cannot set its identity with the forwarding header', async () => 
   }
 });
 
-test('clients are sent to the active node when they wish it, and when forwarding is off', async () => {
+test('clients are redirected to the active node on request, and when forwarding is off', async () => {
   const lead: Lead = { active: undefined };
   await using active = await openNode(lead, material);
   await using standby = await openNode(lead, material);
@@ -180,7 +180,7 @@ test('clients are sent to the active node when they wish it, and when forwarding
   assert.equal(active.edge.requests.length, 0);
 });
 
-test('bodies and answers of any size pass, and limits are those of the listener', async () => {
+test('bodies and responses of any size pass, and limits are those of the listener', async () => {
   const lead: Lead = { active: undefined };
   const echo = async ({ body }: Request): Promise<HttpResult> => ({
     ...OK,
@@ -341,7 +341,7 @@ test('a listener that redacts addresses redirects only on request, or when forwa
   assert.equal(active.edge.requests.length, 0);
 });
 
-test('a node that steps down while it has a request sends it on', async () => {
+test('a node that steps down while it has a request forwards it', async () => {
   const lead: Lead = { active: undefined };
   await using heir = await openNode(lead, material);
   await using standby = await openNode(lead, material);
@@ -401,7 +401,7 @@ test('a connection outlasts its certificate only briefly, and a request then wai
   assert.equal(await write(), material);
   skipped.ms += RETIRED_CERTIFICATE_MS_MAX;
   assert.equal(await write(), held.active);
-  // A standby node may also be the first to have another one. No connection comes about then.
+  // A standby node may also be the first to get a new one. No connection is established then.
   held.standby = await clusterMaterial();
   assert.equal(await write(), held.active);
 });

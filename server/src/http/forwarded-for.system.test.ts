@@ -29,7 +29,7 @@ const NOT_PRESENT = 'missing x-forwarded-for header and configured to reject whe
 const NOT_AUTHORIZED =
   'client address not authorized for x-forwarded-for and configured to reject connection';
 
-test('who the client is, by configuration, socket and header', () => {
+test('the client address, by configuration, socket and header', () => {
   const rows: readonly (readonly [
     Readonly<Record<string, unknown>>,
     string,

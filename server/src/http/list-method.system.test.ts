@@ -20,7 +20,7 @@ const head = (method: string, path: string, body = '') => [
   '',
 ];
 
-test('LIST in either case is a list, on a connection that goes on', async () => {
+test('LIST in either case is a list, on a connection that stays open', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
   for (const [method, path] of [
@@ -80,7 +80,7 @@ test('RECOVER is a write, and its stand-in is no method', async () => {
   );
 });
 
-test('LIST stays LIST when the client sends again before the server has finished the answer', async (t) => {
+test('LIST stays LIST when the client sends again before the server has finished the response', async (t) => {
   const methods: unknown[] = [];
   let finish = (): unknown => undefined;
   const server = createServer((request, response) => {
@@ -103,7 +103,7 @@ test('LIST stays LIST when the client sends again before the server has finished
   assert.deepEqual({ methods, parsers }, { methods: ['LIST', 'LIST', 'LIST', 'LIST'], parsers: 2 });
 });
 
-test('a first LIST keeps its connection when it comes before the last answer counts as written', async () => {
+test('a first LIST keeps its connection when it comes before the last response counts as written', async () => {
   const methods: unknown[] = [];
   const server = createServer((request, response) => {
     restoreMethod(request);
@@ -148,7 +148,7 @@ test('a body that begins like a request stays a body', async () => {
   assert.deepEqual({ ...edge.requests[1]?.body }, { a: 'LIST /v1/x' });
 });
 
-test('the stand-in method is served to nobody', async () => {
+test('the stand-in method is refused from clients', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
   client.send(head('LINK', 'a'));

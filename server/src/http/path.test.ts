@@ -46,7 +46,7 @@ test('a canonical path written with every byte escaped is read as itself', () =>
   }
 });
 
-test('what a refusal says holds nothing of the path but one broken escape', () => {
+test('a refusal quotes nothing of the path but one broken escape', () => {
   for (const [raw] of REFUSED) {
     const marked = raw.replace('secret', 'hunter2');
     assert.throws(

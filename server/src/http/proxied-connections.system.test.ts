@@ -9,7 +9,7 @@ import { type Edge, listenerConfig, openEdge, RawClient } from './testing/edge.t
 const LINE = 'PROXY TCP4 198.51.100.1 10.0.0.1 50010 8200\r\n';
 const BINARY = Buffer.from('0d0a0d0a000d0a515549540a2111000cc63364010a000001c35a2008', 'hex');
 const ALWAYS = { proxy_protocol_behavior: 'use_always' };
-/** Nobody on this machine. */
+/** Authorizes no address of this machine. */
 const ELSEWHERE = { proxy_protocol_authorized_addrs: '192.0.2.0/24' };
 
 type Ask = { readonly method?: string; readonly ca?: string; readonly body?: string };
@@ -84,7 +84,7 @@ test('only authorized proxies are trusted; others are direct clients, or refused
   assert.equal(told.length, 1, 'a balancer that tries again and again is told of once');
 });
 
-test('a listener that was not told of proxies takes no header, and begins to at a reload', async () => {
+test('a listener without proxy settings accepts no header, until a reload adds them', async () => {
   await using edge = await openEdge();
   assert.equal(await ask(edge.port, LINE), 400);
   edge.listener.reload(listenerConfig(ALWAYS));

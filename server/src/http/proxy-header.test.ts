@@ -14,7 +14,7 @@ function present(length: number, address?: string, port = 50_010): ProxyHeader {
   return { kind: 'present', length, client: address === undefined ? undefined : { address, port } };
 }
 
-test('what the first bytes of a connection are', () => {
+test('classifies the first bytes of a connection', () => {
   const rows: readonly (readonly [string | Buffer, ProxyHeader])[] = [
     ['PROXY TCP4 198.51.100.1 10.0.0.1 50010 8200\r\nGET /', present(45, '198.51.100.1')],
     ['PROXY TCP6 2001:db8::9 ::1 50010 8200\r\n', present(39, '2001:db8::9')],
@@ -23,7 +23,7 @@ test('what the first bytes of a connection are', () => {
     [fromHex(V4), present(28, '198.51.100.1')],
     [fromHex(`${V4} 474554`), present(28, '198.51.100.1')],
     [fromHex(V6), present(52, '2001:db8::9')],
-    // With what HAProxy tells besides, here its own checksum.
+    // With an additional HAProxy field, here its checksum.
     [fromHex(V4.replace('000c', '0013').concat('03 0004 00000000')), present(35, '198.51.100.1')],
     // A health check, an unknown family, a unix socket.
     [fromHex(`${SIGNATURE} 20 00 0000`), present(16)],
@@ -48,7 +48,7 @@ test('what the first bytes of a connection are', () => {
   }
 });
 
-test('every beginning of a header waits for the rest of it', () => {
+test('every prefix of a header waits for the rest', () => {
   const line = Buffer.from('PROXY TCP4 198.51.100.1 10.0.0.1 50010 8200\r\n');
   for (const header of [line, fromHex(V4), fromHex(V6)]) {
     for (let length = 0; length < header.length; length++) {

@@ -36,7 +36,7 @@ function refusal(method: string, target: string, given: Given = {}): [number, ..
   throw new Error('was not refused');
 }
 
-test('each method is its operation', () => {
+test('each method maps to its operation', () => {
   for (const [method, operation] of [
     ['GET', 'read'],
     ['HEAD', 'read'],
@@ -72,7 +72,7 @@ test('a LIST path always ends with a slash, however it was asked for', () => {
   }
 });
 
-test('list=false reads, and a list that is no truth value is refused without text', () => {
+test('list=false is a read, and a non-boolean list is refused without text', () => {
   assert.equal(read('GET', '/v1/secret/a?list=false').operation, 'read');
   assert.equal(read('GET', '/v1/secret/a?list=').operation, 'read');
   assert.deepEqual(refusal('GET', '/v1/secret/a?list=yes'), [400]);

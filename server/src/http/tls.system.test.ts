@@ -67,7 +67,7 @@ test('plain HTTP to a TLS port gets an explanation', async () => {
   }
 });
 
-test('only TLS 1.2 and 1.3 with forward secrecy are spoken', async () => {
+test('only TLS 1.2 and 1.3 with forward secrecy are supported', async () => {
   using files = await testCertificates();
   await using edge = await openEdge({ settings: settings(files) });
   const { ca } = files;
@@ -88,7 +88,7 @@ test('only TLS 1.2 and 1.3 with forward secrecy are spoken', async () => {
   assert.match(await handshake(edge.port, weak), /handshake failure/i);
 });
 
-test('tls_min_version, tls_max_version and tls_cipher_suites narrow what is spoken', async () => {
+test('tls_min_version, tls_max_version and tls_cipher_suites narrow what is offered', async () => {
   using files = await testCertificates();
   const { ca } = files;
   await using only13 = await openEdge({ settings: { ...settings(files), tls_min_version: 'tls13' } });
@@ -176,7 +176,7 @@ async function shownAt(
   return { shown: edge.requests.at(-1)?.clientCertificates?.length, resumed };
 }
 
-test('clients may show a certificate with those above it, also when they come back', async () => {
+test('clients may present a certificate with its chain, also when they reconnect', async () => {
   using files = await testCertificates();
   const [root, middle] = await Promise.all([
     certify('CN=root', { authority: {} }),
@@ -249,7 +249,7 @@ test('a reload changes response headers', async () => {
   assert.equal((await client.answer())?.headers['x-a'], 'new');
 });
 
-test('each broken file stops the start with a sentence that names it', async () => {
+test('each broken file stops the start with a message that names it', async () => {
   using files = await testCertificates();
   using others = await testCertificates();
   const broken = join(files.folder, 'broken.pem');
@@ -280,7 +280,7 @@ test('each broken file stops the start with a sentence that names it', async () 
   }
 });
 
-test('an open key file and a certificate that runs out are warned about', async () => {
+test('a key file with loose permissions and an expiring certificate get a warning', async () => {
   using files = await testCertificates();
   const { warnings } = loadTls(tlsConfig(files), Date.now());
   assert.deepEqual(warnings, []);
@@ -353,7 +353,7 @@ test('an address that is taken stops the start with its name', async () => {
   );
 });
 
-test('keep-alive clients of node speak to it', async () => {
+test("Node's keep-alive clients work with it", async () => {
   using files = await testCertificates();
   await using edge = await openEdge({ settings: settings(files) });
   const status = await new Promise<number>((resolve, reject) => {

@@ -92,7 +92,7 @@ test('files are served with their type, and every route of the application is it
   }
 });
 
-test('what is no file and no page is 404, and only GET and HEAD are served', async () => {
+test('anything but a file or page is 404, and only GET and HEAD are served', async () => {
   using built = builtUi();
   assert.equal(await ask(built.ui, '/ui/assets/old.js', 'GET', { accept: '*/*' }), 404);
   assert.equal(await ask(built.ui, '/favicon.ico'), 404);
@@ -108,7 +108,7 @@ test('the root leads to the interface with 307', async () => {
   }
 });
 
-test('every answer forbids scripts of others, frames and guessing of types', async () => {
+test('every response forbids third-party scripts, framing and MIME sniffing', async () => {
   using built = builtUi();
   for (const path of ['/', '/ui/', '/ui/assets/app.js', '/ui/route']) {
     const answer = await ask(built.ui, path);
@@ -148,7 +148,7 @@ test('a file that did not change is not sent again', async () => {
   assert.match(page.headers['etag'] ?? '', /^"/);
 });
 
-test('what the build compressed is sent in the best form that the browser takes', async () => {
+test('precompressed files are sent in the best encoding that the browser accepts', async () => {
   using built = builtUi();
   const tags = new Set<string>();
   for (const [accepted, coding, body] of [
@@ -177,7 +177,7 @@ test('what the build compressed is sent in the best form that the browser takes'
   assert.equal(await ask(built.ui, '/ui/assets/page-Ab3_-9xZ.js.br', 'GET', { accept: '*/*' }), 404);
 });
 
-test('only files whose name changes with their content are kept without asking', async () => {
+test('only files with a content hash in their name are cached without revalidation', async () => {
   using built = builtUi();
   for (const [path, kept] of [
     ['/ui/assets/page-Ab3_-9xZ.js', 'public, max-age=31536000, immutable'],
@@ -230,7 +230,7 @@ test('a folder without an index is no build', () => {
   assert.equal(holdUiFiles(join(folder.path, 'missing')), undefined);
 });
 
-test('without a build the page tells the state, and nothing it is told becomes markup', async () => {
+test('without a build the page shows the state, and escapes all input', async () => {
   const env = systemEnv();
   const answering = (body: unknown, status = 200): RequestHandler => ({
     handle: async (request) => {

@@ -174,7 +174,7 @@ test('the files of an interrupted conversion are not the source', async () => {
   assert.equal((await run(`${raft('source', 'e')}${raft('destination', 'f')}`)).root, head.root);
 });
 
-test('mistakes in the file are named with their places', async () => {
+test('mistakes in the file are named with their positions', async () => {
   const rows: readonly (readonly [string, RegExp])[] = [
     [raft('source', 'a'), /a "storage_destination" block must be given/],
     [

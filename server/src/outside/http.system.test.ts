@@ -22,7 +22,7 @@ async function serve(t: TestContext, handler: Handler): Promise<string> {
 
 const never = new AbortController().signal;
 
-test('a POST takes its headers and body there, and status, headers and body come back', async (t) => {
+test('a POST sends its headers and body, and returns status, headers and body', async (t) => {
   const base = await serve(t, async (request, response) => {
     let body = '';
     for await (const chunk of request) body += chunk;
@@ -37,7 +37,7 @@ test('a POST takes its headers and body there, and status, headers and body come
   );
 });
 
-test('a GET follows redirects, but shows its token to no other server, and not for ever', async (t) => {
+test('a GET follows a bounded number of redirects, and sends its token to no other server', async (t) => {
   const other = await serve(t, ({ headers }, response) => response.end(headers.authorization ?? 'other'));
   const base = await serve(t, (request, response) => {
     const location = { '/one': '/two', '/away': `${other}/x`, '/round': '/round' }[request.url ?? ''];
@@ -93,7 +93,7 @@ test('a body with a stored secret follows no redirect to another server', async 
   );
 });
 
-test('an answer in gzip is unpacked, up to the limit of a plain one', async (t) => {
+test('a gzip response is decompressed, up to the limit of a plain one', async (t) => {
   const base = await serve(t, ({ url = '', headers }, response) => {
     const packed = gzipSync(
       url === '/large' ? Buffer.alloc(HTTP_REPLY_BYTES_MAX + 1) : `${headers['accept-encoding']}`,
@@ -108,7 +108,7 @@ test('an answer in gzip is unpacked, up to the limit of a plain one', async (t) 
   await assert.rejects(get('/cut'), /not valid gzip/);
 });
 
-test('an answer without end is cut, and an aborted call ends', async (t) => {
+test('an endless response is cut off, and an aborted call ends', async (t) => {
   const base = await serve(t, (request, response) => {
     if (request.url === '/large') response.end(Buffer.alloc(HTTP_REPLY_BYTES_MAX + 1));
   });

@@ -17,7 +17,7 @@ import { test } from 'node:test';
 import { systemEnv } from '../testing/system-env.ts';
 import { openLogFile } from './log-file.ts';
 
-test('a log file is for its owner only, grows, and is opened anew after it was moved away', () => {
+test('a log file is for its owner only, grows, and is reopened after it was moved away', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'new', 'server.log');
   const file = openLogFile({ path, rotateBytes: 0, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });
@@ -45,7 +45,7 @@ test('a log path that ends with a slash is a folder', () => {
   assert.ok(existsSync(join(folder.path, 'vault.log')));
 });
 
-test('a log file is rotated by size and by age, and old ones go', () => {
+test('a log file is rotated by size and by age, and old ones are deleted', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const { clock } = systemEnv();
   const path = join(folder.path, 'a.log');
@@ -76,7 +76,7 @@ test('a line longer than the whole limit still is one line of one file', () => {
   assert.equal(readFileSync(path, 'utf8'), 'b\n');
 });
 
-test('a line that must be written is in the file, or its writer hears that it is not', async () => {
+test('a mandatory line is in the file, or its writer gets an error', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'a.log');
   const file = openLogFile({ path, rotateBytes: 0, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });

@@ -133,7 +133,7 @@ test('each subsystem has a level of its own when one is set, until all get anoth
   );
 });
 
-test('a line that must be written needs one sink, whatever the level and the gate', async () => {
+test('a mandatory line needs one sink, regardless of the level and the gate', async () => {
   const { clock } = testEnv();
   const sink = memorySink();
   const full: LogSink = { write: () => undefined, mustWrite: () => Promise.reject(new Error('disk full')) };
@@ -146,7 +146,7 @@ test('a line that must be written needs one sink, whatever the level and the gat
   await assert.rejects(log(full).mustWrite('audit', 'info', 'two'));
 });
 
-test('a gate holds lines back until it opens, and not without bound', () => {
+test('a gate buffers a bounded number of lines until it opens', () => {
   const behind = memorySink();
   const gate = gatedSink(behind);
   gate.write('a');
@@ -162,7 +162,7 @@ test('a gate holds lines back until it opens, and not without bound', () => {
   assert.equal(full.lines.length, 1001);
 });
 
-test('lines that nobody reads are left out in the end, and counted', async () => {
+test('lines that are not read are eventually dropped, and counted', async () => {
   const taken: string[] = [];
   let resume = (): void => undefined;
   const slow = new Writable({

@@ -11,7 +11,7 @@ const KINDS: readonly (readonly [string, (path: string, mode: number) => Promise
 ];
 
 for (const [name, make] of KINDS) {
-  test(`${name} makes a folder and those above it, each with the mode, and leaves those that are there`, async () => {
+  test(`${name} creates a folder and its parents, each with the mode, and leaves existing ones alone`, async () => {
     const top = mkdtempSync(join(tmpdir(), 'holdfast-folder-'));
     const path = join(top, 'a', 'b', 'c');
     await make(path, 0o700);
@@ -20,7 +20,7 @@ for (const [name, make] of KINDS) {
     rmSync(top, { recursive: true });
   });
 
-  test(`${name} fails where no folder can be made, instead of trying for ever`, async () => {
+  test(`${name} fails where no folder can be created, instead of trying for ever`, async () => {
     await assert.rejects(make('/proc/x/y', 0o700), /ENOENT/);
     await assert.rejects(make('/proc/x', 0o700), /ENOENT/);
     const top = mkdtempSync(join(tmpdir(), 'holdfast-folder-'));

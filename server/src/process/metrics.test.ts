@@ -36,7 +36,7 @@ vault_route_create{mount="secret/",cluster="a\\"b\\\\c\\nd"} 1
   );
 });
 
-test('quantiles forget, sums and counts do not', async () => {
+test('quantiles decay, sums and counts do not', async () => {
   const { clock } = testEnv();
   const metrics = createMetrics({ clock });
   metrics.sample('vault.a', 100);

@@ -62,7 +62,7 @@ test('an unsafe start gets a warning, and a safe one does not', () => {
   assert.doesNotMatch(startWarnings({ NODE_OPTIONS: '--secret' }, safe).join(), /--secret/);
 });
 
-test('the pid file holds the id and goes away', () => {
+test('the pid file holds the id and is removed', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-pid-'));
   const path = join(folder.path, 'server.pid');
   const remove = writePidFile(path, 4711);
@@ -83,7 +83,7 @@ test('host information has the fields that Vault shows', async () => {
   assert.doesNotThrow(() => JSON.stringify(info));
 });
 
-test('the files of /proc are read into numbers, and what a system does not tell is 0', () => {
+test('the files of /proc are parsed into numbers, and missing values are 0', () => {
   const memory = memoryOf('MemTotal:  2 kB\nCached: 3 kB\nSReclaimable: 1 kB\nHugePages_Total:   5\n');
   assert.deepEqual(
     [memory['total'], memory['cached'], memory['sreclaimable'], memory['hugepagestotal'], memory['dirty']],

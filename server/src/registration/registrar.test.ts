@@ -63,7 +63,7 @@ test('each change of state is published at once, and an unchanged state is only 
   assert.equal(env.clock.sleeping(), 0);
 });
 
-test('after an outage the state of then is published, and the outage is logged once', async () => {
+test('after an outage the current state is published, and the outage is logged once', async () => {
   const { env, directory, node } = await registered();
   directory.condition = 'down';
   for (const state of [ACTIVE, STANDBY]) {

@@ -98,7 +98,7 @@ test('the check uses what the files of a seal hold now', async (t) => {
   assert.match(String((await seal.check(wrapped)).error), /"token" names a file that cannot be read/);
 });
 
-test('only an answer about the token ends its renewal', async (t) => {
+test('only a response about the token ends its renewal', async (t) => {
   const errors = ['path disabled in replication DR secondary mode', undefined, 'lease is not renewable'];
   const server = createServer((_, response) => {
     const error = errors.shift();

@@ -35,7 +35,7 @@ test('a snapshot may be larger and slower than any other body, and is not held a
   assert.ok(state > 10_000);
 });
 
-test('a client that goes away in the middle of its snapshot ends the restore', async () => {
+test('a client that disconnects in the middle of its snapshot ends the restore', async () => {
   const { promise, resolve } = Promise.withResolvers<unknown>();
   await using edge = await openEdge({
     handle: async (request) => {
@@ -109,7 +109,7 @@ function answerWith(state: AsyncIterable<Uint8Array>) {
   });
 }
 
-test('a snapshot is sent whole with its length, and a failure before is an answer with its reason', async () => {
+test('a snapshot is sent whole with its length, and an earlier failure gets an error response with its reason', async () => {
   await using edge = await answerWith(
     (async function* () {
       yield new Uint8Array(100_000);

@@ -77,7 +77,7 @@ for (const layout of LAYOUTS)
     assert.match(text(secrets[0] ?? new Uint8Array()), /world/);
   });
 
-test('what is packed is a tar archive with checksums, and comes out as it went in', async () => {
+test('a snapshot is a tar archive with checksums, and unpacks to its input', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-snapshot-'));
   for (const size of [0, 1, 511, 512, 300_000]) {
     const state = Buffer.alloc(size, 'state');
@@ -106,7 +106,7 @@ test('a file that was changed anywhere is refused', async () => {
     changed[at] = (changed[at] ?? 0) ^ 0x10;
     assert.match(await refusal(changed), /damaged|truncated|not a snapshot/, `byte ${at}`);
   }
-  // Packed anew, so that gzip finds nothing wrong.
+  // Recompressed, so that gzip finds nothing wrong.
   const tar = gunzipSync(SAMPLE);
   const at = tar.indexOf('holdfast/begin');
   tar[at + 200] = (tar[at + 200] ?? 0) ^ 0x01;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { directLibraries } from '../libraries/direct.ts';
 import { Thread } from './thread.ts';
 
-test('a thread answers, passes errors on, refuses a flood, and starts anew after its end', async () => {
+test('a thread responds, propagates errors, refuses a flood, and restarts after it exits', async () => {
   const thread = new Thread<typeof directLibraries>('libraries', { callsMax: 1, idleMsMax: 1000 });
   const next = () => thread.call('nextCronDate', '0 3 * * *', 'Asia/Tokyo', 0);
   const started = once(process, 'worker');

@@ -11,7 +11,7 @@ function host(cores: number) {
     times.ofProcess += ms;
     times.ofCores += ms * (1 + takenCores);
   };
-  /** The results of so many ticks of demand. */
+  /** The results of `ticks` ticks of demand. */
   const demand = (ticks: number, takenCores: number) =>
     Array.from({ length: ticks }, () => {
       pass(500, takenCores);

@@ -72,7 +72,7 @@ test('a new server restores when every cluster is gone, opens with the old keys 
   assert.equal(await get(b), 'bad', 'retention leaves a second try');
 });
 
-/** Puts back from the only set, and gives the answer with its results by path. */
+/** Puts back from the only set, and returns the response with its results by path. */
 async function putBack(site: Site, body: object) {
   const { sets } = await site.call('GET', `${DR}/put-back`);
   const path = `${DR}/put-back/${sets[0].id}`;
@@ -134,7 +134,7 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
   for (const name of ['removed', 'deleted']) await assert.rejects(read(name), /404/);
 });
 
-test('a restore to before the log keeps the values that it replaces, and says that the set is incomplete', async (t) => {
+test('a restore to before the retained WAL~the set~the stranded set keeps the values that it replaces, and says that the set is incomplete', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure();
@@ -235,7 +235,7 @@ test('a restore test names a damaged file, a restore of it changes nothing, and 
   assert.notEqual((await a.task('verify')).last_verified, good.last_verified);
 });
 
-test('after an outage of the destination, or the loss of a file, the log closes the gap', async (t) => {
+test('after an outage of the destination, or the loss of a file, the WAL closes the gap', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   const folder = join(world.folder, 'mounted');

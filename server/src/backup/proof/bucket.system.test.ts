@@ -23,7 +23,7 @@ const never = new AbortController().signal;
 const NO_KEYS = { aws_access_key_id: '', aws_secret_access_key: '' };
 const ONE = { length: 1, bytes: [Uint8Array.of(1)] };
 
-/** A bucket with Object Lock. The next requests get the answers in `faults`. */
+/** A bucket with Object Lock. The next requests get the responses in `faults`. */
 async function smallS3(t: TestContext) {
   const objects = new Map<string, Buffer>();
   const faults: (readonly [number, string] | 'cut')[] = [];
@@ -66,7 +66,7 @@ async function smallS3(t: TestContext) {
   return { objects, faults, state, port, given, bucket };
 }
 
-test('RequestTimeout, SlowDown and an answer that is cut are retried', async (t) => {
+test('RequestTimeout, SlowDown and a truncated response are retried', async (t) => {
   const { faults, bucket } = await smallS3(t);
   faults.push([503, 'SlowDown'], [400, 'RequestTimeout'], [500, 'InternalError'], [400, 'RequestTimeout']);
   await bucket().put('file', ONE);
@@ -84,7 +84,7 @@ test("a refusal has S3's message, and another server's page is not an empty buck
     });
 });
 
-test('an outage of the bucket is a server error, and a refusal is the mistake of the client', async (t) => {
+test('an outage of the bucket is a server error, and a refusal is a client error', async (t) => {
   const { faults, given } = await smallS3(t);
   withVariables(t, { AWS_MAX_ATTEMPTS: '1' });
   const a = await sites(t).start('a');
@@ -99,7 +99,7 @@ test('an outage of the bucket is a server error, and a refusal is the mistake of
   }
 });
 
-test('keys that cannot delete make backups, with a warning', async (t) => {
+test('keys that cannot delete still create backups, with a warning', async (t) => {
   const { objects, state, given } = await smallS3(t);
   state.mayDelete = false;
   const a = await sites(t).start('a');

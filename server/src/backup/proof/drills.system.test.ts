@@ -147,7 +147,7 @@ test('a hold that runs out fails the drill, and a real promotion cancels one', a
   assert.equal((await b.vault.core.store.read(lastDrill))?.time, Date.parse(late.record.finished));
 });
 
-test('a token that is revoked during a drill ends in the copy, with the children that it made there', async (t) => {
+test('a token that is revoked during a drill ends in the copy, with the children that it created there', async (t) => {
   const { a, b, inSync } = await sites(t).pair();
   const token = (await a.call('POST', 'auth/token/create')).auth.client_token;
   await inSync();

@@ -104,7 +104,7 @@ test('the files of another cluster in the folder cover no gap', async (t) => {
   assert.deepEqual([windows.length, gaps.length, gaps[0].lineage], [2, 1, windows[0].lineage]);
 });
 
-test("the promoted cluster's files do not stand in for those of the old primary behind a gap", async (t) => {
+test("the promoted cluster's files do not stand in for those of the old primary after a gap", async (t) => {
   const world = sites(t);
   const { a, b, inSync } = await world.pair();
   await a.configure({ increment_interval: '1h' });
@@ -125,7 +125,7 @@ test("the promoted cluster's files do not stand in for those of the old primary 
   await assert.rejects(restore(b, { name: 'main', time }), /400 the backup has a gap/);
 });
 
-test('the cluster knows of a missing last file, and closes a gap from its log', async (t) => {
+test('the cluster knows of a missing last file, and closes a gap from its WAL', async (t) => {
   const { world, a, times, increments, path } = await chain(t);
   rmSync(path(increments[3]));
   await assert.rejects(restore(a, { name: 'main' }), /400 the backup has a gap at its end/);
@@ -143,7 +143,7 @@ test('the cluster knows of a missing last file, and closes a gap from its log', 
   assert.deepEqual(await secrets(a), ['s0', 's1', 's2']);
 });
 
-test('status, metrics and readiness tell what the destination holds, and a full backup follows its loss', async (t) => {
+test('status, metrics and readiness report what the destination holds, and a full backup follows its loss', async (t) => {
   const { world, a, path } = await chain(t);
   const readiness = async () =>
     (await a.vault.core.replication.readiness()).checks.find(({ name }) => name === 'backup')?.state;

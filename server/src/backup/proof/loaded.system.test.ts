@@ -91,7 +91,7 @@ async function entriesOf(rows: { range(range: AnyJson): Promise<readonly AnyJson
 const loadedEntries = ({ vault }: Site, id: string) =>
   vault.core.backups.loaded.use(id, ({ rows }) => entriesOf(rows, 7));
 
-test('a backup has exactly the data of any second, also of one behind its last file', async (t) => {
+test('a backup has exactly the data of any second, also of one after its last file', async (t) => {
   const { world, a } = await started(t);
   const change = async (round: number) => {
     for (let n = 0; n < 400; n += round)
@@ -157,7 +157,7 @@ test('a foreign, forged or damaged file is refused, and leaves nothing loaded', 
   assert.partialDeepStrictEqual(await byUrl(), { status: 'ready', auto_config_name: 'main', url });
 });
 
-test('a snapshot ends with its unload, its expiry and a seal, and its files go', async (t) => {
+test('a snapshot ends with its unload, its expiry and a seal, and its files are deleted', async (t) => {
   const { world, a, save, upload } = await started(t);
   const { scratchFile } = world.edge;
   let files = 0;

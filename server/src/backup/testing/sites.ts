@@ -74,7 +74,7 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
     });
     cleanup.defer(() => vault.close());
     const keys = { key: '', token: '' };
-    /** Gives `data`, or the whole answer where it has none. Rejects with the status and the errors. */
+    /** Returns `data`, or the whole response if it has none. Rejects with the status and the errors. */
     const call = async (method: string, path: string, body = {}, token = keys.token): Promise<AnyJson> => {
       const question = {
         method,
@@ -145,7 +145,7 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
       site.vault.core.env.clock.now();
       clock.skip(4000);
     },
-    /** Lets time pass, and gives the moment in its middle. */
+    /** Advances the time, and returns the midpoint of that interval. */
     pass(ms = 1000): string {
       clock.setNow(clock.now() + ms);
       return new Date(clock.now() - ms / 2).toISOString();

@@ -1,4 +1,4 @@
-/** A listener on loopback before a handler that records, and a client that writes raw bytes. */
+/** A loopback listener in front of a recording handler, and a client that writes raw bytes. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContextOptions } from 'node:tls';
 import { utf8 } from '@holdfast/core/base/bytes';
@@ -29,7 +29,7 @@ export type EdgeOptions = {
   readonly settings?: Readonly<Record<string, unknown>>;
   readonly handle?: (request: Request) => Promise<HttpResult>;
   readonly cors?: CorsRules;
-  /** Of a node that is one of several. */
+  /** For a node of a multi-node cluster. */
   readonly node?: Pick<RequestHandler, 'elsewhere' | 'forwardedBy'>;
   readonly front?: Partial<FrontDeps>;
   readonly connectionsMax?: number;
@@ -48,7 +48,7 @@ export function listenerConfig(settings: Readonly<Record<string, unknown>>): Lis
   return listener;
 }
 
-/** The handler's answer by default. */
+/** The handler's default response. */
 export const OK: HttpResult = { status: 200, headers: {}, body: utf8('{"ok":true}\n') };
 
 export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
@@ -126,7 +126,7 @@ export class RawClient implements Disposable {
     });
   }
 
-  /** Sends lines of a head, CRLF after each, then `rest`. */
+  /** Sends header lines, each followed by CRLF, then `rest`. */
   send(lines: readonly string[], rest = ''): void {
     this.socket.write(Buffer.from(`${lines.join('\r\n')}\r\n${rest}`, 'latin1'));
   }
@@ -135,7 +135,7 @@ export class RawClient implements Disposable {
     this.socket.write(Buffer.from(bytes, 'latin1'));
   }
 
-  /** The next whole answer; undefined when the connection ended before it. */
+  /** Returns the next complete response, or undefined if the connection ends first. */
   async answer(): Promise<RawAnswer | undefined> {
     for (;;) {
       const parsed = parseAnswer(this.#received);

@@ -1,4 +1,4 @@
-/** Nodes of one cluster as the edge knows them: a front, a listener and a cluster port each, and who is active. */
+/** Nodes of one cluster as the edge sees them: each has a front, a listener and a cluster port, and one is active. */
 
 import type { Socket } from 'node:net';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';

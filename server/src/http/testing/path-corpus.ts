@@ -124,7 +124,7 @@ export const ACCEPTED: readonly (readonly [string, string])[] = [
   ['/v1/secret/a%20', '/v1/secret/a '],
   ['/v1/secret/%20a', '/v1/secret/ a'],
   ['/v1/secret/%20/b', '/v1/secret/ /b'],
-  // backslashes, spaces of other writings, joiners, decomposed letters: as given
+  // backslashes, Unicode spaces, joiners, decomposed characters: unchanged
   ['/v1/secret/%C2%A0', '/v1/secret/\xa0'],
   ['/v1/secret/%E2%80%8D', '/v1/secret/\u200d'],
   ['/v1/secret/%E2%80%83', '/v1/secret/\u2003'],
@@ -156,7 +156,7 @@ export const ACCEPTED: readonly (readonly [string, string])[] = [
   [`/v1/${'a/'.repeat(2046)}`, `/v1/${'a/'.repeat(2046)}`],
 ];
 
-/** Raw path, where its client is sent. */
+/** Raw path, redirect target. */
 export const MOVED: readonly (readonly [string, string])[] = [
   ['/..', '/'],
   ['/../', '/'],

@@ -20,7 +20,7 @@ async function served(t: TestContext, serve: (request: IncomingMessage, response
   return { server, call: () => callAws({ ...CALL, endpoint }, createScope().signal) };
 }
 
-test('a call is a signed form, and its answer is the result', async (t) => {
+test('a call is a signed form, and its response is the result', async (t) => {
   const seen: string[] = [];
   const { call } = await served(t, async (request, response) => {
     seen.push(await text(request), request.headers.authorization ?? '');

@@ -1,4 +1,4 @@
-/** Makes the stand-in of an outside service misbehave: each planned fault meets one request, or one connection. */
+/** Injects faults into the fake of an external service. Each planned fault applies to one request or one connection. */
 import type { RequestListener } from 'node:http';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
@@ -30,7 +30,7 @@ export class Faults {
   #planned: readonly HttpFault[] = [];
   #afterwards: HttpFault = 'pass';
 
-  /** Replaces the plan. `afterwards` meets everything that follows. */
+  /** Replaces the plan. `afterwards` applies to everything that follows. */
   plan(faults: readonly HttpFault[], afterwards: HttpFault = 'pass'): void {
     this.seen = 0;
     this.#planned = faults;

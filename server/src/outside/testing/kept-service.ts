@@ -1,4 +1,4 @@
-/** A service that responds with the number of the connection, and a keeper that asks it. */
+/** A service that responds with the number of the connection, and a keep-alive client that calls it. */
 import { once } from 'node:events';
 import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';

@@ -1,4 +1,4 @@
-/** A mount whose storage is a map, and whose other answers repeat the question. */
+/** A mount whose storage is a map, and whose other responses echo the request. */
 import type { PluginHost } from '@holdfast/core/base/plugins';
 
 export function memoryHost(stored: Map<string, Uint8Array> = new Map()): PluginHost {

@@ -1,4 +1,4 @@
-/** The socket on which systemd hears of its services, for tests that play systemd. */
+/** The systemd notification socket, for tests that stand in for systemd. */
 import koffi from 'koffi';
 
 const BYTES_MAX = 4096;

@@ -80,7 +80,7 @@ test('a former writer neither appends nor trims, and no writer leaves a gap', as
   assert.deepEqual(await logBounds(client), { oldest: 1, last: 1 });
 });
 
-test('an append whose answer is lost is stored once', async () => {
+test('an append whose response is lost is stored once', async () => {
   const { world, log, append } = await writing();
   world.behavior = at(commitKey(1), ({ answer }) => {
     world.behavior = HEALTHY;

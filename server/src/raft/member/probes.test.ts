@@ -18,7 +18,7 @@ test('a real response is reused for the probes of a few minutes', () => {
   assert.equal(probes.localResponse(), undefined);
 });
 
-test('every probe reaches a member whose clock differs, or whose answer is not understood', () => {
+test('every probe reaches a member whose clock differs, or whose response is not understood', () => {
   for (const [driftMs, response] of [
     [2000, RESPONSE],
     [-2000, RESPONSE],

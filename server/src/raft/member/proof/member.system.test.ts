@@ -243,7 +243,7 @@ describe('Raft members', { concurrency: 2 }, () => {
     await a.found();
     await a.put('kept');
     await a.stop();
-    // It stands for an error of the disk that passes.
+    // This simulates a transient disk error.
     const stray = join(a.folder, 'etcd/member/wal/0000000000000001-0000000000000001.wal');
     writeFileSync(stray, 'damaged '.repeat(1000));
     await a.resume();

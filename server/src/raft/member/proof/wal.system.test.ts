@@ -26,7 +26,7 @@ test('a record that a crash cut short is replaced', async (t) => {
   assert.ok(readFileSync(file).includes('{"id":18446744073709551615,'));
 });
 
-test('a damaged record is refused, and nothing behind it is cut off', async (t) => {
+test('a damaged record is refused, and nothing after it is cut off', async (t) => {
   const { data, file } = await twoEntries(t);
   const damaged = readFileSync(file);
   damaged.write('x', damaged.indexOf('isPromote'));
