@@ -41,9 +41,7 @@ export function showRoute({ route }: Engine, { mount, name }: Entry, { tab }: Ki
 }
 
 export function collectionOf({ type, route }: Engine, mount: string, { tab }: Kind): Collection {
-  const found = collectionsOf({ path: mount, type }).find(
-    ({ listRoute: listPlace }) => listPlace === route(mount, tab),
-  );
+  const found = collectionsOf({ path: mount, type }).find(({ listRoute }) => listRoute === route(mount, tab));
   if (found === undefined) throw new Error(`${type} has no collection ${tab}`);
   return found;
 }

@@ -189,7 +189,7 @@ export function pkiRolesOf(mount: string, acl: Json): Collection {
   const path = `${mount}roles/`;
   const actions = ['issue', 'sign'] as const;
   const uses = actions.flatMap((action) => pkiUses(mount, acl, action));
-  const place = (name: string): string => {
+  const route = (name: string): string => {
     const [only, other] = actions.filter(
       (action) => usesOf(acl, pkiUses(mount, acl, action), name).length > 0,
     );
@@ -197,7 +197,7 @@ export function pkiRolesOf(mount: string, acl: Json): Collection {
       return pkiRoute(mount, 'role', name);
     return pkiRoute(mount, 'new', only, name);
   };
-  return { one: 'role', path, uses, listRoute: pkiRoute(mount, 'roles'), route: place };
+  return { one: 'role', path, uses, listRoute: pkiRoute(mount, 'roles'), route };
 }
 
 export function sshRolesOf(mount: string): Collection {
@@ -222,13 +222,13 @@ export function transitKeysOf(mount: string): Collection {
     const algorithms = ['sign', 'hmac', 'verify'].includes(folder) ? PATH_ALGORITHMS : [];
     return [use, ...algorithms.map((algorithm) => ({ ...use, suffix: `/${algorithm}` }))];
   });
-  const place = (name: string, acl: Json): string => {
+  const route = (name: string, acl: Json): string => {
     const action = usesOf(acl, uses, name)[0]?.path.slice(mount.length).split('/')[0];
     return action === undefined || reaches(acl, { path: path + name, can: 'read' })
       ? keyRoute(mount, name)
       : keyUseRoute(mount, name, action);
   };
-  return { one: 'key', path, uses, listRoute: transitRoute(mount), route: place };
+  return { one: 'key', path, uses, listRoute: transitRoute(mount), route };
 }
 
 export function totpKeysOf(mount: string): Collection {

@@ -112,7 +112,7 @@ export function lackText(
     .filter(({ capabilities }) => capabilities.includes(capability))
     .map((grant) => mount.path + patternText(withoutWildLeaf(grant.path.slice(data.length))))
     // A rule above the path is overridden here, so it is no alternative.
-    .filter((place) => !isFolder(place) || !(mount.path + path).startsWith(place));
+    .filter((granted) => !isFolder(granted) || !(mount.path + path).startsWith(granted));
   const places = [...new Set(own)].sort();
   const more = places.length > PATHS_MAX ? ', and more' : '';
   const hint =
