@@ -8,7 +8,7 @@ test('invisible characters are named, and all others stay', () => {
   assert.equal(firstInvisible('🔑\u00ad\u00a0'), 'U+00AD');
 });
 
-test('a place tells nothing of a visible character', () => {
+test('a reported position reveals no visible character', () => {
   assert.equal(positionWithInvisible('here', 's\u00a0', 0), 'here');
   assert.equal(positionWithInvisible('here', 's\u00a0', 1), 'here (invisible character U+00A0)');
 });

@@ -24,7 +24,7 @@ test('the nearest name is suggested, and none when none is near', () => {
   }
 });
 
-test('the hint is a clause, or nothing', () => {
+test('the hint is a clause, or empty', () => {
   assert.equal(didYouMean('adress', KNOWN), '; did you mean "address"?');
   assert.equal(didYouMean('zzz', KNOWN), '');
 });

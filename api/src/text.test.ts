@@ -19,7 +19,7 @@ test('text is the same however an editor saved it', () => {
   }
 });
 
-test('UTF-16 without a mark is known by its zeros', () => {
+test('UTF-16 without a byte-order mark is detected by its zero bytes', () => {
   assert.equal(decodeText(Buffer.from('hunter2\r\n', 'utf16le')), 'hunter2\r\n');
   assert.equal(decodeText(utf16be('hunter2')), 'hunter2');
   for (const json of ['{"a": "ü"}', '{\r\n  "name": "漢 🔑"\r\n}\r\n']) {
@@ -28,7 +28,7 @@ test('UTF-16 without a mark is known by its zeros', () => {
   }
 });
 
-test('bytes that are no text are refused where they begin', () => {
+test('invalid text is refused at its first invalid byte', () => {
   for (const [bytes, line, column] of [
     [Buffer.from('caf\u00e9', 'latin1'), 1, 4],
     [Buffer.from('a\nb\r\n\u00fc', 'latin1'), 3, 1],
@@ -46,7 +46,7 @@ test('bytes that are no text are refused where they begin', () => {
   }
 });
 
-test('a wrong byte far into a long text is told by its place in the whole', () => {
+test('an invalid byte deep in a long text is reported with its absolute position', () => {
   for (const [before, line, column] of [
     ['é🔑\n'.repeat(100_000), 100_001, 1],
     [`a\n${'é'.repeat(200_000)}`, 2, 200_001],
@@ -57,18 +57,18 @@ test('a wrong byte far into a long text is told by its place in the whole', () =
   }
 });
 
-test('zeros that are no UTF-16 stay', () => {
+test('zero bytes that are not UTF-16 are kept', () => {
   for (const text of ['\0a\0b\0', 'a\0', '\u0001\0\u0002\0', 'a\0b\0cd']) {
     assert.equal(decodeText(Buffer.from(text)), text);
   }
 });
 
-test('a mark is taken from decoded text once', () => {
+test('a byte-order mark is stripped from decoded text once', () => {
   assert.equal(withoutBom('\uFEFFa'), 'a');
   assert.equal(withoutBom('a\uFEFF'), 'a\uFEFF');
 });
 
-test('what is pasted means what it means without line ends, spaces and quotes', () => {
+test('pasted input is stripped of line ends, spaces and quotes', () => {
   for (const token of ['hvs.CAESIJ', 'my own token', 'eyJhbGciOi.eyJhZGRy.AAAA', 'QXJ0aHVy+/8=', 's.a"b']) {
     for (const pasted of [
       token,

@@ -11,7 +11,7 @@ function inProcess(script: string, input: string): { readonly out: string; reado
   return { out: done.stdout, code: done.status };
 }
 
-test('prompts that are answered by a pipe take one line each and then say that there is none', () => {
+test('prompts read one line each from a pipe, and then report the end of input', () => {
   const script = `
     for (const _ of [1, 2, 3]) {
       await host.stdin.readLine().then((line) => console.log('line', line), (error) => console.log(error.message));

@@ -125,7 +125,7 @@ test('a person sees colours and a newline behind a bare field; a pipe sees neith
   }
 });
 
-test('nobody is told of the default address in a script, a person is', async () => {
+test('the default address is mentioned at a terminal, but not in a script', async () => {
   const warning = 'WARNING! VAULT_ADDR and -address unset. Defaulting to https://127.0.0.1:8200.\n';
   assert.equal((await outcome('print token')).err, '');
   assert.equal((await outcome('print token', { typed: '' })).err, warning);
@@ -188,7 +188,7 @@ for (const [line, words] of [
   });
 }
 
-test('completion is installed once and taken out again', async () => {
+test('completion is installed once and can be uninstalled', async () => {
   const bashrc = join(folder, '.bashrc');
   writeFileSync(bashrc, 'alias ll="ls -l"');
   const pretence = { homeDirectory: folder };
@@ -200,7 +200,7 @@ test('completion is installed once and taken out again', async () => {
   assert.equal((await outcome('-autocomplete-install', { homeDirectory: '/nonexistent' })).code, 1);
 });
 
-test('zsh completes without a start file that prepares it, and the lines of earlier versions go', async () => {
+test('zsh completes without a start file that prepares it, and the lines of earlier versions are removed', async () => {
   const homeDirectory = mkdtempSync(join(folder, 'zsh-'));
   const file = join(homeDirectory, '.zshrc');
   const earlier = 'autoload -U +X bashcompinit && bashcompinit\ncomplete -o default -C vault vault\n';

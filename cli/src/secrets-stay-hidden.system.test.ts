@@ -69,7 +69,7 @@ test('a broken JSON document on stdin is not quoted', async () => {
   assert.equal((host.out() + host.err()).includes(CANARY), false);
 });
 
-test('an answer that is no JSON is not quoted', async () => {
+test('a non-JSON response is not quoted', async () => {
   await using server = await fakeServer();
   server.answer('GET /v1/cubbyhole/x', { status: 200, body: `{"data": ${CANARY}` });
   const host = pretendedHost({ env: { VAULT_ADDR: server.address } });

@@ -85,7 +85,7 @@ test('an activation token is a wrapped JWT for one id', async (t) => {
   }
 });
 
-test('the payload can be unwrapped once, and a burnt token leaves the other cluster as it was', async (t) => {
+test('the payload can be unwrapped once, and a spent token leaves the other cluster as it was', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b')]);
   const token = await activationToken(a, 'one');
   const payload = (await a.must('PUT', 'sys/wrapping/unwrap', { token }, { token: '' })).data;

@@ -7,7 +7,7 @@ import { operationToken, promote, type Site, startPair } from './site.ts';
 
 type Jwk = JsonWebKey & { readonly kid: string };
 
-/** Whether `keys` hold the one that signed the token, as a service finds out. */
+/** Whether one of `keys` signed the token, checked as a service would. */
 function signedBy(token: string, keys: readonly Jwk[]): boolean {
   const [head = '', body = '', tail = ''] = token.split('.');
   const { kid } = JSON.parse(Buffer.from(head, 'base64url').toString());

@@ -75,7 +75,7 @@ test('update-primary: forget the primary, wrong sets, wrong forms', async (t) =>
   await settled(a, b);
 });
 
-test('a primary that comes back after a promotion is fenced on contact and keeps what only it has', async (t) => {
+test('a primary that comes back after a promotion is fenced on contact and keeps its unreplicated writes', async (t) => {
   const { a, b } = await startPair(t);
   await put(a, 'both', 1);
   await settled(a, b);
@@ -178,7 +178,7 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
       }
     })();
     await until('some writes', async () => acknowledged.length > round * 5 + 5);
-    // A planned change demotes first: then nothing is lost.
+    // A planned switchover demotes first, so nothing is lost.
     await demoteDrained(primary, standby);
     stop = true;
     await writer;
@@ -191,7 +191,7 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
   await settled(primary, standby);
 });
 
-test('disabling a primary ends the set', async (t) => {
+test('disabling a primary ends the replication set', async (t) => {
   const { a, b } = await startPair(t);
   const setId = (await a.drStatus()).cluster_id;
   const answer = await a.must('POST', 'sys/replication/dr/primary/disable', {});

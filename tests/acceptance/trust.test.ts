@@ -61,7 +61,7 @@ test('a revoked secondary is cut at once, and the others are not', async (t) => 
   assert.equal((await a.call('POST', 'sys/replication/dr/primary/revoke-secondary', {})).status, 400);
 });
 
-test('strangers cannot speak on the cluster port, and a certificate is good for one id', async (t) => {
+test('outsiders cannot use the cluster port, and a certificate is valid for one id', async (t) => {
   const { a } = await startPair(t);
   assert.equal(await knock(a, {}), 'closed');
   const foreign = await startSite(t, 'foreign');
@@ -124,7 +124,7 @@ test('public-key mode needs no call to the API of the primary', async (t) => {
   );
 });
 
-test('authorities that the machine trusts need no ca_file, and no VAULT_CACERT', async (t) => {
+test('CAs that the machine trusts need no ca_file, and no VAULT_CACERT', async (t) => {
   const a = await startSite(t, 'a');
   const trusting = { SSL_CERT_FILE: a.node.tls.caFile };
   const b = await startSite(t, 'b', { launch: { env: trusting } });
@@ -142,7 +142,7 @@ test('authorities that the machine trusts need no ca_file, and no VAULT_CACERT',
   assert.match((await runCli(['status'], { env: { ...env, ...trusting } })).stdout, /Sealed +false/);
 });
 
-test('the authorities of the machine vouch for a proxy, also when VAULT_CACERT is set', async (t) => {
+test("the machine's CAs verify a proxy, also when VAULT_CACERT is set", async (t) => {
   const { node } = await startSite(t, 'a');
   const proxy = createServer({ cert: readFileSync(node.tls.certFile), key: readFileSync(node.tls.keyFile) });
   const tunnels: unknown[] = [];

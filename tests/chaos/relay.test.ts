@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { Random } from './random.ts';
 import { Relay } from './relay.ts';
 
-/** A server that keeps what each connection sent, behind a relay. */
+/** A server behind a relay that records what each connection sent. */
 async function stand(t: TestContext) {
   const received: Socket[] = [];
   const texts: string[] = [];

@@ -75,7 +75,7 @@ for (const [status, body, text] of [
   [502, '<html>', 'Code: 502. Raw Message:\n\n<html>'],
   [500, '', 'Code: 500. Raw Message:\n\n'],
 ] as const) {
-  test(`an answer of ${status} ${body} is told in the words of Vault`, () => {
+  test(`a response of ${status} ${body} is reported in Vault's words`, () => {
     const error = new ApiError('GET', 'http://h/v1/x', status, body);
     assert.equal(error.message, `Error making API request.\n\nURL: GET http://h/v1/x\n${text}`);
   });

@@ -40,7 +40,7 @@ async function errorWith(env: Readonly<Record<string, string>>): Promise<string>
 
 const VAULT_CACERT = file('ca.pem', pair.cert);
 
-test('a failed handshake names the variable that mends it', async () => {
+test('a failed handshake names the variable that fixes it', async () => {
   assert.match(await errorWith({}), /unknown authority\n\nSet VAULT_CACERT /);
   assert.match(
     await errorWith({ VAULT_CACERT, VAULT_TLS_SERVER_NAME: 'other' }),
@@ -63,7 +63,7 @@ test('every certificate of a file counts, however the file was saved or joined',
   }
 });
 
-test('a file of authorities without a PEM certificate gets the blame itself', async () => {
+test('a CA file without a PEM certificate is named as the cause', async () => {
   for (const content of ['', pair.key, new X509Certificate(pair.cert).raw]) {
     assert.match(
       await errorWith({ VAULT_CACERT: file('wrong', content) }),
@@ -74,7 +74,7 @@ test('a file of authorities without a PEM certificate gets the blame itself', as
   assert.equal(await errorWith({ VAULT_CACERT: file('windows.pem', windows) }), '');
 });
 
-test('a folder of authorities may hold a link that leads nowhere', async () => {
+test('a CA folder may contain a dangling symlink', async () => {
   mkdirSync(join(folder, 'all'));
   symlinkSync('gone.pem', join(folder, 'all', 'dead.0'));
   file('all/ca.pem', pair.cert);

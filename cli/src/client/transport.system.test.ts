@@ -61,7 +61,7 @@ for (const [status, tries] of [
   [472, 1],
   [473, 1],
 ] as const) {
-  test(`an answer of ${status} is tried ${tries} times when two retries are allowed`, async () => {
+  test(`a response of ${status} is tried ${tries} times when two retries are allowed`, async () => {
     await using server = await fakeServer();
     server.answer('GET /v1/x', { status, body: '' });
     const answer = await exchange(settings({ maxRetries: 2 }), get(`${server.address}/v1/x`));
@@ -70,7 +70,7 @@ for (const [status, tries] of [
   });
 }
 
-test('without retries a server error is given back at once', async () => {
+test('without retries a server error is returned at once', async () => {
   await using server = await fakeServer();
   server.answer('GET /v1/x', { status: 503, body: 'sealed' });
   assert.equal((await exchange(settings(), get(`${server.address}/v1/x`))).body, 'sealed');
@@ -89,7 +89,7 @@ test('each retry waits longer than the one before', async () => {
   });
 });
 
-test('a proxy is asked for the whole address', async () => {
+test('a request to a proxy has the absolute URL', async () => {
   await using proxy = await fakeServer();
   proxy.answer('GET http://vault.example:8200/v1/x', { status: 200, body: 'by proxy' });
   const answer = await exchange(
@@ -116,7 +116,7 @@ test('the CA of the command vouches for an https proxy, and one connection serve
   assert.deepEqual(proxy.seen, [`CONNECT ${host}`, `CONNECT ${host}`]);
 });
 
-test('a unix socket is spoken to like a port', async () => {
+test('a unix socket works like a port', async () => {
   const socketPath = join(folder, 'socket');
   await using server = await fakeServer(socketPath);
   server.answer('GET /v1/x', { status: 200, body: 'over the socket' });
@@ -135,7 +135,7 @@ test('a missing unix socket is named', async () => {
   );
 });
 
-test('a server that never answers ends in a deadline', async () => {
+test('a server that never responds hits the deadline', async () => {
   const silent = createTcpServer(() => {});
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/v1/x`;
@@ -144,7 +144,7 @@ test('a server that never answers ends in a deadline', async () => {
   assert.equal(cause, `Get "${url}": context deadline exceeded`);
 });
 
-test('a plain-text server asked over TLS says so in the words of Go', async () => {
+test("a TLS request to a plain-text server fails with Go's error text", async () => {
   await using server = await fakeServer();
   const url = `${server.address.replace('http:', 'https:')}/v1/x`;
   const cause = await causeOf(exchange(settings({ maxRetries: 2 }), get(url)));

@@ -4,7 +4,7 @@ import { run } from '../run.ts';
 import { fakeServer } from '../testing/fake-server.ts';
 import { pretendedHost } from '../testing/pretended-host.ts';
 
-test('status names the cluster that serves in place of a fenced one, behind the rows of Vault', async () => {
+test("status names the cluster that serves in place of a fenced one, after Vault's rows", async () => {
   await using server = await fakeServer();
   const answer = (path: string, body: unknown) =>
     server.answer(`GET /v1/sys/${path}`, { status: 200, body: JSON.stringify(body) });

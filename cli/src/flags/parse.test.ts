@@ -101,7 +101,7 @@ for (const [text, milliseconds, long, short] of [
   });
 }
 
-test('what is no duration is none', () => {
+test('an invalid duration is rejected', () => {
   for (const text of ['soon', '5', '5x', 'h', '1h-2m', '1 h'].filter((one) => one !== '5')) {
     assert.equal(parseDuration(text), undefined, text);
   }

@@ -86,7 +86,7 @@ test('without a person there is neither a question nor a further request', async
   }
 });
 
-test('what replaces nothing does not ask', async () => {
+test('a command that replaces nothing does not prompt', async () => {
   for (const line of [
     'write -f sys/replication/reindex',
     'write sys/replication/reindex force=false',

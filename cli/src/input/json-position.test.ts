@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { syntaxErrorPosition } from './json-position.ts';
 
-test('the first letter that cannot stand there is found', () => {
+test('the first invalid character is found', () => {
   for (const [json, place] of [
     ['{"a": secret}', 'line 1, column 7'],
     ["{'a': 1}", 'line 1, column 2'],
@@ -26,7 +26,7 @@ test('the first letter that cannot stand there is found', () => {
   }
 });
 
-test('a text that is JSON has its wrong place at the end', () => {
+test('valid JSON has its error position at the end', () => {
   for (const json of ['{"a": [1, {"b": null}, "\\u00e9"], "c": {}}', '[]', ' -1.5e3 ', 'true']) {
     assert.equal(syntaxErrorPosition(json), undefined, json);
   }

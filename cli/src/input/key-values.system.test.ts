@@ -51,7 +51,7 @@ test('binary content is refused, and the way to store it named', async () => {
   assert.throws(() => decoded(Buffer.from([0xff]), 'the standard input'), /the standard input is not UTF-8/);
 });
 
-test('invalid JSON is named with its place and without its text', async () => {
+test('invalid JSON is reported with its position and without its text', async () => {
   for (const [json, where] of [
     ['{"a": 1,\n "hunter2" 2}', 'invalid JSON: see line 2, column 12'],
     ["{'hunter2': 1}", 'invalid JSON: see line 1, column 2'],

@@ -37,7 +37,7 @@ test('empty lists and maps stay on one line', () => {
   assert.equal(jsonText(parseTree('{"a":[],"b":{}}')), '{\n  "a": [],\n  "b": {}\n}');
 });
 
-test('values of tables are in the words of Go', () => {
+test('table values are formatted as in Go', () => {
   assert.equal(
     goValue(parseTree('{"b":[1,"x y",null,true],"a":{"c":{}}}')),
     'map[a:map[c:map[]] b:[1 x y <nil> true]]',
@@ -75,7 +75,7 @@ test('columns are as wide as their widest cell and four blanks apart; the last i
 });
 
 /** The table in which the Vault command shows an activation token. */
-test('a value column begins four blanks behind the longest key', () => {
+test('a value column begins four blanks after the longest key', () => {
   const lines = table([
     ['Key', 'Value'],
     ['wrapping_token:', 'JWT'],

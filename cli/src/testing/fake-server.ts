@@ -1,4 +1,4 @@
-/** An HTTP server that answers what a test told it to, and remembers what it was asked. */
+/** An HTTP server that sends scripted responses and records the requests. */
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
@@ -24,9 +24,9 @@ type Planned =
 
 export type FakeServer = AsyncDisposable & {
   readonly address: string;
-  /** Answers of `METHOD /path` in order; the last one is given again and again. May look at what was asked so far. */
+  /** Sets the responses to `METHOD /path`, in order; the last one repeats. A response may depend on the requests so far. */
   answer(route: string, ...answers: readonly Planned[]): void;
-  /** Forgets all answers. */
+  /** Clears all scripted responses. */
   clear(): void;
   /** Requests since the last call. */
   takeAsked(): readonly Asked[];

@@ -1,4 +1,4 @@
-/** A terminal, an environment and a home folder that are not those of the machine. */
+/** A fake terminal, environment and home folder. */
 import { type Caller, type Host, NoInput, type Sink, Unanswered } from '../host.ts';
 
 export type PretendedHost = Host & {
@@ -9,7 +9,7 @@ export type PretendedHost = Host & {
 export type Pretence = {
   readonly env?: Readonly<Record<string, string>>;
   readonly homeDirectory?: string;
-  /** What stands in the pipe on stdin. */
+  /** The content of the pipe on stdin. */
   readonly stdin?: string;
   /** What a person types at hidden prompts, one line each; there is a terminal on stdin then. */
   readonly typed?: string;

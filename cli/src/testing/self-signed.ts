@@ -1,9 +1,9 @@
-/** A certificate for 127.0.0.1 that signs itself, made here so that no key lies in the repository. */
+/** A self-signed certificate for 127.0.0.1, generated here so that the repository contains no key. */
 import { generateKeyPairSync, sign } from 'node:crypto';
 
 export type SelfSigned = { readonly cert: string; readonly key: string };
 
-/** Under the name of another `issuer` it passes for a certificate of an unknown authority. */
+/** With another `issuer` name it looks like a certificate of an unknown CA. */
 export function selfSigned(issuer = 'test'): SelfSigned {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const ecdsaWithSha256 = der(0x30, Buffer.from('06082a8648ce3d040302', 'hex'));

@@ -1,4 +1,4 @@
-/** HAProxy in front of the cluster port of two sites: `primary_cluster_addr` names it, and it leads to the primary. */
+/** HAProxy in front of the cluster port of two sites: `primary_cluster_addr` names it, and it routes to the primary. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -18,7 +18,7 @@ async function withQuota(site: Site): Promise<void> {
   assert.equal((await site.cli(['write', QUOTA, 'path=auth/approle', 'max_leases=25'])).status, 0);
 }
 
-/** How many of so many concurrent logins succeed. */
+/** Returns how many of `count` concurrent logins succeed. */
 async function admitted(site: Site, count: number): Promise<number> {
   const logIn = async () => (await site.call('POST', 'auth/approle/login', { role_id: 'web' })).status;
   const passed = (await Promise.all(Array.from({ length: count }, logIn))).filter((status) => status !== 429);

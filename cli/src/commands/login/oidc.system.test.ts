@@ -1,4 +1,4 @@
-/** The login by browser, with a server that answers as told and a browser that goes where it is sent. */
+/** Tests the browser login, with a scripted server and a browser that follows redirects. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ import { pretendedHost } from '../../testing/pretended-host.ts';
 
 const LOGGED_IN = '{"auth":{"client_token":"hvs.person","accessor":"a","policies":["default"]}}';
 
-/** Redirect and nonce that the server was asked with. */
+/** Returns the redirect URI and nonce that were sent to the server. */
 function begun(server: FakeServer): { readonly redirect: string; readonly nonce: string } {
   const asked = server.takeAsked().find(({ path }) => path === '/v1/auth/oidc/oidc/auth_url');
   const { redirect_uri: redirect, client_nonce: nonce } = JSON.parse(asked?.body ?? '{}');
@@ -35,7 +35,7 @@ async function login(
   return { code, out: host.out(), err: host.err() };
 }
 
-test('the browser comes back with a code, and the token is there', async () => {
+test('the browser returns with a code, and the login yields a token', async () => {
   await using server = await fakeServer();
   server.answer('PUT /v1/auth/oidc/oidc/auth_url', {
     status: 200,
@@ -57,7 +57,7 @@ test('the browser comes back with a code, and the token is there', async () => {
   assert.equal(nonce.length, 40);
 });
 
-test('a provider may post its answer, and a refusal is shown in both places as text', async () => {
+test('a provider may post its response, and a refusal is shown in both places as text', async () => {
   await using server = await fakeServer();
   server.answer('PUT /v1/auth/oidc/oidc/auth_url', {
     status: 200,
@@ -79,7 +79,7 @@ test('a provider may post its answer, and a refusal is shown in both places as t
   assert.equal(JSON.parse(posted?.body ?? '{}').id_token, 't');
 });
 
-test('a provider that refuses the person is quoted in both places, and the server is not asked', async () => {
+test('a provider that refuses the user is quoted in both places, and the server is not asked', async () => {
   await using server = await fakeServer();
   server.answer('PUT /v1/auth/oidc/oidc/auth_url', {
     status: 200,

@@ -9,7 +9,7 @@ for (const [line, path] of [
   ['generate-root -dr-token', 'sys/replication/dr/secondary/generate-operation-token/attempt'],
   ['rekey', 'sys/rekey/init'],
 ] as const) {
-  test(`"operator ${line} -cancel" names the attempt that it means`, async () => {
+  test(`"operator ${line} -cancel" names the attempt to cancel`, async () => {
     await using server = await fakeServer();
     server.answer(`GET /v1/${path}`, { status: 200, body: '{"started":true,"nonce":"present"}' });
     server.answer(`DELETE /v1/${path}`, { status: 204, body: '' });

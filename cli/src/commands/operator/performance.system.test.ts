@@ -55,7 +55,7 @@ test('status lists the secondaries of a primary, and never shows an unknown lag 
   assert.match(out, /^asia +disconnected +\S+ +unknown/m);
 });
 
-test('both status commands tell that a secondary is cut off, and how stale it is', async () => {
+test('both status commands report that a secondary is cut off, and how stale it is', async () => {
   serve(`GET ${API}/status`, CUT_OFF);
   const { out } = await performance('status');
   assert.match(out, /^Primary +frankfurt at https:\/\/eu:8201$/m);

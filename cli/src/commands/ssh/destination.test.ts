@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { destinationOf } from './destination.ts';
 
-test('user, host and port are found however ssh is told them', () => {
+test('user, host and port are found in every form that ssh accepts', () => {
   for (const line of [
     'a@b@web -p 22',
     '-vp22 -l a@b web ls -p 1',

@@ -1,4 +1,4 @@
-/** What `transit import` sends can be opened by the engine alone, and gives the very key. */
+/** Only the engine can decrypt what `transit import` sends, and it yields the original key. */
 import assert from 'node:assert/strict';
 import { constants, createDecipheriv, generateKeyPairSync, privateDecrypt } from 'node:crypto';
 import { test } from 'node:test';

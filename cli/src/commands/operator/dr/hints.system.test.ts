@@ -64,7 +64,7 @@ test('the dry run of a rejoin says when no primary responds', async () => {
   }
 });
 
-test('a refused look at the backups says what a DR secondary needs', async () => {
+test('a refused listing of the backups says what a DR secondary needs', async () => {
   for (const command of ['backup status', 'backup verify'])
     assert.match(
       await dr(command, { 'backup/status': 'permission denied' }),
@@ -72,7 +72,7 @@ test('a refused look at the backups says what a DR secondary needs', async () =>
     );
 });
 
-test('wrong unseal keys bring the question whose keys a standby takes', async () => {
+test('wrong unseal keys get a hint about whose keys a DR secondary takes', async () => {
   await using server = await fakeServer();
   const body = JSON.stringify({ errors: ['invalid key: cipher: message authentication failed'] });
   server.answer('PUT /v1/sys/unseal', { status: 400, body });

@@ -43,7 +43,7 @@ for (const input of [{ typed: 'share-1\nshare-2' }, { stdin: '\nshare-1\n \nshar
   });
 }
 
-test('when the shares run out the attempt is given up', async () => {
+test('when the shares run out the attempt is cancelled', async () => {
   await using server = await secondary();
   const { code, text, asked } = await promote(server, { stdin: 'share-1' });
   assert.equal(code, 1);
@@ -181,7 +181,7 @@ test('a cluster that was replaced names the one that stops, and asks a person al
   assert.equal((await promote(server, { typed: 'yes\nshare-1\nshare-2' }, '-force')).code, 0);
 });
 
-test('what the host lacks is said before anybody gives a key, and stops what would answer nobody', async () => {
+test("the host's failed checks are reported before a key is requested, and stop a promotion that could serve no client", async () => {
   await using server = await secondary();
   const commands = [{ command: 'promote', allowed: true }];
   const row = {
@@ -210,7 +210,7 @@ test('a cluster without replication says at once that it is no secondary', async
   assert.deepEqual([code, text], [2, 'Error promoting: Not a DR secondary.\n']);
 });
 
-test('when the promotion is refused, the token that was made for it is deleted', async () => {
+test('when the promotion is refused, the token that was generated for it is deleted', async () => {
   await using server = await secondary();
   server.answer(`PUT ${PROMOTE}`, { status: 503, body: '{"errors":["replication is still catching up"]}' });
   const { code, text, asked } = await promote(server, { typed: 'share-1\nshare-2' });

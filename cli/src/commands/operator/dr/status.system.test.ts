@@ -65,7 +65,7 @@ test('a secondary without a primary is told what to do', async () => {
   assert.doesNotMatch(await shown(server, { ...secondary, role: 'secondary' }), /What To Do/);
 });
 
-test('a primary says whether it is protected, and a standby who serves, what fails and what a promotion costs', async () => {
+test('a primary says whether it is protected, and a DR secondary who serves, what fails and what a promotion costs', async () => {
   await using server = await fakeServer();
   const protection = { protected: false, reason: 'No secondary is connected.' };
   const last = { time: '2026-01-01T00:00:00Z', planned: false, known_lost_records: null };
@@ -131,7 +131,7 @@ test('a new primary never says that nothing was lost before the old one is back,
   );
 });
 
-test('a long reason that refuses several commands stands once, below them', async () => {
+test('a long reason that refuses several commands is shown once, below them', async () => {
   await using server = await fakeServer();
   const reason = `this cluster is fenced: ${'because '.repeat(10)}`.trim();
   const alone = `another ${'reason '.repeat(10)}`.trim();
@@ -164,7 +164,7 @@ test('a fenced primary is shown the commands with which it comes back', async ()
   );
 });
 
-test('the way back of a replaced primary names the authority that its caller needed', async () => {
+test('the rejoin command of a replaced primary names the CA that its caller needed', async () => {
   await using server = await fakeServer();
   const fenced = { mode: 'primary', role: 'fenced', fenced: { reason: 'r' } };
   assert.doesNotMatch(await shown(server, fenced), /ca_file/);

@@ -17,7 +17,7 @@ for (const [input, shown] of [
   });
 }
 
-test('an attempt of others is left alone, and the way on is shown', async () => {
+test("someone else's attempt is left alone, and the next step is shown", async () => {
   await using server = await twoShares({ started: true, nonce: 'theirs' });
   const host = pretendedHost({ env: { VAULT_ADDR: server.address }, stdin: 'share-1\n' });
   assert.equal(await run(host, 'holdfast', ['operator', 'dr', 'token']), 2);

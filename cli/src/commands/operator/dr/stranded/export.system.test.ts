@@ -32,7 +32,7 @@ test('an export prints a line of JSON for each write, of all pages, with numbers
   );
 });
 
-test('an export needs the ID of one set that is there', async () => {
+test('an export needs the ID of one existing stranded set', async () => {
   await using server = await fakeServer();
   assert.match((await outcome(server.address, 'export')).err, /-id flag/);
   assert.match((await outcome(server.address, 'export', '-id=a', 'b')).err, /given twice/);

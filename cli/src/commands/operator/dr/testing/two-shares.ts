@@ -1,4 +1,4 @@
-/** A server whose DR operation token takes two key shares. The encoded token depends on the OTP that the command makes up. */
+/** A server whose DR operation token takes two key shares. The encoded token depends on the OTP that the command generates. */
 import { type Asked, type FakeServer, fakeServer } from '../../../../testing/fake-server.ts';
 
 export const TOKEN = 'hvs.abcdefghijklmnopqrstuvwx';

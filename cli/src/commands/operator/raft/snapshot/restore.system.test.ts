@@ -9,7 +9,7 @@ import { run } from '../../../../run.ts';
 import { fakeServer } from '../../../../testing/fake-server.ts';
 import { pretendedHost } from '../../../../testing/pretended-host.ts';
 
-test('a restore tells what became of the data when it is done, and a refused one only why', async (t) => {
+test('a completed restore reports what became of the data, and a refused one only the reason', async (t) => {
   await using server = await fakeServer();
   const folder = mkdtempSync(join(tmpdir(), 'restore-'));
   t.after(() => rmSync(folder, { recursive: true }));
