@@ -71,7 +71,7 @@ async function cases(): Promise<readonly Case[]> {
   const draft: CertificateTemplate = {
     ...{ subject, serial: newSerial(env.entropy), notBefore: now, notAfter: now },
     names: writeNames({ ...NO_NAMES, dnsNames: ['web.example.com'] }, []),
-    publicKey: (await env.crypto.keys.generatePair('ecdsa-p256', { turn: '' })).publicKey,
+    publicKey: (await env.crypto.keys.generatePair('ecdsa-p256', { queueKey: '' })).publicKey,
     profile: { keyUsages: ['digitalsignature'], isAuthority: false },
   };
   const encoder = cachingEncoder(env, new RecentlyUsed(1024));

@@ -13,8 +13,9 @@ export function withStorageKeys(page: string): string {
 }
 
 function lineOf(family: KeyFamily): string {
-  const { keys, names, isLocal, carry, revokes } = family;
+  const { keys, names, isLocal, recover, revokes } = family;
   const pattern = names ? ` matching \`${names.source.replaceAll('\\/', '/').replaceAll('|', '\\|')}\`` : '';
-  const source = carry === asInSnapshot ? 'snapshot' : revokes ? 'later and stranded writes' : 'later writes';
-  return `| \`${keys}\`${pattern} | ${family.class}${isLocal ? ', local' : ''} | ${carry ? source : 'left out'} |\n`;
+  const source =
+    recover === asInSnapshot ? 'snapshot' : revokes ? 'later and stranded writes' : 'later writes';
+  return `| \`${keys}\`${pattern} | ${family.class}${isLocal ? ', local' : ''} | ${recover ? source : 'left out'} |\n`;
 }

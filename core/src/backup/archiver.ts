@@ -157,7 +157,7 @@ export class Archiver {
   }
 
   /** Takes an incremental backup of the WAL up to now. With `evenEmpty` it writes a file even if there are no new entries. */
-  increment(evenEmpty: boolean, progress?: Progress): Promise<void> {
+  incrementalBackup(evenEmpty: boolean, progress?: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
     return this.#incrementalBackupTo(barrier.ledger.head(), env.clock.now(), evenEmpty, progress);
   }

@@ -497,7 +497,7 @@ export class Backups {
   async #catchUp(archiver: Archiver | undefined, refreshFirst: boolean): Promise<string> {
     try {
       if (refreshFirst) await archiver?.refreshCatalog();
-      await archiver?.increment(true);
+      await archiver?.incrementalBackup(true);
       return '';
     } catch (error) {
       this.#deps.env.log

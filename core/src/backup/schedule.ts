@@ -426,7 +426,7 @@ export class Schedule {
   #beginIncremental(): void {
     this.#hasNewSecondary = false;
     this.#begin('increment', async (progress) => {
-      if (!this.#isIncrementalPending()) return this.archiver.increment(false, progress);
+      if (!this.#isIncrementalPending()) return this.archiver.incrementalBackup(false, progress);
       await this.#storePendingIncremental(progress);
       if (this.archiver.tip === undefined && !this.#last.full?.failures) this.#beginFullIfDue();
     });
@@ -437,7 +437,7 @@ export class Schedule {
     const { increment } = this.#requested;
     await archiver.refreshCatalog();
     this.#noteShortfall();
-    await archiver.increment(true, progress);
+    await archiver.incrementalBackup(true, progress);
     if (archiver.tip === undefined) return;
     this.#satisfyRequests('increment', increment);
     if (this.#last.increment?.failures) delete this.#last.increment;

@@ -29,7 +29,7 @@ const SHARE_OF_RESTORE = 0.85;
 /** Brings the backup up to date, and chooses the files for `moment` or for the newest state of this cluster. */
 export async function planRestoreTest(archiver: Archiver, moment: number | undefined): Promise<RestorePlan> {
   await archiver.refreshCatalog();
-  await archiver.increment(moment !== undefined);
+  await archiver.incrementalBackup(moment !== undefined);
   const { catalog, tip } = archiver;
   return moment === undefined && tip !== undefined ? catalog.planTo(tip) : catalog.planFor(moment);
 }

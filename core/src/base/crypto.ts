@@ -50,10 +50,10 @@ export type DigestAlgorithm =
   | 'sha3-512';
 
 /**
- * Identifies who requests CPU-heavy work. Requesters with the same `turn` key share one position in a fair queue, so none of them
+ * Identifies who requests CPU-heavy work. Requesters with the same `queueKey` share one position in a fair queue, so none of them
  * can starve the others. Work whose `signal` is aborted is not started.
  */
-export type Requester = { readonly turn: string; readonly signal?: Signal };
+export type Requester = { readonly queueKey: string; readonly signal?: Signal };
 
 export interface Crypto {
   /** Asymmetric keys of every kind. */

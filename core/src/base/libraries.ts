@@ -45,7 +45,7 @@ export type PathRules = {
   readonly time?: number;
   readonly allowsWeakAlgorithms?: boolean;
   /** The leaf is a client certificate. Its common name, such as `john.doe`, is not checked against DNS name constraints. */
-  readonly isOfClient?: boolean;
+  readonly isClientCertificate?: boolean;
   readonly skipped: readonly PathCheck[];
 };
 

@@ -102,7 +102,7 @@ export function onThread<Name extends keyof Operations>(
     : [short, SHORT];
   const copies = input.map(copied);
   const bytes = copies.reduce<number>((sum, part) => sum + bytesOf(part), 0);
-  const turn = [...owner, asker?.turn ?? keyOf(input)];
+  const turn = [...owner, asker?.queueKey ?? keyOf(input)];
   if (queue.lengthOf(turn) >= limits.own) {
     const whose = name === 'generate' ? 'new keys of this mount' : 'operations with this key';
     return Promise.reject(new OverShare('key_threads', 429, `too many ${whose} are waiting; try again`));

@@ -20,7 +20,7 @@ const HASHES: readonly HashAlgorithm[] = [
   'sha3-384',
   'sha3-512',
 ];
-const ASKER = { turn: 'test' };
+const ASKER = { queueKey: 'test' };
 const MESSAGE = utf8('message');
 
 function hashed(hash: HashAlgorithm, message = MESSAGE): Uint8Array {
@@ -288,7 +288,7 @@ describe('threads', () => {
   test('a full queue refuses at once, and completes everything that it accepted', async () => {
     const { keys } = threadsOf(['a/']).crypto;
     const asked = await Promise.allSettled(
-      Array.from({ length: 3000 }, (_, n) => keys.generate('ed25519', { turn: `mount ${n % 30}` })),
+      Array.from({ length: 3000 }, (_, n) => keys.generate('ed25519', { queueKey: `mount ${n % 30}` })),
     );
     const refused = asked.filter((result) => result.status === 'rejected');
     assert.ok(refused.length > 0 && refused.length < asked.length);
@@ -298,9 +298,9 @@ describe('threads', () => {
   test('a mount that wants many RSA keys fills its share only, and the key of another mount overtakes them', async () => {
     const keys = threadKeys();
     const stop = new AbortController();
-    const greedy = { turn: 'greedy', signal: stop.signal };
+    const greedy = { queueKey: 'greedy', signal: stop.signal };
     const many = Promise.allSettled(Array.from({ length: 30 }, () => keys.generate('rsa-4096', greedy)));
-    assert.ok(keys.read(await keys.generate('rsa-2048', { turn: 'modest' })));
+    assert.ok(keys.read(await keys.generate('rsa-2048', { queueKey: 'modest' })));
     stop.abort();
     const statuses = (await many).map((result) =>
       result.status === 'fulfilled' ? 200 : result.reason instanceof Refusal && result.reason.status,
@@ -311,7 +311,7 @@ describe('threads', () => {
     assert.ok(count(503) > 0, 'the key of the other mount came last');
     assert.equal(count(200) + count(429) + count(503), 30);
     assert.ok(
-      keys.read(await keys.generate('rsa-2048', { turn: 'greedy' })),
+      keys.read(await keys.generate('rsa-2048', { queueKey: 'greedy' })),
       'what was given up takes no room',
     );
   });
@@ -321,10 +321,13 @@ describe('threads', () => {
     const stop = new AbortController();
     const greedy = Promise.allSettled(
       Array.from({ length: 60 }, (_, n) =>
-        threadsOf(['a/', `mount ${n}`]).crypto.keys.generate('rsa-4096', { turn: '', signal: stop.signal }),
+        threadsOf(['a/', `mount ${n}`]).crypto.keys.generate('rsa-4096', {
+          queueKey: '',
+          signal: stop.signal,
+        }),
       ),
     );
-    assert.ok(keys.read(await keys.generate('rsa-2048', { turn: 'modest' })));
+    assert.ok(keys.read(await keys.generate('rsa-2048', { queueKey: 'modest' })));
     stop.abort();
     const reasons = (await greedy).map((one) => (one.status === 'rejected' ? one.reason.message : ''));
     assert.ok(reasons.includes('too many operations with keys are waiting; try again'), 'the queue was full');

@@ -63,7 +63,7 @@ function parser<Field extends string>(
     const der = source instanceof Uint8Array ? source : (fromBase64(source[field] ?? '') ?? EMPTY);
     // Each operation reports a malformed key in its own way.
     const key = undefinedOnError(() => parse(Buffer.from(der.buffer, der.byteOffset, der.length))) ?? der;
-    const parsed = { key, asker: { turn: keyOf([der]) } };
+    const parsed = { key, asker: { queueKey: keyOf([der]) } };
     known.set(source, parsed);
     return parsed;
   };

@@ -139,7 +139,7 @@ describe('curves', () => {
 
 describe('passwords', () => {
   test('a bcrypt hash matches its password only', async () => {
-    const hash = await crypto.passwordHash('correct horse', 4, { turn: 'test' });
+    const hash = await crypto.passwordHash('correct horse', 4, { queueKey: 'test' });
     assert.match(hash, /^\$2b\$04\$/);
     assert.equal(await crypto.passwordMatches('correct horse', hash, ''), true);
     assert.equal(await crypto.passwordMatches('battery staple', hash, ''), false);
@@ -147,7 +147,7 @@ describe('passwords', () => {
   });
 
   test('a flood of password checks is refused beyond the share of its tenant, and the queue is served', async () => {
-    const hash = await crypto.passwordHash('p', 4, { turn: 'test' });
+    const hash = await crypto.passwordHash('p', 4, { queueKey: 'test' });
     const results = await Promise.allSettled(
       Array.from({ length: 300 }, (_, n) =>
         threadsOf(['mount']).crypto.passwordMatches('p', hash, `192.0.2.${n % 30}`),
@@ -160,7 +160,7 @@ describe('passwords', () => {
   });
 
   test('a flood from one address is refused beyond its share of the queue, and others are served', async () => {
-    const hash = await crypto.passwordHash('p', 4, { turn: 'test' });
+    const hash = await crypto.passwordHash('p', 4, { queueKey: 'test' });
     const flood = Promise.allSettled(
       Array.from({ length: 300 }, () => crypto.passwordMatches('p', hash, '198.51.100.66')),
     );
@@ -172,8 +172,8 @@ describe('passwords', () => {
   });
 
   test('a login overtakes the new users of a mount, and a new user overtakes the logins', async () => {
-    const hash = await crypto.passwordHash('p', 4, { turn: 'test' });
-    const create = () => crypto.passwordHash('p', 4, { turn: 'a' });
+    const hash = await crypto.passwordHash('p', 4, { queueKey: 'test' });
+    const create = () => crypto.passwordHash('p', 4, { queueKey: 'a' });
     const login = (n: number) => crypto.passwordMatches('p', hash, `192.0.2.${n % 10}`);
     for (const [many, one] of [
       [create, login],
@@ -189,9 +189,9 @@ describe('passwords', () => {
 
   test('new users of one mount are refused beyond their share, and cancelled work is not started', async () => {
     const stop = new AbortController();
-    const asker = { turn: 'a', signal: stop.signal };
+    const asker = { queueKey: 'a', signal: stop.signal };
     const flood = Promise.allSettled(Array.from({ length: 300 }, () => crypto.passwordHash('p', 4, asker)));
-    assert.match(await crypto.passwordHash('p', 4, { turn: 'b' }), /^\$2b/);
+    assert.match(await crypto.passwordHash('p', 4, { queueKey: 'b' }), /^\$2b/);
     stop.abort();
     const reasons = (await flood).flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
     const count = (status: number) =>

@@ -52,10 +52,10 @@ let nextQueue = CHECKS;
 export function passwordHash(
   password: string,
   cost: number,
-  { turn, signal }: Requester,
+  { queueKey, signal }: Requester,
   owner: Owner = [],
 ): Promise<string> {
-  return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), [...owner, turn], signal);
+  return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), [...owner, queueKey], signal);
 }
 
 /** Whether `password` belongs to `encoded`. False for a malformed hash. Refusal 429 or 503 as in `Crypto`. */

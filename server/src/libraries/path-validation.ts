@@ -118,12 +118,12 @@ function verdictOn(certificates: readonly Pointer[], rules: PathRules, own: Own)
   return isSame ? undefined : NO_PATH;
 }
 
-function setRules(parameters: Pointer, { time, allowsWeakAlgorithms, isOfClient }: PathRules): void {
+function setRules(parameters: Pointer, { time, allowsWeakAlgorithms, isClientCertificate }: PathRules): void {
   const timeFlag = time === undefined ? FLAG_NO_CHECK_TIME : 0;
   succeed(openssl.setFlags(parameters, FLAG_PARTIAL_CHAIN | FLAG_POLICY_CHECK | timeFlag));
   if (time !== undefined) openssl.setTime(parameters, Math.floor(time / 1000));
   openssl.setAuthLevel(parameters, allowsWeakAlgorithms ? 0 : AUTH_LEVEL);
-  if (isOfClient) openssl.setHostFlags(parameters, NEVER_CHECK_SUBJECT);
+  if (isClientCertificate) openssl.setHostFlags(parameters, NEVER_CHECK_SUBJECT);
   // The initial policy set of RFC 5280, 6.1.1. Without one, no path meets requireExplicitPolicy.
   succeed(openssl.addPolicy(parameters, openssl.objectId(ANY_POLICY, 1)));
 }

@@ -65,7 +65,7 @@ export class Offloader {
       // A signal cannot be sent, so a cancelled request leaves its job in the queue.
       this.#run({
         kind: 'keys',
-        call: [name, copied(input) as typeof input, asker && { turn: asker.turn }, owner],
+        call: [name, copied(input) as typeof input, asker && { queueKey: asker.queueKey }, owner],
       }),
     );
     return { crypto, libraries, threadsOf: (mount) => this.env(mount) };

@@ -57,7 +57,7 @@ export type Finder<Found extends Listed> = {
 };
 
 type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'> & {
-  readonly world: ExternalContext;
+  readonly external: ExternalContext;
   readonly mount: MountEntry;
   readonly pace: Pace;
   readonly identify: Identify<Found>;
@@ -108,7 +108,17 @@ export async function searchLost<Found extends Listed>(
   const isFirst = ((await external.read((view) => getSearchStats(view, connection)))?.time ?? 0) <= promotion;
   const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const identify = await identifier(madeBy, pace);
-  const search = { engine, connection, world: external, mount, pace, users, identify, isRevoked, adopted: 0 };
+  const search = {
+    engine,
+    connection,
+    external: external,
+    mount,
+    pace,
+    users,
+    identify,
+    isRevoked,
+    adopted: 0,
+  };
   const deadline = external.env.clock.monotonic() + TASK_MS_MAX;
   for (const id of open) {
     if (!(await searchSeries(search, id, deadline))) return external.env.clock.now();
@@ -154,7 +164,7 @@ async function searchSeries<Found extends Listed>(
   series: SeriesId,
   deadline: number,
 ): Promise<boolean> {
-  const { world: external, users, pace } = search;
+  const { external, users, pace } = search;
   const { crypto, clock } = external.env;
   const hashOf = serialHasher(crypto, await external.read(getSeed), series.connection, series.epoch);
   const { searchTime = 0, ...stored } = await external.read((view) => getSeries(view, series));
@@ -184,7 +194,7 @@ async function adoptUnknown<Found extends Listed>(
   search: Search<Found>,
   suspects: readonly Suspect<Found>[],
 ): Promise<void> {
-  const { engine, world: external, mount, connection } = search;
+  const { engine, external, mount, connection } = search;
   const { env } = external;
   const storage = external.instance.prefix;
   const isKnown = async (view: ReadTx, id: UserId) =>

@@ -20,7 +20,7 @@ export function agendaRows(path: string): readonly KeyRow[] {
 }
 
 export function seedRow(path: string): KeyRow {
-  return { keys: SEED, class: 'key-material', keyPath: path, path, carry: recoverSeed };
+  return { keys: SEED, class: 'key-material', keyPath: path, path, recover: recoverSeed };
 }
 
 /**
@@ -29,7 +29,7 @@ export function seedRow(path: string): KeyRow {
  */
 export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
   return [
-    { keys: 'series/', class: 'index', path: 'creds', isLocal: true, carry: asLastStored },
+    { keys: 'series/', class: 'index', path: 'creds', isLocal: true, recover: asLastStored },
     { keys: 'user/', class: 'ephemeral', path: 'creds', isLocal: true },
     { keys: kept, class: 'ephemeral', path: 'creds', isLocal: true },
     { keys: 'findings/', class: 'ephemeral', path, isLocal: true },
@@ -38,8 +38,8 @@ export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
 
 export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] {
   return [
-    { keys: roles, class: 'grant', putBack: [rule], carry: asLastConfigured },
-    { keys: 'password/static/', class: 'credential', putBack: [rule], carry: recoverPassword },
+    { keys: roles, class: 'grant', putBack: [rule], recover: asLastConfigured },
+    { keys: 'password/static/', class: 'credential', putBack: [rule], recover: recoverPassword },
   ];
 }
 

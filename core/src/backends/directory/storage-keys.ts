@@ -29,14 +29,14 @@ const recoverConnection = withLastAccount<Connection>(
 export function connectionRows(rotationPath: string): readonly KeyRow[] {
   const putBack = [connectionPutBack(rotationPath)];
   return [
-    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, carry: recoverConnection },
+    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, recover: recoverConnection },
     {
       keys: `password/${ROOT}`,
       class: 'key-material',
       keyPath: 'config',
       describedAt: ['config'],
       putBack,
-      carry: recoverPassword,
+      recover: recoverPassword,
     },
     seedRow('config'),
     ...agendaRows('config'),

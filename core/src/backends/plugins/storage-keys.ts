@@ -18,9 +18,9 @@ const ENTRIES: KeyRow = {
   kind: 'entry',
   staysLost:
     'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the former primary, and repeat them.',
-  carry: asLastWritten,
+  recover: asLastWritten,
 };
-const BESIDE = { class: 'index', path: '', carry: asLastWritten } as const;
+const BESIDE = { class: 'index', path: '', recover: asLastWritten } as const;
 
 export const pluginKeys: KeyTable = keyTable([
   ENTRIES,

@@ -68,7 +68,7 @@ test('log lines and measurements are recorded', () => {
 test('the clock does not advance while another thread works for a test', async () => {
   const { clock, crypto } = testEnv();
   const start = clock.now();
-  const hashed = crypto.passwordHash('password', 8, { turn: 'test' }).then(() => clock.now() - start);
+  const hashed = crypto.passwordHash('password', 8, { queueKey: 'test' }).then(() => clock.now() - start);
   await clock.advance(1000);
   assert.equal(await hashed, 0);
 });

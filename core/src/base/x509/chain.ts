@@ -179,7 +179,7 @@ export async function clientChains(
   valid?: ValidPaths,
 ): Promise<ChainResult> {
   const time = clock.now();
-  const rules = { time, skipped: [], isOfClient: true };
+  const rules = { time, skipped: [], isClientCertificate: true };
   const found = await validChains(leaf, pool, rules, async (path) => {
     const key = path.map(({ der }) => toBase64(crypto.sha256(der))).join();
     const since = valid?.get(key);

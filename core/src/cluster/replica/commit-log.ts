@@ -23,7 +23,7 @@ export interface CommitLog {
   /** Becomes the one writer. No append with an earlier fence takes effect afterwards. */
   takeOver(): Promise<FencingToken>;
   /**
-   * Resolves when a quorum has the commit on disk. `sequence` must follow the last commit. Rejects with FencedError or NoRoom
+   * Resolves when a quorum has the commit on disk. `sequence` must follow the last commit. Rejects with FencedError or NoFreeSpace
    * when nothing was or will be appended. After any other rejection the outcome is unknown, and the fence is spent.
    */
   append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void>;

@@ -179,7 +179,7 @@ export class Writer {
       await store(position);
       this.#isAnnounced = true;
     } catch (error) {
-      // NoRoom would promise that nothing was written.
+      // NoFreeSpace would promise that nothing was written.
       throw machine.fail(
         new Fault(
           `the cluster has stored the last writes, but this node has not: ${messageOf(error)}`,

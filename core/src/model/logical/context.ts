@@ -92,11 +92,11 @@ export type Context<E extends Endpoint = Endpoint> = {
 };
 
 /**
- * Handles one operation. `withExternalCall` builds a handler that calls an external service before its transaction; `ahead` then
+ * Handles one operation. `withExternalCall` builds a handler that calls an external service before its transaction; `externalSteps` then
  * holds those steps.
  */
 export type Handler<E extends Endpoint> = ((context: Context<E>, result?: unknown) => Promise<Response>) & {
-  readonly ahead?: ExternalSteps;
+  readonly externalSteps?: ExternalSteps;
 };
 
 /** The context for finding the role of a login before it is authenticated. */

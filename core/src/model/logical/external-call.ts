@@ -29,7 +29,7 @@ export type ExternalContext = {
   /** Aborted at the deadline, and when this node leaves its role. */
   readonly signal: Signal;
   /** The key by which fair queues schedule this work: the mount's storage prefix. */
-  readonly turn: string;
+  readonly queueKey: string;
   /** The start of each epoch, as in a handler's context. */
   readonly epochs: () => readonly EpochStart[];
   /** Waits briefly for replication. Returns false while a failover could lose the key material that is stored now. */
@@ -59,7 +59,7 @@ export type ExternalOptions = {
    */
   readonly asServer?: boolean;
   /** The work changes nothing outside, so it needs no write lease. */
-  readonly onlyLooks?: boolean | undefined;
+  readonly isReadOnly?: boolean | undefined;
   /** The caller waits for the DR secondaries itself, so a write waits only for its key material. */
   readonly isCovered?: boolean;
   /** `max_request_duration` of the request's listener. Absent takes the server's default. */
@@ -77,7 +77,7 @@ export type ExternalCallHandler<E extends Endpoint, Input, Result> = {
    */
   readonly leaseData?: (input: Input) => Json;
   /** The call changes nothing in a database, so its statements need no write lease. */
-  readonly onlyLooks?: true;
+  readonly isReadOnly?: true;
   /** Returns the response if no external call is needed, otherwise undefined. With it, `call` must never return undefined. */
   readonly tryLocal?: (context: Context<E>) => Promise<Response | undefined>;
 };
@@ -103,17 +103,19 @@ export type ExternalSteps = {
   readonly prepare: (context: Context) => Promise<unknown>;
   readonly call: (input: unknown, external: ExternalContext) => Promise<unknown>;
   readonly leaseData?: (input: unknown) => Json;
-  readonly onlyLooks?: true;
+  readonly isReadOnly?: true;
   /** The handler may respond without these steps, or throw `ExternalCallNeeded`. */
-  readonly isSeldom: boolean;
+  readonly hasLocalPath: boolean;
 };
 
 /** Builds a handler for `route` from its steps. */
 export function withExternalCall<E extends Endpoint, Input, Result>(
   parts: ExternalCallHandler<E, Input, Result>,
-): ((context: Context<E>, result?: unknown) => Promise<Response>) & { readonly ahead: ExternalSteps } {
+): ((context: Context<E>, result?: unknown) => Promise<Response>) & {
+  readonly externalSteps: ExternalSteps;
+} {
   // The kernel passes each step the result of the step before it.
-  const { handle, tryLocal, ...ahead } = parts;
+  const { handle, tryLocal, ...externalSteps } = parts;
   const handler = async (context: Context<E>, result?: unknown): Promise<Response> => {
     if (tryLocal === undefined || result !== undefined) return handle(context, result as Result);
     const response = await tryLocal(context);
@@ -121,6 +123,6 @@ export function withExternalCall<E extends Endpoint, Input, Result>(
     return response;
   };
   return Object.assign(handler, {
-    ahead: { ...ahead, isSeldom: tryLocal !== undefined } as unknown as ExternalSteps,
+    externalSteps: { ...externalSteps, hasLocalPath: tryLocal !== undefined } as unknown as ExternalSteps,
   });
 }

@@ -31,7 +31,7 @@ import {
 export type KeyClass =
   /** Data that clients store, such as a secret. It grants no access. */
   | 'data'
-  /** Configuration. If it embeds a credential, it needs a `carry` rule that keeps the later credential. */
+  /** Configuration. If it embeds a credential, it needs a `recover` rule that keeps the later credential. */
   | 'setting'
   /** Says who may do what: a role, a policy, a group. */
   | 'grant'
@@ -91,7 +91,7 @@ export type KeyRow = Keys &
   (({ readonly class: 'key-material' } & Material) | { readonly class: Exclude<KeyClass, 'key-material'> }) &
   (DerivedRule | SpecialRule) & {
     /** The recovery rule, in place of the default of the class. `omit` is for entries that are rebuilt from others. */
-    readonly carry?: RecoverKey | 'omit';
+    readonly recover?: RecoverKey | 'omit';
     /** Some writes to it revoke or spend a credential, although its class is not `revocation`. */
     readonly revokes?: true;
   };
@@ -102,7 +102,7 @@ export type KeyFamily = Keys &
     readonly class: KeyClass;
     readonly material: Material | undefined;
     /** The recovery rule, which writes a key into the recovered mount. Undefined if these keys are not recovered. */
-    readonly carry: RecoverKey | undefined;
+    readonly recover: RecoverKey | undefined;
     /** The recovery rule needs the writes that followed the snapshot. */
     readonly needsLaterWrites: boolean;
     /** The recovery rule also needs the writes that a failover or a restore has stranded. */
@@ -120,26 +120,29 @@ export type KeyTable = {
 type Defaults = {
   /** If absent, a lost write is not put back by itself. */
   readonly putBack?: Pick<PutBack, 'kind' | 'withMount' | 'restrictions'>;
-  readonly carry: RecoverKey | 'omit';
+  readonly recover: RecoverKey | 'omit';
 };
 
 const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
-  data: { putBack: { kind: 'entry' }, carry: asInSnapshot },
-  setting: { putBack: { kind: 'config', withMount: true, restrictions: unlessDeleted }, carry: asInSnapshot },
-  grant: { putBack: { kind: 'role', restrictions: unlessWidened }, carry: asInSnapshot },
+  data: { putBack: { kind: 'entry' }, recover: asInSnapshot },
+  setting: {
+    putBack: { kind: 'config', withMount: true, restrictions: unlessDeleted },
+    recover: asInSnapshot,
+  },
+  grant: { putBack: { kind: 'role', restrictions: unlessWidened }, recover: asInSnapshot },
   credential: {
     putBack: { kind: 'credential', withMount: true, restrictions: ifPresent },
-    carry: ifKnown(asLastWritten),
+    recover: ifKnown(asLastWritten),
   },
   // Copying a lost key could overwrite one that is in use, so only a custom rule puts it back.
-  'key-material': { carry: asLastReplaced },
+  'key-material': { recover: asLastReplaced },
   revocation: {
     putBack: { kind: 'revocation', withMount: true, restrictions: unlessDeleted },
-    carry: asLastStored,
+    recover: asLastStored,
   },
-  index: { carry: asInSnapshot },
-  ephemeral: { carry: 'omit' },
-  cluster: { carry: 'omit' },
+  index: { recover: asInSnapshot },
+  ephemeral: { recover: 'omit' },
+  cluster: { recover: 'omit' },
 };
 
 export function keyTable(rows: readonly KeyRow[]): KeyTable {
@@ -193,7 +196,7 @@ function pathFor(path: Path, name: string): string {
 }
 
 function withDefaults(row: KeyRow): KeyFamily {
-  const { keys, names, isLocal, carry = DEFAULTS[row.class].carry } = row;
+  const { keys, names, isLocal, recover = DEFAULTS[row.class].recover } = row;
   return {
     keys,
     ...(names && { names }),
@@ -201,8 +204,8 @@ function withDefaults(row: KeyRow): KeyFamily {
     class: row.class,
     material: row.class === 'key-material' ? row : undefined,
     putBack: 'putBack' in row ? row.putBack : [derivedRule(row)],
-    carry: carry === 'omit' ? undefined : carry,
-    needsLaterWrites: carry !== 'omit' && carry !== asInSnapshot,
+    recover: recover === 'omit' ? undefined : recover,
+    needsLaterWrites: recover !== 'omit' && recover !== asInSnapshot,
     revokes: row.revokes ?? row.class === 'revocation',
   };
 }

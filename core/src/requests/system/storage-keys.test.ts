@@ -18,7 +18,7 @@ test('no row is hidden by an earlier one', () => {
 test('no credential, key or revocation is recovered without regard to later writes', () => {
   const unfollowed = KEY_TABLES.flatMap(({ keys }) => keys.families).filter(
     (family) =>
-      ['credential', 'key-material', 'revocation'].includes(family.class) && family.carry === asInSnapshot,
+      ['credential', 'key-material', 'revocation'].includes(family.class) && family.recover === asInSnapshot,
   );
   assert.deepEqual(
     unfollowed.map(({ keys }) => keys),

@@ -73,7 +73,7 @@ test('a recovery learns of later revocations from incremental backups, across a 
   const login = (secret_id: string) => a.call('POST', 'auth/approle/login', { role_id: 'r', secret_id }, '');
   const store = async () => {
     await a.call('POST', 'secret/x', { time: pass() });
-    await a.vault.core.backups.schedule('main').archiver.increment(true);
+    await a.vault.core.backups.schedule('main').archiver.incrementalBackup(true);
   };
   await a.configure();
   await a.task('run');
@@ -153,7 +153,7 @@ test('a deletion is found among many files although the clock was a day ahead', 
   setBack(a, 86_400_000);
   for (let n = 0; n < 18; n++) {
     await a.call('POST', 'cubbyhole/x', { time: pass() });
-    await a.vault.core.backups.schedule('main').archiver.increment(true);
+    await a.vault.core.backups.schedule('main').archiver.incrementalBackup(true);
   }
   await recover(a, (await deletionOf(a, 'secret/')).existed_at, 'secret/');
   assert.deepEqual((await a.call('LIST', 'secret/')).keys, names);
@@ -167,7 +167,7 @@ test('deletions as 0.3.0 records them are found, and their IDs tell those of one
   const time = Date.parse(pass());
   for (const path of ['secret/', 'other/']) {
     await a.call('POST', `${path}x`, { path });
-    await core.backups.schedule('main').archiver.increment(true);
+    await core.backups.schedule('main').archiver.incrementalBackup(true);
     await core.store.transact(async (tx) => {
       await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', path)) ?? assert.fail());
       await noteDeleted(tx, { path, type: 'kv', time });
@@ -195,8 +195,8 @@ test('a backup that ends between the time of a deletion and its commit is not lo
   const { archiver } = core.backups.schedule('main');
   const time = Date.parse(pass());
   await a.call('POST', 'secret/early', { time });
-  await archiver.increment(true);
-  t.mock.method(archiver, 'increment', () => Promise.reject(new Error('the destination is full')));
+  await archiver.incrementalBackup(true);
+  t.mock.method(archiver, 'incrementalBackup', () => Promise.reject(new Error('the destination is full')));
   await a.call('POST', 'secret/late', { time });
   await core.store.transact(async (tx) => {
     await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', 'secret/')) ?? assert.fail());

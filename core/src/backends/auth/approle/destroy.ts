@@ -102,7 +102,7 @@ export function destroying<E extends Endpoint>(
     return found !== undefined;
   };
   return withExternalCall({
-    onlyLooks: true,
+    isReadOnly: true,
     async tryLocal(context: Context<E>) {
       const [call, given] = givenIn(context);
       const role = await getRole(call.view, call.fields.role_name);

@@ -8,18 +8,18 @@ import { ROLE_IDS, ROLES, SALT } from './role.ts';
 import { EXPIRES, REMOVED_ROLES, SECRET_IDS } from './secret-id.ts';
 
 export const approleKeys: KeyTable = keyTable([
-  { keys: ROLES, class: 'grant', putBack: [rolePutBack], carry: recoverRole },
-  { keys: ROLE_IDS, class: 'index', path: 'role', carry: readByOthers },
+  { keys: ROLES, class: 'grant', putBack: [rolePutBack], recover: recoverRole },
+  { keys: ROLE_IDS, class: 'index', path: 'role', recover: readByOthers },
   { keys: SALT, class: 'index', path: 'role' },
   {
     keys: SECRET_IDS,
     names: /^[^/]+\/id\//,
     class: 'credential',
     putBack: [secretIdPutBack],
-    carry: ifKnown(recoverSecretId),
+    recover: ifKnown(recoverSecretId),
     revokes: true,
   },
-  { keys: SECRET_IDS, names: /^[^/]+\/accessor\//, class: 'index', path: 'role', carry: 'omit' },
-  { keys: EXPIRES, class: 'index', path: 'role', carry: 'omit' },
-  { keys: REMOVED_ROLES, class: 'revocation', path: 'role', staysLost: '', carry: readByOthers },
+  { keys: SECRET_IDS, names: /^[^/]+\/accessor\//, class: 'index', path: 'role', recover: 'omit' },
+  { keys: EXPIRES, class: 'index', path: 'role', recover: 'omit' },
+  { keys: REMOVED_ROLES, class: 'revocation', path: 'role', staysLost: '', recover: readByOthers },
 ]);

@@ -16,21 +16,21 @@ import { STS_ROLES } from './sts-roles.ts';
 import { ACCESS_TIDY, DENY_TIDY } from './tidy.ts';
 
 export const awsAuthKeys: KeyTable = keyTable([
-  { keys: ROLES, class: 'grant', path: ROLES, carry: recoverRole },
-  { keys: CLIENT_CONFIG, class: 'setting', putBack: [clientPutBack], carry: recoverClient },
+  { keys: ROLES, class: 'grant', path: ROLES, recover: recoverRole },
+  { keys: CLIENT_CONFIG, class: 'setting', putBack: [clientPutBack], recover: recoverClient },
   rootKeyRow(CLIENT_CONFIG, clientPutBack),
   { keys: IDENTITY_CONFIG, class: 'setting', path: IDENTITY_CONFIG, restrictions: 'none' },
   { keys: ACCESS_TIDY.settings, class: 'setting', path: ACCESS_TIDY.settings, restrictions: 'none' },
   { keys: DENY_TIDY.settings, class: 'setting', path: DENY_TIDY.settings, restrictions: 'none' },
-  { keys: CERTIFICATES, class: 'grant', kind: 'certificate', path: CERTIFICATES, carry: asLastConfigured },
-  { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, carry: recoverStsRole },
+  { keys: CERTIFICATES, class: 'grant', kind: 'certificate', path: CERTIFICATES, recover: asLastConfigured },
+  { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, recover: recoverStsRole },
   { keys: DENY_LIST, class: 'revocation', kind: 'denied-role-tag', path: (name) => DENY_LIST + tagIn(name) },
   {
     keys: ACCESS_LIST,
     class: 'revocation',
     isLocal: true,
     putBack: [accessListPutBack],
-    carry: asLastWritten,
+    recover: asLastWritten,
   },
   ...agendaRows('config/rotate-root'),
 ]);

@@ -9,7 +9,7 @@ import { ROLES } from './role.ts';
 
 export const certKeys: KeyTable = keyTable([
   { keys: CONFIG, class: 'setting', path: 'config' },
-  { keys: ROLES, class: 'grant', path: 'certs/', carry: recoverRole },
+  { keys: ROLES, class: 'grant', path: 'certs/', recover: recoverRole },
   { keys: LISTS, class: 'revocation', putBack: [crlPutBack] },
-  { keys: SERIALS, class: 'revocation', putBack: [crlPutBack], carry: recoverGroup },
+  { keys: SERIALS, class: 'revocation', putBack: [crlPutBack], recover: recoverGroup },
 ]);

@@ -22,6 +22,6 @@ const recoverConfig = keepingReplaced<Config>({
 });
 
 export const jwtKeys: KeyTable = keyTable([
-  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, carry: recoverConfig },
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, recover: recoverConfig },
   { keys: ROLES, class: 'grant', path: 'role/' },
 ]);

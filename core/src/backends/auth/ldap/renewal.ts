@@ -21,7 +21,7 @@ export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (vie
   // The request's own external context is that of auth/token.
   return () =>
     instance.runExternal((external) => authenticateUser(external, root, { ...login, urls }), {
-      onlyLooks: true,
+      isReadOnly: true,
     });
 };
 

@@ -105,7 +105,7 @@ export function checkedHash(hash: string): string {
 /** Returns the hash to store for the given password. */
 export async function hashOf(
   given: GivenPassword | undefined,
-  external: Pick<ExternalContext, 'env' | 'turn' | 'signal'>,
+  external: Pick<ExternalContext, 'env' | 'queueKey' | 'signal'>,
 ): Promise<string | undefined> {
   if (given === undefined) return undefined;
   if ('hash' in given) return given.hash;

@@ -95,7 +95,7 @@ test('with real bcrypt: the password logs in, a hash may be supplied, and the du
   await user({ password: 'secret' });
   assert.notEqual((await login('ann', 'secret')).grant, undefined);
   await assert.rejects(login('ann', 'Secret'), refused(400, 'invalid username or password'));
-  await user({ password_hash: await env.crypto.passwordHash('other', 4, { turn: 'test' }) });
+  await user({ password_hash: await env.crypto.passwordHash('other', 4, { queueKey: 'test' }) });
   assert.notEqual((await login('ann', 'other')).grant, undefined);
   await assert.rejects(login('nobody', 'other'), refused(400, 'invalid username or password'));
 });

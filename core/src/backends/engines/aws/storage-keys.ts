@@ -23,13 +23,13 @@ const recoverSettings = withLastAccount<Settings>(
 );
 
 export const awsKeys: KeyTable = keyTable([
-  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], carry: recoverSettings },
+  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], recover: recoverSettings },
   rootKeyRow(SETTINGS, rootPutBack),
   { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: alwaysRestricts },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
-  { keys: STATIC_ROLES, class: 'grant', putBack: [staticRolePutBack], carry: asLastConfigured },
-  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], carry: asLastWritten },
-  { keys: RETIRED, class: 'index', path: 'roles', carry: asLastWritten },
+  { keys: STATIC_ROLES, class: 'grant', putBack: [staticRolePutBack], recover: asLastConfigured },
+  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], recover: asLastWritten },
+  { keys: RETIRED, class: 'index', path: 'roles', recover: asLastWritten },
   { keys: SEARCH, class: 'index', path: 'roles' },
   seedRow('roles'),
   ...dynamicUserRows('roles', KEPT),

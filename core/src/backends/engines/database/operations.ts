@@ -162,7 +162,7 @@ export const operationRoutes = [
     read: withExternalCall({
       prepare: ({ view, fields }) => getConnection(view, fields.name),
       call: check,
-      onlyLooks: true,
+      isReadOnly: true,
       handle: status,
     }),
   }),

@@ -79,13 +79,13 @@ async function inDialect<T>(
   options: SessionOptions,
   work: Work<T>,
 ): Promise<T> {
-  const { env, signal, turn } = external;
+  const { env, signal, queueKey } = external;
   const { databases } = external.outside;
   if (databases === undefined)
     throw new DatabaseFailure('unreached', 'this isolated copy of the cluster cannot connect to databases');
   const dialect = dialectOf(connection);
   assert(dialect !== undefined, 'a connection has a built-in or an external plugin');
-  const lane = `${turn}${connection.name}${options.isAside ? '/aside' : ''}`;
+  const lane = `${queueKey}${connection.name}${options.isAside ? '/aside' : ''}`;
   const hashesPasswords = connection.details.password_authentication === 'scram-sha-256';
   let hasBegun = false;
   const attempt = () =>

@@ -11,20 +11,20 @@ import { ROLES, STATIC_ROLES } from './role.ts';
 
 export const databaseKeys: KeyTable = keyTable([
   // Its URL and its TLS settings may hold credentials too.
-  { keys: CONNECTIONS, class: 'credential', putBack: [connectionPutBack], carry: asLastConfigured },
+  { keys: CONNECTIONS, class: 'credential', putBack: [connectionPutBack], recover: asLastConfigured },
   {
     keys: 'password/root/',
     class: 'key-material',
     keyPath: 'config/',
     describedAt: ['config/{name}'],
     putBack: [connectionPutBack],
-    carry: recoverPassword,
+    recover: recoverPassword,
   },
   { keys: RETIRED, class: 'index', path: 'config' },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
   ...staticRoleRows(STATIC_ROLES, staticRolePutBack),
   seedRow('config'),
   ...dynamicUserRows('config', KEPT),
-  { keys: 'left-user/', class: 'index', path: 'creds', isLocal: true, carry: asLastStored },
+  { keys: 'left-user/', class: 'index', path: 'creds', isLocal: true, recover: asLastStored },
   ...agendaRows('config'),
 ]);

@@ -35,11 +35,11 @@ import { ROLES } from './oidc/role-entry.ts';
 import { recoverEntity, recoverMerge, recoverMfaSecret } from './recovery.ts';
 
 export const identityKeys: KeyTable = keyTable([
-  { keys: ENTITIES, class: 'grant', putBack: 'kernel', carry: recoverEntity },
+  { keys: ENTITIES, class: 'grant', putBack: 'kernel', recover: recoverEntity },
   { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
   { keys: ALIASES, class: 'index', path: 'entity' },
   { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
-  { keys: `${ROOT}merged/`, class: 'index', path: 'entity', carry: recoverMerge },
+  { keys: `${ROOT}merged/`, class: 'index', path: 'entity', recover: recoverMerge },
   { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel' },
   { keys: localKey(ALIASES), class: 'index', path: 'entity' },
   { keys: `${LOCAL_ROOT}factor/`, class: 'index', path: 'entity' },
@@ -61,7 +61,7 @@ export const identityKeys: KeyTable = keyTable([
   { keys: METHODS, class: 'setting', putBack: 'kernel' },
   { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },
   { keys: `${ROOT}mfa/enforced`, class: 'index', path: 'mfa/login-enforcement' },
-  { keys: SECRETS, class: 'credential', putBack: 'kernel', carry: recoverMfaSecret, revokes: true },
+  { keys: SECRETS, class: 'credential', putBack: 'kernel', recover: recoverMfaSecret, revokes: true },
   { keys: USES, class: 'revocation', putBack: 'kernel' },
   {
     keys: PENDING,
@@ -80,15 +80,15 @@ export const identityKeys: KeyTable = keyTable([
     describedAt: ['oidc/key/{name}'],
     putBack: oidcPutBack,
     // A recovery gives it new key pairs.
-    carry: asInSnapshot,
+    recover: asInSnapshot,
   },
   { keys: ROLES, class: 'grant', putBack: oidcPutBack },
   { keys: `${ROOT}oidc/key-role/`, class: 'index', path: 'oidc/role' },
   { keys: providers.prefix, class: 'grant', putBack: providerPutBack },
   { keys: assignments.prefix, class: 'grant', putBack: providerPutBack },
   { keys: scopes.prefix, class: 'grant', putBack: providerPutBack },
-  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, carry: recoverClient },
-  { keys: CLIENT_IDS, class: 'index', path: 'oidc/client', carry: 'omit' },
+  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, recover: recoverClient },
+  { keys: CLIENT_IDS, class: 'index', path: 'oidc/client', recover: 'omit' },
   { keys: `${ROOT}oidc/key-client/`, class: 'index', path: 'oidc/client' },
   { keys: CODES, class: 'ephemeral', path: 'oidc/provider' },
 ]);

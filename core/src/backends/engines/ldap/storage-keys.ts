@@ -25,9 +25,9 @@ export const ldapKeys: KeyTable = keyTable([
     path: 'library',
     staysLost:
       'A promotion rotates the passwords of all available accounts: their borrowers check out again.',
-    carry: recoverAccount,
+    recover: recoverAccount,
   },
   { keys: MANAGED, class: 'index', path: 'config' },
   ...dynamicUserRows('config', KEPT),
-  { keys: 'left-user/', class: 'index', path: 'creds', isLocal: true, carry: asLastStored },
+  { keys: 'left-user/', class: 'index', path: 'creds', isLocal: true, recover: asLastStored },
 ]);

@@ -62,7 +62,7 @@ export function withNewKey<E extends Endpoint>(plan: (call: Context<E>) => Promi
       const { key, pair, finish } = await plan(call);
       if (pair === undefined && key.type === 'rsa') return undefined;
       return finish(
-        pair ?? (await call.env.crypto.keys.generatePair(typeOf(key), { turn: call.mount.accessor })),
+        pair ?? (await call.env.crypto.keys.generatePair(typeOf(key), { queueKey: call.mount.accessor })),
       );
     },
     prepare: async (call) => typeOf((await plan(call)).key),

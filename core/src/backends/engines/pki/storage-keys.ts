@@ -20,12 +20,12 @@ const REQUESTS_STAY_LOST =
 
 const ACME_ORDER = { kind: 'acme-order', path: 'acme/new-order', staysLost: ORDERS_STAY_LOST };
 const REQUEST = { kind: 'revocation-request', path: 'revoke', staysLost: REQUESTS_STAY_LOST };
-const CERTIFICATE = { class: 'data', isLocal: true, carry: ifKnown(asLastStored) } as const;
+const CERTIFICATE = { class: 'data', isLocal: true, recover: ifKnown(asLastStored) } as const;
 
 export const pkiKeys: KeyTable = keyTable([
   // The certificate of an issuer and the pair of a key are put back with their item of the catalog.
-  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, carry: recoverCatalog, revokes: true },
-  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', carry: recoverListed },
+  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, recover: recoverCatalog, revokes: true },
+  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', recover: recoverListed },
   {
     keys: 'key/',
     class: 'key-material',
@@ -33,7 +33,7 @@ export const pkiKeys: KeyTable = keyTable([
     describedAt: ['key/{key_ref}'],
     kind: 'key',
     path: 'key/',
-    carry: recoverListed,
+    recover: recoverListed,
   },
   { keys: ROLE_PREFIX, class: 'grant', path: 'roles/', withMount: true },
 
@@ -50,7 +50,7 @@ export const pkiKeys: KeyTable = keyTable([
     class: 'revocation',
     isLocal: true,
     putBack: [revocationPutBack],
-    carry: recoverRevocation,
+    recover: recoverRevocation,
   },
   {
     keys: 'listed/',
@@ -58,34 +58,40 @@ export const pkiKeys: KeyTable = keyTable([
     isLocal: true,
     path: 'crl',
     staysLost: '',
-    carry: recoverRevocation,
+    recover: recoverRevocation,
   },
 
   // A recovered mount keeps the head of a CRL for its number, and rebuilds the parts.
   { keys: 'crl/', names: /^[^/]+\/[^/]+\//, class: 'ephemeral', isLocal: true, path: 'crl' },
-  { keys: 'crl/', class: 'index', isLocal: true, path: 'crl', carry: asLastStored },
+  { keys: 'crl/', class: 'index', isLocal: true, path: 'crl', recover: asLastStored },
   { keys: 'crl-stamp', class: 'index', path: 'crl' },
   { keys: RECOVERED, class: 'index', path: 'crl' },
 
   // After a failover each cluster reports again the revocations that its replication set lacks.
   { keys: QUEUE_PREFIX, class: 'revocation', ...REQUEST },
-  { keys: UNIFIED_PREFIX, class: 'index', path: 'unified-crl', carry: asLastStored },
+  { keys: UNIFIED_PREFIX, class: 'index', path: 'unified-crl', recover: asLastStored },
   { keys: OUTBOX_PREFIX, names: /^requested\//, class: 'revocation', isLocal: true, ...REQUEST },
-  { keys: OUTBOX_PREFIX, class: 'index', isLocal: true, path: 'unified-crl', carry: asLastStored },
+  { keys: OUTBOX_PREFIX, class: 'index', isLocal: true, path: 'unified-crl', recover: asLastStored },
 
   { keys: 'tidy/run', class: 'ephemeral', isLocal: true, path: 'tidy' },
   { keys: ENABLED_TIME, class: 'index', isLocal: true, path: 'tidy' },
 
-  { keys: ACCOUNT_PREFIX, class: 'credential', isLocal: true, putBack: [accountPutBack], carry: recoverAcme },
+  {
+    keys: ACCOUNT_PREFIX,
+    class: 'credential',
+    isLocal: true,
+    putBack: [accountPutBack],
+    recover: recoverAcme,
+  },
   {
     keys: 'acme/eab/',
     class: 'credential',
     isLocal: true,
     kind: 'acme-eab',
     path: 'eab/',
-    carry: recoverAcme,
+    recover: recoverAcme,
   },
-  { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', carry: recoverAcme },
-  { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, carry: recoverAcme },
+  { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', recover: recoverAcme },
+  { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, recover: recoverAcme },
   { keys: ORDER_PREFIX, class: 'ephemeral', isLocal: true, ...ACME_ORDER },
 ]);

@@ -15,7 +15,7 @@ export const sshKeys: KeyTable = keyTable([
     keyPath: 'config/ca',
     describedAt: ['config/ca', 'config/issuers', 'issuer/{issuer_ref}'],
     putBack: [ISSUERS, DEFAULT_ISSUER],
-    carry: recoverIssuers,
+    recover: recoverIssuers,
   },
   { keys: ROLES, class: 'grant', path: 'roles/' },
   { keys: ZERO_ADDRESS, class: 'setting', path: 'config/zeroaddress', restrictions: ifPresent },

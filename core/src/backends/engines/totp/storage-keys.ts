@@ -13,9 +13,9 @@ export const totpKeys: KeyTable = keyTable([
     keyPath: 'keys/',
     describedAt: ['keys/{name}'],
     putBack: [keyPutBack],
-    carry: recoverKey,
+    recover: recoverKey,
   },
-  { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], carry: recoverSpent },
+  { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], recover: recoverSpent },
   // If it named a replaced key, the spent codes of the new one would not count.
-  { keys: SPENT_FOR, class: 'index', isLocal: true, path: 'code', carry: 'omit' },
+  { keys: SPENT_FOR, class: 'index', isLocal: true, path: 'code', recover: 'omit' },
 ]);

@@ -49,7 +49,7 @@ async function rotateIfDue({ instance, env, signal }: JobContext, name: string):
   });
   if (found === undefined) return;
   try {
-    const version = await nextVersion({ env, signal, turn: TURN }, found);
+    const version = await nextVersion({ env, signal, queueKey: TURN }, found);
     await store.transact(async (tx) => {
       const view = await instance.view(tx);
       const key = await getKey(view, name);

@@ -101,7 +101,7 @@ async function encrypt(input: EncryptInput, maker: KeygenContext): Promise<Encry
 }
 
 function keygenContextOf({ env, mount }: Call): KeygenContext {
-  return { env, turn: mountPrefix(mount) };
+  return { env, queueKey: mountPrefix(mount) };
 }
 
 function ringOf({ key, version }: GeneratedKey): Ring {

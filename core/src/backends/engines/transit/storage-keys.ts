@@ -8,14 +8,14 @@ import { recoverKey } from './recovery.ts';
 
 export const transitKeys: KeyTable = keyTable([
   // Its minimum versions revoke the older ones.
-  { keys: KEYS, class: 'credential', putBack: [transitPutBack], carry: recoverKey },
+  { keys: KEYS, class: 'credential', putBack: [transitPutBack], recover: recoverKey },
   {
     keys: 'version/',
     class: 'key-material',
     keyPath: (name) => `keys/${name.split('/')[0]}`,
     describedAt: ['keys/{name}'],
     putBack: [transitPutBack],
-    carry: readByOthers,
+    recover: readByOthers,
   },
   {
     keys: 'wrapping-key',

@@ -15,9 +15,9 @@ test('each mount has its own queue for key generation, and scheduled rotation ha
   await store.transact((tx) => addMount(tx, deps, { table: 'mounts', path: 'other', type: 'transit' }));
   const { keys } = env.crypto;
   const turns: string[] = [];
-  const generate = (_: string, { turn }: Requester) => {
-    turns.push(turn);
-    return keys.generate('rsa-2048', { turn });
+  const generate = (_: string, { queueKey }: Requester) => {
+    turns.push(queueKey);
+    return keys.generate('rsa-2048', { queueKey });
   };
   Object.assign(env.crypto, { keys: { ...keys, generate } });
   const write = async (path: string, body = {}) =>
@@ -31,7 +31,7 @@ test('each mount has its own queue for key generation, and scheduled rotation ha
   await env.clock.advance(HOUR_MS);
   await runJobs(transitBackend, { env, store });
   assert.deepEqual(
-    turns.map((turn) => turns.indexOf(turn)),
+    turns.map((queueKey) => turns.indexOf(queueKey)),
     [0, 0, 0, 0, 4, 5],
   );
 });

@@ -161,7 +161,7 @@ test('a password in plaintext works from Vault, and stays dead from OpenBao', as
 test('a user whose name and password are too long for a new one logs in, and can be changed and deleted', async (t) => {
   const [name, password] = ['n'.repeat(600), `a${'é'.repeat(150)}`];
   // Go's bcrypt of that time ignored what follows the first 72 bytes, which here end within a character.
-  const hash = await testEnv().crypto.passwordHash(`${password.slice(0, 37)}x`, 4, { turn: 'test' });
+  const hash = await testEnv().crypto.passwordHash(`${password.slice(0, 37)}x`, 4, { queueKey: 'test' });
   for (const user of [{ PasswordHash: btoa(hash) }, { Password: password }]) {
     const { call } = await converted(t, sourceOf('userpass', `user/${name}`, user));
     const statusOf = async (given: string) =>

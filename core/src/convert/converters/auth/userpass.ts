@@ -25,7 +25,7 @@ async function hashOf(item: Item, stored: Stored): Promise<string> {
   const plain = stored.text('Password');
   // It may be longer than a new password. As at a login, bcrypt reads its first 72 bytes.
   if (plain !== '' && item.product === 'vault' && !stored.has('PasswordHash'))
-    return item.env.crypto.passwordHash(plain, PASSWORD_HASH_COST, { turn: item.mount.uuid });
+    return item.env.crypto.passwordHash(plain, PASSWORD_HASH_COST, { queueKey: item.mount.uuid });
   const hash = text(stored.bytes('PasswordHash'));
   if (hash !== '') return checkedHash(hash);
   item.note(`users/${item.name}`, 'it has no valid password, and cannot log in until one is set');

@@ -103,7 +103,7 @@ async function pairsOf(item: Item, stored: Stored, algorithm: Algorithm): Promis
     signing: pairAt('signing_key'),
     next: stored.has('next_signing_key')
       ? pairAt('next_signing_key')
-      : await newPair({ env: item.env, turn: 'conversion' }, algorithm),
+      : await newPair({ env: item.env, queueKey: 'conversion' }, algorithm),
   };
 }
 

@@ -138,16 +138,19 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   STEPS.validate(pass);
   const [handler, context] = [handlerOf(pass), contextOf(pass)];
   if (setsGatedField(pass.target.route.endpoint, context)) await useMountFeature(context);
-  const { ahead } = handler;
-  if (ahead === undefined) return handler(context);
+  const { externalSteps } = handler;
+  if (externalSteps === undefined) return handler(context);
   try {
-    if (ahead.isSeldom) return await tx.savepoint(() => handler(context));
+    if (externalSteps.hasLocalPath) return await tx.savepoint(() => handler(context));
   } catch (error) {
     if (!(error instanceof ExternalCallNeeded)) throw error;
   }
-  const question = await ahead.prepare(context);
+  const question = await externalSteps.prepare(context);
   if (offline !== undefined) return handler(context, await offline(question));
-  return handler(context, await context.instance.runExternal((external) => ahead.call(question, external)));
+  return handler(
+    context,
+    await context.instance.runExternal((external) => externalSteps.call(question, external)),
+  );
 }
 
 function requestOf(mount: MountEntry, path: string, body: Json): Request {

@@ -63,7 +63,7 @@ export function createExternalRunner(
   const { env, epochs, mayWrite, sharesCredentials } = deps;
   return async (
     work,
-    { onlyLooks, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
+    { isReadOnly, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
   ) => {
     if (owner.aborted) throw roleChangeRefusal();
     const kept = withConnectionOwner(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
@@ -79,7 +79,7 @@ export function createExternalRunner(
       if (!signal.aborted) endCall ??= deps.calls?.begin(instance);
       return change();
     };
-    const outside = onlyLooks
+    const outside = isReadOnly
       ? whole
       : [guardDatabases, guardAws, guardDirectories].reduce((all, guard) => guard(all, admit), whole);
     const coverage = { isCovered, hasActed: () => endCall !== undefined };
@@ -114,7 +114,7 @@ export function createExternalRunner(
             env: envOf(env, instance),
             outside,
             signal,
-            turn: instance.prefix,
+            queueKey: instance.prefix,
             epochs,
             areKeysReplicated: deps.areKeysReplicated ?? (async () => false),
             read,

@@ -87,7 +87,7 @@ export async function takeCall(pass: Pass): Promise<void> {
 export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> {
   const mayCall = await core.mounts
     .of(target.mount)
-    .runExternal(async ({ signal }) => attempt?.awaitTurn(signal), { onlyLooks: true });
+    .runExternal(async ({ signal }) => attempt?.awaitTurn(signal), { isReadOnly: true });
   if (!mayCall) throw STALLED;
 }
 
@@ -129,7 +129,7 @@ function take(
 
 function waitOf({ core, target, request, forwarding }: Pass, mount: MountEntry): Wait {
   if (!backendAt(core.backends, mount)?.callsPerRequest) return 'work';
-  return forwarding === undefined && target.route.handlers[request.operation]?.ahead?.leaseData
+  return forwarding === undefined && target.route.handlers[request.operation]?.externalSteps?.leaseData
     ? 'secret'
     : 'call';
 }

@@ -51,7 +51,7 @@ export async function admitForwarded(pass: Pass): Promise<void> {
   const { route } = pass.target;
   const placement = placementOf(pass.target, operation);
   // The lease of a dynamic secret would be on the wrong cluster.
-  const makesLease = route.handlers[operation]?.ahead?.leaseData !== undefined;
+  const makesLease = route.handlers[operation]?.externalSteps?.leaseData !== undefined;
   if ((placement !== 'forward' && placement !== 'serve') || makesLease) throw badRequest(TEXT.notForwardable);
   const subject = await route.subject?.(contextOf(pass));
   if (subject?.isLocal || subject?.mounts.some((named) => !isReplicatedIn(forwarded.mounts, named)))

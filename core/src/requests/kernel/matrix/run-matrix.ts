@@ -69,7 +69,7 @@ async function runHandler(pass: Pass, stepAside: StepAside): Promise<void> {
   const row = rowOf(pass);
   if (row.before.includes('handle')) pass.phase = 'handled';
   if (row.before.length > 0) await runSteps(pass, row.before);
-  if (handlerOf(pass).ahead === undefined) {
+  if (handlerOf(pass).externalSteps === undefined) {
     await runInside(pass, row.inside);
   } else if (pass.target.delegate !== undefined) {
     await runDelegated(pass, pass.target.delegate, row, stepAside);
@@ -185,13 +185,13 @@ function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<
 /** Runs the `ahead` column, then the handler's external call. The node may have another role afterwards. */
 async function runExternalCall(pass: Pass, steps: readonly Step[], stepAside: StepAside): Promise<void> {
   const { core, request, target, standby, store } = pass;
-  const { ahead } = handlerOf(pass);
-  if (ahead === undefined || steps.length === 0) return;
+  const { externalSteps } = handlerOf(pass);
+  if (externalSteps === undefined || steps.length === 0) return;
   // A standby node does long work only where the declaration says that it calls no external system.
   if (standby !== undefined && target.declaration.onStandbyNode !== 'serve') notActive();
   const work = transactionOf(pass, steps);
   try {
-    await (ahead.leaseData === undefined && standby === undefined
+    await (externalSteps.leaseData === undefined && standby === undefined
       ? store.read((tx) => work(withoutWrites(tx)))
       : store.transact(work, (writes) => beforeCommit(pass, writes)));
   } catch (failure) {
@@ -208,9 +208,13 @@ async function runExternalCall(pass: Pass, steps: readonly Step[], stepAside: St
     core.mounts.of(target.mount).runExternal(
       (external) => {
         keepIntent(pass, external);
-        return ahead.call(pass.callInput, externalContextOf(pass, external));
+        return externalSteps.call(pass.callInput, externalContextOf(pass, external));
       },
-      { onlyLooks: ahead.onlyLooks, isCovered: isCovered(pass), requestMsMax: request.listener.requestMsMax },
+      {
+        isReadOnly: externalSteps.isReadOnly,
+        isCovered: isCovered(pass),
+        requestMsMax: request.listener.requestMsMax,
+      },
     ),
   );
   pass.callResult = await (pass.attempt?.watch(call) ?? call);
@@ -234,8 +238,8 @@ async function resolveRoute(pass: Pass, delegate: Delegate, stepAside: StepAside
  */
 async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside: StepAside): Promise<void> {
   const { request, store } = pass;
-  const { ahead } = handlerOf(pass);
-  assert(ahead !== undefined && row.probe.length > 0, 'the active node calls a delegate');
+  const { externalSteps } = handlerOf(pass);
+  assert(externalSteps !== undefined && row.probe.length > 0, 'the active node calls a delegate');
   const wantsUser = locksOut(pass);
   if (request.operation === 'update' || wantsUser) {
     await store.read((tx) => transactionOf(pass, row.probe)(withoutWrites(tx)));
@@ -251,7 +255,7 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   if (!isRead(request)) await admitWrites(pass);
   const call = callDelegate(pass, stepAside, async (external) => {
     // Save the result immediately, so that no later failure loses track of a secret.
-    pass.callResult = await ahead.call(pass.callInput, external);
+    pass.callResult = await externalSteps.call(pass.callInput, external);
   });
   await (pass.attempt?.watch(call) ?? call);
   pass.phase = 'reached';
@@ -269,7 +273,7 @@ function callDelegate<T>(
   const { core, target, request } = pass;
   pass.tx = undefined;
   // The supervisor checks the write lease.
-  const options = { onlyLooks: true, requestMsMax: request.listener.requestMsMax };
+  const options = { isReadOnly: true, requestMsMax: request.listener.requestMsMax };
   return stepAside(() => core.mounts.of(target.mount).runExternal(work, options));
 }
 
@@ -299,7 +303,7 @@ async function runInside(pass: Pass, steps: readonly Step[]): Promise<void> {
  * it.
  */
 async function tryWithoutExternalCall(pass: Pass, steps: readonly Step[]): Promise<boolean> {
-  if (!handlerOf(pass).ahead?.isSeldom) return false;
+  if (!handlerOf(pass).externalSteps?.hasLocalPath) return false;
   try {
     await runInside(pass, steps);
     return true;

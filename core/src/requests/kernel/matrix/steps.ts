@@ -240,7 +240,9 @@ function isPlainRead(pass: Pass): boolean {
   const { mount, declaration } = pass.target;
   if (pass.request.operation !== 'read' || mount === SYSTEM_MOUNT) return false;
   return (
-    declaration.access === 'token' && !declaration.outsideTransaction && handlerOf(pass).ahead === undefined
+    declaration.access === 'token' &&
+    !declaration.outsideTransaction &&
+    handlerOf(pass).externalSteps === undefined
   );
 }
 
@@ -262,7 +264,7 @@ export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
 }
 
 async function ask(pass: Pass): Promise<void> {
-  pass.callInput = await handlerOf(pass).ahead?.prepare(contextOf(pass));
+  pass.callInput = await handlerOf(pass).externalSteps?.prepare(contextOf(pass));
 }
 
 async function handle(pass: Pass): Promise<void> {
@@ -333,7 +335,7 @@ function leaseOrigin({ core, request, caller, target }: Pass) {
 
 /** Stores the lease of a secret before the secret is created. The lease expires unless it is confirmed. */
 async function intend(pass: Pass): Promise<void> {
-  const makes = handlerOf(pass).ahead?.leaseData;
+  const makes = handlerOf(pass).externalSteps?.leaseData;
   if (makes === undefined) return;
   pass.intent = await registerLease(txOf(pass), tokenDeps(pass.core), {
     ...leaseOrigin(pass),

@@ -61,5 +61,8 @@ function mayForward(pass: Pass): boolean {
   if (forwarding !== undefined || (placement !== 'forward' && placement !== 'serve')) return false;
   // A plugin requests forwarding in its response. The token use is spent by then, and is not spent again.
   if (pass.target.delegate && pass.phase === 'reaching') return true;
-  return !hasEffect(pass) || (handlerOf(pass).ahead?.onlyLooks === true && intent === undefined && !intended);
+  return (
+    !hasEffect(pass) ||
+    (handlerOf(pass).externalSteps?.isReadOnly === true && intent === undefined && !intended)
+  );
 }

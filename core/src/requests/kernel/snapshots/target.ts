@@ -99,7 +99,7 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | RemovedM
       // A static role shows the password that it had, and attempts no rotation.
       return handler(
         await contextIn(past, { ...context, mount: { ...then, path: mount.path } }),
-        handler.ahead && [],
+        handler.externalSteps && [],
       );
     });
   const isHere = core.backups.loaded.has(id) || endpoint.backend === 'cubbyhole';

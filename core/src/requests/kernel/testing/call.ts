@@ -93,8 +93,11 @@ export function handlerFixture(
       return act({ ...contextOf(core, tx, mount, request, validated), caller: what.caller, ...what.at });
     };
     const finding =
-      handler.ahead &&
-      (await handler.ahead.call(await store.read(inTransaction(handler.ahead.prepare)), world));
+      handler.externalSteps &&
+      (await handler.externalSteps.call(
+        await store.read(inTransaction(handler.externalSteps.prepare)),
+        world,
+      ));
     return (await store.transact(inTransaction((context) => handler(context, finding)))) as Response;
   }
 
@@ -112,7 +115,7 @@ export function externalContextOf(
     env,
     outside,
     signal: createScope().signal,
-    turn: mountPrefix(mount),
+    queueKey: mountPrefix(mount),
     areKeysReplicated: async () => true,
     epochs: () => [],
     readAll: store.read,

@@ -150,20 +150,26 @@ export async function mountedFixture(systemRoutes: readonly Route[] = [], checkW
       const atOnce = () => locate(operation, path, asked, (found) => answer(found));
       const theLongWay = async () => {
         const asking = await locate(operation, path, asked, async (found) => {
-          const { ahead } = handlerFor(found);
-          return ahead && { ahead, mount: found.context.mount, question: await ahead.prepare(found.context) };
+          const { externalSteps } = handlerFor(found);
+          return (
+            externalSteps && {
+              externalSteps,
+              mount: found.context.mount,
+              question: await externalSteps.prepare(found.context),
+            }
+          );
         });
         const finding =
-          asking && (await asking.ahead.call(asking.question, externalContextOf(core, asking.mount)));
+          asking && (await asking.externalSteps.call(asking.question, externalContextOf(core, asking.mount)));
         return locate(operation, path, asked, (found) => answer(found, finding));
       };
-      const isSeldom = await locate(
+      const hasLocalPath = await locate(
         operation,
         path,
         asked,
-        async (found) => handlerFor(found).ahead?.isSeldom,
+        async (found) => handlerFor(found).externalSteps?.hasLocalPath,
       );
-      if (!isSeldom) return await theLongWay();
+      if (!hasLocalPath) return await theLongWay();
       return await atOnce().catch((failure: unknown) => {
         if (failure instanceof ExternalCallNeeded) return theLongWay();
         throw failure;

@@ -87,7 +87,8 @@ async function copyEntries(
   const table = keyTableOf(run.core.backends, mounts.past);
   // Quotas return in the commit that creates the namespace, and used passcodes with their secrets.
   const keys = all.filter(
-    (key) => familyToRecover(table, key).carry && !/^\w+\/core\/quotas\//.test(key) && !key.startsWith(USES),
+    (key) =>
+      familyToRecover(table, key).recover && !/^\w+\/core\/quotas\//.test(key) && !key.startsWith(USES),
   );
   const isComplete = !keys.some((key) => key.startsWith(SECRETS)) || (await run.history.readAll());
   if (!isComplete) run.note(namespacePath(mounts.now.namespace), PASSCODES_UNKNOWN);
@@ -105,7 +106,7 @@ async function copyEntries(
     };
     const view = inNamespace({ ...viewOf(tx, ''), put }, mounts.now.namespace);
     return async (key) => {
-      await familyToRecover(table, key).carry?.(
+      await familyToRecover(table, key).recover?.(
         { ...at, view },
         key,
         rekeyed.get(key) ?? (await past.get(key)),

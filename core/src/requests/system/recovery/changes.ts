@@ -109,7 +109,7 @@ const read = withExternalCall({
   call: ({ asker, fields }) =>
     asker.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(asker, fields, snapshot)),
   handle: async (_context, data: RecoveryChanges) => ({ data }),
-  onlyLooks: true,
+  isReadOnly: true,
 });
 
 export const recoveryChangesRoute: Route = systemRoute(sysRecoveryChanges, { read });

@@ -136,7 +136,7 @@ async function isWritable(
   if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
   // The same applies to a deleted role whose write calls an external system. A read shows all of a role, but not all of a
   // configuration.
-  if (match.route.handlers.update?.ahead && rule.trialResult === undefined)
+  if (match.route.handlers.update?.externalSteps && rule.trialResult === undefined)
     return (
       from === to &&
       !present &&
@@ -187,7 +187,7 @@ async function send(
   const handler = handlers[operation];
   if (
     handler === undefined ||
-    (handler.ahead && callResult === undefined) ||
+    (handler.externalSteps && callResult === undefined) ||
     declared.operations[operation]?.outsideTransaction
   )
     return undefined;

@@ -120,7 +120,7 @@ async function* guardingChanges(run: RecoveryRun, at: MountRecoveryContext): Rem
     if (family === undefined || !ACCESS_CLASSES.includes(family.class)) continue;
     const [past, last] = [await at.past.view.get(key), writes.at(-1)?.value];
     // The rule of another family stores these, and is named in their place.
-    if (sameEntry(past, last) || family.carry === readByOthers) continue;
+    if (sameEntry(past, last) || family.recover === readByOthers) continue;
     const recovered = await recoveredValue(at, family, key);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
       // A quota returns with its last limits.

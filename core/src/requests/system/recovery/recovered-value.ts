@@ -10,7 +10,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 /** Runs the recovery rule of the key's family against an empty in-memory mount, and returns the value that it writes. */
 export async function recoveredValue(
   at: RecoveryContext & { readonly isCopy?: boolean },
-  { carry }: KeyFamily,
+  { recover }: KeyFamily,
   key: string,
 ): Promise<Bytes | undefined> {
   const entries = new Map<string, Bytes>();
@@ -26,7 +26,7 @@ export async function recoveredValue(
     delete: (one) => void entries.delete(one),
     afterCommit: () => undefined,
   };
-  await carry?.({ isCopy: false, ...at, view }, key, await at.past.view.get(key));
+  await recover?.({ isCopy: false, ...at, view }, key, await at.past.view.get(key));
   return entries.get(key);
 }
 

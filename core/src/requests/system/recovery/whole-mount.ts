@@ -353,12 +353,12 @@ async function recoverMount(
   const fill = async (write?: StagedWrite) => {
     const table = keyTableOf(run.core.backends, mounts.past);
     const copy = async (keys: readonly string[], isLocal: boolean) => {
-      const carried = keys.filter((key) => familyToRecover(table, key).carry !== undefined);
+      const carried = keys.filter((key) => familyToRecover(table, key).recover !== undefined);
       if (write === undefined) return;
       await copyKeys(run, write, carried, async (tx) => {
         const at = await placeIn(tx, isLocal);
         return async (key) => {
-          await familyToRecover(table, key).carry?.(at, key, await at.past.view.get(key));
+          await familyToRecover(table, key).recover?.(at, key, await at.past.view.get(key));
           await run.pace();
         };
       });

@@ -25,7 +25,7 @@ const part = (value: unknown) => toBase64Url(utf8(JSON.stringify(value)));
 /** A key that signs tokens. */
 export async function signer({ keys }: Crypto, algorithm: Algorithm, kid = '') {
   const [type, scheme] = WAYS[algorithm];
-  const der = await keys.generate(type, { turn: 'issuer' });
+  const der = await keys.generate(type, { queueKey: 'issuer' });
   const publicKey = keys.read(der)?.publicKey;
   assert.ok(publicKey);
   const named = kid !== '' && { kid };

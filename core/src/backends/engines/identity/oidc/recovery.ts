@@ -99,7 +99,7 @@ export async function withNewPairs(env: Env, signal: Signal, stored: Bytes): Pro
   if (key.pairs === undefined) return stored;
   const { algorithm, rotationPeriodMs } = key;
   const pairs = bothPairs(
-    await generatePairs({ algorithm, count: 2 }, { env, signal, turn: 'recovery' }),
+    await generatePairs({ algorithm, count: 2 }, { env, signal, queueKey: 'recovery' }),
     algorithm,
   );
   return jsonEntry({

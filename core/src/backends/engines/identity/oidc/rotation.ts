@@ -14,7 +14,7 @@ export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Pro
     const key = await store.read((tx) => getNamedKey(tx, name));
     if (key?.pairs === undefined || !isDue(key, env.clock.now())) continue;
     // Key generation is slow, so it runs outside the transaction.
-    const next = await newPair({ env, signal, turn: TURN }, key.algorithm);
+    const next = await newPair({ env, signal, queueKey: TURN }, key.algorithm);
     await store.transact(async (tx) => {
       const now = env.clock.now();
       const current = await getNamedKey(tx, name);

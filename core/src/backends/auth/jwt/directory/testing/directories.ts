@@ -53,7 +53,7 @@ export async function testGoogle(
   { crypto: { keys }, clock }: Pick<Env, 'crypto' | 'clock'>,
   memberships: Memberships,
 ) {
-  const der = await keys.generate('rsa-2048', { turn: 'google' });
+  const der = await keys.generate('rsa-2048', { queueKey: 'google' });
   const publicKey = keys.read(der)?.publicKey ?? assert.fail();
   const scheme = { kind: 'rsa-pkcs1v15', hash: 'sha2-256' } as const;
   const tokens = new Set<string>();
