@@ -81,7 +81,7 @@ test('each operation says who may call it, when, and in plain words what it does
   }
 });
 
-test('what needs a token is never offered where nobody can have one', () => {
+test('an operation that needs a token is never offered in a state where no token can exist', () => {
   // Tokens live behind the barrier, and a DR secondary serves its primary's only for DR operations.
   const wrong: string[] = [];
   for (const { endpoint } of all) {

@@ -46,7 +46,7 @@ test('every gate runs a program of this repository, with another seed for each c
   }
 });
 
-test('the gate with the least time comes next, and one that is done comes no more', () => {
+test('the gate with the least time runs next, and a finished one does not run again', () => {
   const gates = [gate('one'), gate('two', 10)];
   let progress: Progress = {};
   assert.equal(nextGate(progress, gates)?.name, 'one');

@@ -26,7 +26,7 @@ const PROXY = {
   x_forwarded_for_client_cert_header: 'Client-Cert',
 };
 
-/** What a setting needs beside it. */
+/** The related settings that each setting requires. */
 const COMPANIONS: Readonly<Record<string, Json>> = {
   tls_client_ca_file: { tls_require_and_verify_client_cert: true, tls_client_ca_file: 'ca.pem' },
   tls_require_and_verify_client_cert: { tls_client_ca_file: 'ca.pem' },

@@ -92,7 +92,7 @@ describe('the guide in a browser', () => {
     await accessible(a);
   });
 
-  test('step 3: three key holders in three browsers make the operation token, and the secondary is promoted', async () => {
+  test('step 3: three key holders in three browsers generate the operation token, and the secondary is promoted', async () => {
     const second = await pair.visit(pair.b, '/dr-secondary');
     const third = await pair.visit(pair.b, '/dr-secondary');
     const token = await operationToken(b, [b, second, third], keys);
@@ -165,7 +165,7 @@ describe('the guide in a browser', () => {
     await assertAbsent(b.page.getByText(keys.rootToken));
   });
 
-  test('no browser complained: no script failed, and the content security policy stopped nothing', () => {
+  test('no browser reported an error: no script failed, and the content security policy blocked nothing', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -61,7 +61,7 @@ describe('serving the interface', () => {
     await visitor.close();
   });
 
-  test('what tries to become a script in a page is stopped by the browser', async () => {
+  test('the browser blocks attempts to inject a script into a page', async () => {
     const visitor = await Visitor.open(browser, server.address);
     await visitor.heading('Log in');
     // Scripts of the page, not of the debugger: an event of the page runs them under its policy.

@@ -121,7 +121,7 @@ describe('a session', () => {
     await visitor.fill('Username', 'ann');
     await visitor.page.getByLabel('Mount path').waitFor();
     listing.resolve();
-    // The listing names the mount, and takes nothing from a visitor who was faster.
+    // The listing names the mount, and does not overwrite the input of a visitor who was faster.
     await visitor.page.getByLabel('Mount path').waitFor({ state: 'detached' });
     await expect(visitor.page.getByLabel('Username', { exact: true })).toHaveValue('ann');
     await expect(visitor.page.getByLabel('Username', { exact: true }), 'the focus stays').toBeFocused();
@@ -159,7 +159,7 @@ describe('a session', () => {
     await assertEmpty(visitor.page.getByLabel('Username', { exact: true }));
   });
 
-  test('so it does on the page of the engines, of which everybody may ask', async () => {
+  test('so it does on the engines page, whose listing needs no token', async () => {
     const made = await pair.a.call(
       'POST',
       'auth/token/create',
@@ -191,7 +191,7 @@ describe('a session', () => {
         `(document.activeElement?.getAttribute('aria-label') ?? document.activeElement?.labels?.[0]?.textContent ?? document.activeElement?.textContent ?? '').trim()`,
       );
     const tabTo = async (name: RegExp): Promise<void> => {
-      // What is not there yet cannot be walked to.
+      // An element that is not rendered yet cannot be reached by keyboard.
       await visitor.page
         .getByRole('link', { name })
         .or(visitor.page.getByRole('button', { name }))
@@ -231,7 +231,7 @@ describe('a session', () => {
     await expect(visitor.button('Demote cluster')).toBeFocused();
   });
 
-  test('copying works where the browser does not lend its clipboard, as without TLS', async () => {
+  test("copying works without the browser's clipboard API, as without TLS", async () => {
     const { page } = visitor;
     await page
       .context()
@@ -248,7 +248,7 @@ describe('a session', () => {
     assert.equal(await page.evaluate('navigator.clipboard.readText()'), shown);
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -52,7 +52,7 @@ test('the settings of an engine follow from its declarations', async () => {
   }
 });
 
-test('every type that people log in by has a login and something to fill in', async () => {
+test('every type that users log in by has a login and something to fill in', async () => {
   const types = knownTypes('auth');
   assert.ok(types.length >= 5);
   for (const type of types) {
@@ -61,12 +61,12 @@ test('every type that people log in by has a login and something to fill in', as
   }
 });
 
-test('a type that nobody described goes by its own name, behind the known ones', () => {
+test('an undescribed type is shown by its own name, after the known ones', () => {
   assert.deepEqual(mountType('nomad'), { label: 'nomad' });
   assert.deepEqual(inOrder(['nomad', 'transit', 'kv']), ['kv', 'transit', 'nomad']);
 });
 
-test('fields that belong together stand together, each once, also those that nobody knows yet', () => {
+test('related fields are grouped, each shown once, including unknown ones', () => {
   const groups = groupsOf(['name', 'token_ttl', 'token_policies', 'token_brand_new', 'bound_one', 'other']);
   assert.deepEqual(
     groups.map(({ title, names }) => [title, ...names]),

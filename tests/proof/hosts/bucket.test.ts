@@ -124,7 +124,7 @@ test("a bucket with Object Lock takes files, with stored keys and with the serve
   }
 });
 
-test('a pair rehearses, fails over and is lost; the bucket brings back a chosen second', async (t) => {
+test('a pair runs a drill, fails over and is lost; the bucket restores a chosen second', async (t) => {
   needPrograms('curl');
   const { a, b } = await startPair(t);
   const configure = ['backup', 'configure', '-to=s3://backups/prod', 'offsite', 'increment_interval=1s'];

@@ -34,7 +34,7 @@ const ROLE = {
   policy_identifiers: '[{"oid":"1.3.6.1.4.1.32473.1","cps":"https://example.com/cps","notice":"Für Tests"}]',
 };
 
-test('the answers of each type of key pass OpenSSL and pkilint', async (t) => {
+test('the responses of each type of key pass OpenSSL and pkilint', async (t) => {
   needPrograms('openssl', 'curl');
   const site = await startSite(t, 'lint');
   const all = mkdtempSync(join(tmpdir(), 'holdfast-lint-'));

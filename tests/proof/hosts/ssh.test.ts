@@ -151,7 +151,7 @@ test('PAM takes a one-time password once, for its own user, host and role', asyn
   assert.equal((await site.cli([...HELPER, '-verify-only'])).status, 0);
 });
 
-test('a scanner reads the QR code, and the server takes the code that oathtool makes of it', async () => {
+test('a scanner reads the QR code, and the server takes the code that oathtool computes from it', async () => {
   await write('sys/mounts/totp', { type: 'totp' });
   for (const key_size of [20, 128]) {
     const { barcode, url } = await write('totp/keys/alice', {

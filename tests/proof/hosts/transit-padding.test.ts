@@ -13,7 +13,7 @@ const OPTIONS = {
   pkcs1v15: ['rsa_padding_mode:pkcs1'],
 };
 
-test('OpenSSL opens what transit encrypts, and transit opens what OpenSSL encrypts', async (t) => {
+test('OpenSSL decrypts what transit encrypts, and transit decrypts what OpenSSL encrypts', async (t) => {
   needPrograms('openssl');
   const site = await startSite(t, 'padding');
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-padding-'));

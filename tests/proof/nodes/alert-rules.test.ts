@@ -122,7 +122,7 @@ function up(instance: string, site = 'a'): object {
   return { series: `up{job="holdfast",instance="${instance}",site="${site}"}`, values: '1x5' };
 }
 
-/** The node goes down in the minute in which `linksTo` looks at the alert. */
+/** The node goes down in the minute in which `linksTo` checks the alert. */
 function lost(instance: string, site = 'a'): object {
   return { ...up(instance, site), values: '1 1 1 0' };
 }

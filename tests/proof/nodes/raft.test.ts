@@ -21,7 +21,7 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
   const [first, second, third] = raft.sites as [Site, Site, Site];
   await initialize([first]);
   await insist(first, SECRET, { data: { value: 'from the lone node' } });
-  // After the restart, the Merkle index of so many secrets is read from its pages on demand.
+  // After the restart, the Merkle index of this many secrets is read from its pages on demand.
   const secrets = await writeSecrets(first, 'lone', 1_000);
   await first.restart();
   const { keys, rootToken, threshold } = first;

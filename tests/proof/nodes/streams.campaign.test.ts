@@ -42,7 +42,7 @@ const HANDSHAKE = [
   `Sec-WebSocket-Key: ${randomBytes(16).toString('base64')}`,
 ];
 
-/** One way to one endpoint. */
+/** One route to one endpoint. */
 type Way = {
   readonly path: string;
   readonly active: Site;

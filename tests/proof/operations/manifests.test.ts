@@ -54,7 +54,7 @@ test('HAProxy, Prometheus and the shell accept the generated files', async (t) =
   must('sh', ['-n', path('nodes/a1.test/install.sh')]);
 });
 
-test('a sealed node lives and is not ready; an unsealed one is both', async (t) => {
+test('a sealed node is live but not ready; an unsealed one is both', async (t) => {
   const [, ready] = /path: "(\/v1\/sys\/health\?[^"]+)"/.exec(manifest) ?? [];
   const [, alive] = /path: (\/v1\/sys\/health\?\S+)/.exec(manifest) ?? [];
   assert.ok(ready !== undefined && alive !== undefined);

@@ -143,7 +143,7 @@ describe('access', () => {
     assert.equal(config['namespace_in_state'], true);
   });
 
-  test('a user that was locked out is let in again', async () => {
+  test('a locked-out user is unlocked', async () => {
     await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
     await server.call('POST', 'auth/userpass/users/ann', { password: 'right' });
     await visitor.go('/auth/mount/userpass/settings?edit=lockout');
@@ -157,7 +157,7 @@ describe('access', () => {
     assert.equal((await login('ann', 'right')).status, 200);
   });
 
-  test('identity: who logged in gets a name, a group and its policies, and takes over a second login', async () => {
+  test('identity: a user who logged in gets a name, a group and its policies, and is merged with a second login', async () => {
     await server.call('POST', 'auth/userpass/users/ann2', { password: 'right' });
     await login('ann2', 'right');
     await visitor.follow('Identity');

@@ -1,4 +1,4 @@
-/** Key ceremonies that go wrong on the way: wrong keys, and reloads. */
+/** Key ceremonies with mishaps: wrong keys, and page reloads. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { violations } from '../accessibility.ts';
@@ -32,7 +32,7 @@ describe('a key ceremony', () => {
   const stored = async ({ page }: Visitor) =>
     String(await page.evaluate('JSON.stringify({ ...sessionStorage, ...localStorage })'));
 
-  test('of a failover tells everybody of wrong keys, and outlives a reload', async () => {
+  test('of a failover reports wrong keys to everybody, and outlives a reload', async () => {
     const { b } = pair;
     const operator = await pair.visit(b, '/dr/failover');
     await operator.press('Ask the key holders');
@@ -81,7 +81,7 @@ describe('a key ceremony', () => {
     await Promise.all([first.close(), last.close()]);
   });
 
-  test('for unsealing refuses a wrong key at once, and tells of one that came by the API', async () => {
+  test('for unsealing refuses a wrong key at once, and reports one that came by the API', async () => {
     const { b } = pair;
     await b.node.stop();
     await b.node.start();

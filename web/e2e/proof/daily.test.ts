@@ -52,7 +52,7 @@ describe('daily work', () => {
     await server?.[Symbol.asyncDispose]();
   });
 
-  /** What stands on the page has no violation, at a desk and on a phone, where nothing sticks out either. */
+  /** Asserts that the page has no accessibility violation on a desktop or a phone, and does not overflow. */
   async function accessible(): Promise<void> {
     await settled(visitor);
     assert.deepEqual(await violations(visitor), []);
@@ -97,7 +97,7 @@ describe('daily work', () => {
     });
   });
 
-  test('what is there already is not created again', async () => {
+  test('an existing secret is not created again', async () => {
     await visitor.go('/secrets/kv/secret/create/app');
     await visitor.fill('Path', 'app/db');
     await visitor.fill('Key 1', 'other');
@@ -285,7 +285,7 @@ describe('daily work', () => {
     await server.call('POST', 'auth/token/revoke', { token: Object(auth).client_token });
   });
 
-  test('somebody else was faster: the older edit is refused', async () => {
+  test('after a concurrent write, the stale edit is refused', async () => {
     await visitor.go('/secrets/kv/secret/edit/app/db');
     await visitor.see('New version');
     await server.call('POST', 'secret/data/app/db', { data: { user: 'shop3' } });
@@ -296,7 +296,7 @@ describe('daily work', () => {
     await visitor.see('Version 3');
   });
 
-  test('a version that comes between what is read of a secret and its history is not replaced unseen', async () => {
+  test('a version written between the reads of a secret and of its history is not overwritten unseen', async () => {
     await server.call('POST', 'secret/data/between', { data: { word: 'read' } });
     const read = visitor.page.waitForResponse(/secret\/data\/between/);
     await visitor.page.route(
@@ -441,7 +441,7 @@ describe('daily work', () => {
     });
   });
 
-  test('a secret goes with all its versions once its path is typed', async () => {
+  test('a secret is deleted with all its versions once its path is typed', async () => {
     await visitor.follow('Versions');
     await visitor.press('Delete all versions');
     await visitor.confirm('Delete everything', 'app/db');
@@ -624,7 +624,7 @@ describe('daily work', () => {
     await assert.rejects(server.call('LIST', 'sys/leases/lookup/auth/userpass/login/bob'), /404/);
   });
 
-  test('a user and its method go', async () => {
+  test('a user and its method are deleted', async () => {
     await visitor.go('/auth/mount/userpass/users/edit/bob');
     await visitor.press('Delete user');
     await visitor.confirm('Delete', 'bob');
@@ -884,7 +884,7 @@ describe('daily work', () => {
     }
   });
 
-  test('addresses made by somebody else open nothing else', async () => {
+  test('crafted URLs open nothing else', async () => {
     for (const path of [
       '/secrets/kv/secret/show/..',
       '/secrets/kv/secret/show/~2E~2E/~2E~2E/sys/seal-status',
@@ -910,7 +910,7 @@ describe('daily work', () => {
     }
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });

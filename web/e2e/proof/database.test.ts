@@ -11,7 +11,7 @@ import { DevServer } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-test('a connection, a role and a static role are made in forms, and their credentials log in', async (t) => {
+test('a connection, a role and a static role are created in forms, and their credentials log in', async (t) => {
   await using server = await DevServer.start();
   const database = await startPostgresql(t);
   const browser = await openChromium();

@@ -6,7 +6,7 @@ import { disaster } from '../disaster.ts';
 /** They hold what no screen of a healthy pair shows. */
 const JUDGED = ['failover', 'failover-report', 'recovery', 'drill'];
 
-test('an operator fails over, recovers and fails back by clicks alone, and is kept from the wrong standby', () =>
+test('an operator fails over, recovers and fails back by clicks alone, and is kept from the wrong DR secondary', () =>
   disaster(async (name, visitor) => {
     if (JUDGED.includes(name)) assert.deepEqual(await violationsEverywhere(visitor), []);
   }));

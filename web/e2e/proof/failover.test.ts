@@ -15,8 +15,8 @@ import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
 
 /**
- * Pages ask every second, or more often while they wait (patience.test.ts); a role shows with the answer that names it.
- * Two questions may be under way at once, of which the older one is heard last.
+ * Pages poll every second, or more often while they wait (poll-timing.test.ts), and show a role with the response that names it.
+ * Two requests may be in flight at once, and the older response may arrive last.
  */
 const LATE_MAX = 1;
 
@@ -162,7 +162,7 @@ describe('a failover with open browsers', () => {
     await b.see('may lack the last writes');
   });
 
-  test('the old primary comes back: its page goes on by itself, from sealed to fenced', async () => {
+  test('the old primary comes back: its page updates by itself, from sealed to fenced', async () => {
     const sealed = pair.a.node.start();
     await a.heading('Unseal');
     await sealed;
@@ -215,7 +215,7 @@ describe('a failover with open browsers', () => {
     await b.see('Equal');
   });
 
-  test('the browsers had nothing to complain about', () => {
+  test('the browsers reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -97,7 +97,7 @@ describe('a filter for long lists', () => {
     await expect(box, 'who comes back finds the list as it was').toHaveValue('service-0777');
   });
 
-  test('pages are turned by keyboard, stand in the address, and begin anew with a filter', async () => {
+  test('pages are turned by keyboard, appear in the URL, and reset with a filter', async () => {
     const { page } = visitor;
     await visitor.go('/secrets/kv/secret/list/many?page=20');
     await visitor.see('476–500 of 500+');
@@ -182,7 +182,7 @@ describe('a filter for long lists', () => {
     await visitor.see(/^11 of \d+$/);
   });
 
-  test('Enter right after the last letter leads on for good, and back to the list as it was', async () => {
+  test('Enter right after the last character navigates away for good, and Back returns to the list as it was', async () => {
     const { page } = visitor;
     // The next page takes longer to load than the list takes to write its filter into the address.
     await page.route(/\/assets\/folder-/, async (route) => {
@@ -210,7 +210,7 @@ describe('a filter for long lists', () => {
     await intact(visitor);
   });
 
-  test('the overview tells the version of Holdfast from the level of the API', async () => {
+  test('the overview distinguishes the Holdfast version from the API level', async () => {
     await visitor.go('/');
     const manifest = readFileSync(new URL('../../../server/package.json', import.meta.url), 'utf8');
     const seal = await server.call('GET', 'sys/seal-status');
@@ -221,7 +221,7 @@ describe('a filter for long lists', () => {
     );
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });

@@ -1,4 +1,4 @@
-/** People in a hurry: what they paste, what they leave empty, and clicks that look right and could cost data. */
+/** Users in a hurry: what they paste, what they leave empty, and clicks that look right but could lose data. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { activationToken, operationToken, promote, put } from '../../../tests/acceptance/site.ts';
@@ -10,7 +10,7 @@ import { settled } from '../pending.ts';
 import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
 
-describe('people in a hurry', () => {
+describe('users in a hurry', () => {
   let pair: SitePair;
   let a: Visitor;
   let b: Visitor;
@@ -24,14 +24,14 @@ describe('people in a hurry', () => {
   });
   after(() => pair[Symbol.asyncDispose]());
 
-  /** By the clipboard, as people do it: what a browser makes of line ends counts. */
+  /** Pastes through the clipboard, as users do, so that the browser's handling of line ends is tested. */
   async function paste({ page }: Visitor, label: string | RegExp, text: string): Promise<void> {
     await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
     await page.getByLabel(label, { exact: typeof label === 'string' }).focus();
     await page.keyboard.press('Control+V');
   }
 
-  test('an activation token that a mail broke into lines makes a secondary', async () => {
+  test('an activation token that an email wrapped into lines still enables a secondary', async () => {
     const token = await activationToken(pair.a, 'dublin');
     const mail = token.replace(/(.{60})/g, '$1\r\n> ');
     b = await pair.visit(pair.b, '/replication/enable?mode=secondary');
@@ -46,7 +46,7 @@ describe('people in a hurry', () => {
     pair.b.useKeysOf(pair.a);
   });
 
-  test('keys count with the quotes, names and blanks that came along', async () => {
+  test('keys are accepted with pasted quotes, labels and whitespace', async () => {
     await b.follow('Operation Token');
     await b.press('Generate OTP');
     await b.press('Generate Operation Token');
@@ -62,7 +62,7 @@ describe('people in a hurry', () => {
     await b.see('The operation token was generated');
   });
 
-  test('a password with a line end is said to have one, and loses it when asked', async () => {
+  test('a password with a line end gets a warning, and is trimmed on request', async () => {
     await a.go('/secrets/kv/secret/create');
     await a.fill('Path', 'mail');
     await a.fill('Key 1', 'password');
@@ -77,7 +77,7 @@ describe('people in a hurry', () => {
     assert.deepEqual(data.data, { password: 'pass-of-the-mail' });
   });
 
-  test('an empty form makes no root token, and a root token has to be asked for', async () => {
+  test('an empty form creates no root token, which has to be requested explicitly', async () => {
     await a.go('/tokens/create');
     await a.press('Create token');
     await a.see('is shown only now.');
@@ -170,7 +170,7 @@ describe('people in a hurry', () => {
     await until('the other one has stopped', async () => (await pair.b.drStatus()).role === 'fenced');
   });
 
-  test('the browsers had nothing to complain about', () => {
+  test('the browsers reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -68,7 +68,7 @@ describe('hostile texts', () => {
       if (mode === 'primary') await logIn(visitor, keys.rootToken);
       await visitor.see('harmless');
       for (text of TEXTS) {
-        // The page asks by itself every moment; coming to the front it asks at once.
+        // The page polls by itself, and does so at once when it becomes visible.
         await visitor.page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`);
         await shown(visitor, 'main', text);
         await intact(visitor);
@@ -133,7 +133,7 @@ function hostileStatus(mode: 'primary' | 'secondary', text: string): unknown {
   };
 }
 
-/** Waits until `text` stands, as it is, in the element. */
+/** Waits until the element shows `text` verbatim. */
 async function shown(visitor: Visitor, place: string, text: string): Promise<void> {
   // Unlike toContainText, this keeps white space as it is.
   await expect

@@ -69,7 +69,7 @@ describe('leaving a page', () => {
     await visitor.heading('Policies');
   });
 
-  test('what is typed and taken back is no loss', async () => {
+  test('input that is typed and deleted again is not an unsaved change', async () => {
     await visitor.follow('Create policy');
     await visitor.fill('Name', 'careful');
     await visitor.fill('Name', '');
@@ -77,7 +77,7 @@ describe('leaving a page', () => {
     await visitor.heading('Policies');
   });
 
-  test('what was sent is no loss: the next page comes without a question', async () => {
+  test('submitted input is not an unsaved change: the next page opens without a prompt', async () => {
     await visitor.follow('Create policy');
     await visitor.fill('Name', 'sent');
     await visitor.press('Create policy');
@@ -86,7 +86,7 @@ describe('leaving a page', () => {
     await visitor.heading('Policies');
   });
 
-  test('who went elsewhere while something was sent stays there when it is done', async () => {
+  test('a user who navigated away during a submission stays there when it completes', async () => {
     const { page } = visitor;
     let answer = (): void => undefined;
     const held = new Promise<void>((resolve) => {
@@ -111,7 +111,7 @@ describe('leaving a page', () => {
     await visitor.see('slow');
   });
 
-  test('what is typed while a form is being saved stays, and is saved by the next order', async () => {
+  test('input typed while a form is being saved is kept, and saved by the next submission', async () => {
     const { page } = visitor;
     const policies = page.getByLabel(/^Policies/);
     const saveAnd = async (meanwhile: () => Promise<void>): Promise<void> => {
@@ -213,7 +213,7 @@ describe('leaving a page', () => {
     return ann;
   }
 
-  /** Her token ends, which the page learns from the next answer. */
+  /** Her token expires, which the page learns from the next response. */
   async function expire(ann: Visitor): Promise<void> {
     await server.call('POST', 'sys/leases/revoke-prefix/auth/userpass/login/ann', {});
     await ann.press(/^(?:Create|Save)$/);
@@ -247,7 +247,7 @@ describe('leaving a page', () => {
     await ann.close();
   });
 
-  test('what somebody else wrote meanwhile is not overwritten by what came back', async () => {
+  test("a restored draft does not overwrite another user's later write", async () => {
     const ann = await Visitor.open(browser, server.address, '/');
     await logInAs('ann', ann);
     await ann.follow('Secrets');
@@ -266,7 +266,7 @@ describe('leaving a page', () => {
     await ann.close();
   });
 
-  test('nobody else finds it, and it can be forgotten at once', async () => {
+  test('no other user finds the draft, and it can be discarded at once', async () => {
     for (const means of ['another login', 'forget', 'logout'] as const) {
       const ann = await interrupted();
       if (means === 'forget') {
@@ -291,7 +291,7 @@ describe('leaving a page', () => {
     }
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });

@@ -191,10 +191,10 @@ describe('logins', () => {
     headers: { location: `${uri}?${new URLSearchParams(query)}` },
   });
 
-  /** What the browser had to complain about, besides that it went to the issuer. */
+  /** Returns the browser's errors, except those about its visit to the issuer. */
   const complaintsOf = (visitor: Visitor) => visitor.complaints.filter((line) => !line.includes(issuer.url));
 
-  test('OIDC: the issuer is asked in a window of its own, and this page goes on', async () => {
+  test('OIDC: the issuer opens in its own window, and this page continues', async () => {
     const visitor = await atIssuer((address) => {
       const { code, state, uri } = issuer.logIn(address, { sub: 'ann' });
       return back(uri, { code, state });
@@ -214,7 +214,7 @@ describe('logins', () => {
     await visitor.close();
   });
 
-  test('OIDC: what the issuer refuses is said, and the login can be begun again', async () => {
+  test("OIDC: the issuer's refusal is shown, and the login can be restarted", async () => {
     const visitor = await atIssuer((address) => {
       const { searchParams: asked } = new URL(address);
       const refusal = { error: 'access_denied', error_description: 'not on the list' };
@@ -230,7 +230,7 @@ describe('logins', () => {
     await visitor.close();
   });
 
-  test('OIDC: an issuer may post its answer to the server', async () => {
+  test('OIDC: an issuer may post its response to the server', async () => {
     const { data } = (await server.call('GET', 'auth/staff/oidc/config')) as { data: object };
     const posting = { ...data, oidc_client_secret: CLIENT.secret, oidc_response_mode: 'form_post' };
     await server.call('POST', 'auth/staff/oidc/config', posting);

@@ -228,7 +228,7 @@ describe('the Mount Filter guide in a browser', () => {
     await eu.see('Performance replication is not enabled');
   });
 
-  test('no browser complained', () => {
+  test('no browser reported an error', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

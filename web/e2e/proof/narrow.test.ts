@@ -1,4 +1,4 @@
-/** People with narrow policies find what is theirs, and no link that they are offered opens on a refusal. */
+/** Users with narrow policies find their own items, and no link that they are offered leads to a refusal. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

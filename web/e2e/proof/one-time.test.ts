@@ -33,7 +33,7 @@ async function shown(name: string, pattern = /./): Promise<string> {
   return text ?? '';
 }
 
-test('an authority and roles are made, and give a certificate and a password', async () => {
+test('a CA and roles are created, and issue a certificate and a password', async () => {
   await enable('ssh');
   await visitor.follow('CA keys');
   await visitor.press('Add key');

@@ -65,7 +65,7 @@ describe('OpenPGP', () => {
     await a.see('PGP key for the root token: This is not an OpenPGP public key.');
     await a.fill('PGP key for the root token', root.publicKey);
     assert.deepEqual(await violations(a), []);
-    // The page hears that the cluster has keys, and is sealed, before it has them: it waits for them where it is.
+    // The page learns that the cluster is initialized and sealed before it gets the keys, and waits for them in place.
     await a.page.route('**/v1/sys/init', async (route) => {
       const answer = await route.fetch();
       await a.caughtUp();
@@ -99,7 +99,7 @@ describe('OpenPGP', () => {
     await expect(a.page).toHaveURL(withPath('/unseal'));
   });
 
-  test('a wrong key is refused at once, and the page tells of one that came by the API', async () => {
+  test('a wrong key is refused at once, and the page reports one that came by the API', async () => {
     await a.fill('Unseal key', 'ab'.repeat(33));
     await a.press('Unseal');
     await a.see('This key is invalid. It was not counted.');
@@ -166,7 +166,7 @@ describe('OpenPGP', () => {
     await logIn(b, rootToken);
   });
 
-  test('the browsers had nothing to complain about', () => {
+  test('the browsers reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

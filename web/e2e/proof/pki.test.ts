@@ -8,7 +8,7 @@ import { DevServer } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-test('an operator makes a root, an intermediate and a role, then issues, revokes and tidies', async (t) => {
+test('an operator creates a root, an intermediate and a role, then issues, revokes and tidies', async (t) => {
   await using server = await DevServer.start();
   const browser = await openChromium();
   t.after(() => browser.close());

@@ -102,7 +102,7 @@ describe('the policy editor', () => {
     await assertAbsent(editor().locator('img, iframe, script, a, svg'));
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });

@@ -119,7 +119,7 @@ describe('replication', () => {
     await seeIncident(b, 'Warning', 'dublin', 'Diagnose');
     await unfold(b);
     await b.see('Last error');
-    // It tries again and again: the words of the cut may give way to those of the refusal.
+    // It keeps reconnecting, so the disconnect message may be replaced by that of the refusal.
     await until('the page says what the secondary was told', async () => {
       const { last_error: told } = await pair.b.drStatus();
       return told !== '' && (await b.page.getByText(String(told)).count()) > 0;
@@ -144,7 +144,7 @@ describe('replication', () => {
     await b.see('Equal');
   });
 
-  test('the line of the lag goes on while one walks between the pages', async () => {
+  test('the lag graph continues while the user moves between pages', async () => {
     const drawn = async (): Promise<number> => {
       const lines = await a.page.evaluate<string[]>(
         "[...document.querySelectorAll('figure.lag polyline')].map((line) => line.getAttribute('points'))",
@@ -169,7 +169,7 @@ describe('replication', () => {
     await a.see('initiate cluster recovery? This only restarts replication, and changes no data.');
     await a.confirm('Recover');
     await a.dialog.waitFor({ state: 'detached' });
-    // What was begun as ordered is no warning.
+    // A command that started as requested is not a warning.
     await a.page.locator('main .notice.success', { hasText: 'Server message' }).waitFor();
     await assertAbsent(a.page.locator('main .notice.warning'));
     await a.press('Reindex');
@@ -200,7 +200,7 @@ describe('replication', () => {
       ['Reindex', 'Reindex'],
       ['Check the index', 'Check'],
     ] as const) {
-      // What runs in between is over, and the page knows: a button that goes off under the hand does nothing.
+      // Wait until the page knows that the running operation is over: a click on a button that is being disabled does nothing.
       await until(`${button} is allowed`, async () => {
         const { commands } = await pair.b.drStatus();
         return (
@@ -236,7 +236,7 @@ describe('replication', () => {
     const [first, second, third] = holders;
     assert.ok(first && second && third);
     await first.press('Generate OTP');
-    // What was asked before an attempt began says nothing of it.
+    // A poll from before an attempt began says nothing about it.
     const polls = Promise.withResolvers<void>();
     await first.page.route(/generate-operation-token\/attempt/, async (route) => {
       if (route.request().method() === 'GET') await polls.promise;
@@ -415,7 +415,7 @@ describe('replication', () => {
     await visitor.close();
   });
 
-  test('a cluster that is becoming a secondary shows how far it is, and can give up', async () => {
+  test('a cluster that is becoming a secondary shows its progress, and can cancel', async () => {
     const visitor = await pair.visit(lisbon, '/replication/dr');
     await logIn(visitor, lisbon.rootToken);
     await visitor.page.route(STATUS, async (route) => {
@@ -441,7 +441,7 @@ describe('replication', () => {
     await visitor.close();
   });
 
-  test('the fenced primary leaves its set for good, by hand and by token', async () => {
+  test('the fenced primary leaves its replication set permanently, by hand and by token', async () => {
     await a.follow('Manage');
     await a.press('Disable replication');
     await a.see('Make frankfurt a second live cluster?');
@@ -457,7 +457,7 @@ describe('replication', () => {
     await a.see('Not replicated');
   });
 
-  test('the browsers had nothing to complain about', () => {
+  test('the browsers reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

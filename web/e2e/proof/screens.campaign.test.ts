@@ -1,4 +1,4 @@
-/** Every screen, at a desk and on a phone, in light and in dark: accessible, and nothing sticks out. */
+/** Every screen, on a desktop and a phone, in light and dark themes, is accessible and does not overflow. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

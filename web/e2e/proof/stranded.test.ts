@@ -1,4 +1,4 @@
-/** What only the old primary had written: seen and dropped in the browser; and a secondary that is enrolled by its key. */
+/** Views and drops the old primary's stranded writes in the browser, and enrolls a secondary by its public key. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
@@ -59,7 +59,7 @@ describe('stranded writes', () => {
     await b.close();
   });
 
-  test('the secondary lists them for who has the operation token, names what was written, and never a value', async () => {
+  test('the secondary lists them for the holder of the operation token, names what was written, and never a value', async () => {
     const a = await pair.visit(pair.a, '/dr-secondary');
     await a.see('This cluster has stranded writes that the primary lacks.');
     await a.follow('Review the stranded writes');
@@ -208,7 +208,7 @@ describe('stranded writes', () => {
     await visitor.page.getByText('still has stranded writes').waitFor({ state: 'detached' });
   });
 
-  test('the browsers had nothing to complain about', () => {
+  test('the browsers reported no errors', () => {
     assert.deepEqual(pair.complaints, []);
   });
 });

@@ -85,7 +85,7 @@ describe('token roles', () => {
     await visitor.page.locator('[aria-live]', { hasText: 'Roles · Tokens' }).waitFor({ state: 'attached' });
   });
 
-  test('the browser had nothing to complain about', () => {
+  test('the browser reported no errors', () => {
     assert.deepEqual(visitor.complaints, []);
   });
 });

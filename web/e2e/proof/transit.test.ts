@@ -1,4 +1,4 @@
-/** Keys of a transit engine in a real browser: made, used, rotated and deleted. */
+/** Keys of a transit engine in a real browser: created, used, rotated and deleted. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { deniedText } from './denied.ts';
 import { ServerError } from './server-error.ts';
 
-test('a refusal for want of rights is a sentence, and every other one keeps the words of the server', () => {
+test("a permission refusal is reworded as a sentence, and every other one keeps the server's text", () => {
   const denied = new ServerError(403, ['1 error occurred:\n\t* permission denied\n\n']);
   assert.equal(deniedText(denied, true), 'Your token does not allow this. A policy can grant it.');
   assert.match(

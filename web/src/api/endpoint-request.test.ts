@@ -51,7 +51,7 @@ test('a name that the browser would resolve is refused, one that only looks like
   );
 });
 
-test('a document of the client keeps members that are called like fields', () => {
+test("a client's document keeps keys that are named like declared fields", () => {
   const document = { path: 'x', limit: 3, after: null };
   const sent = endpointRequest(kvV1Secret, 'update', { path: 'a' }, 'kv/', document);
   assert.equal(sent.path, 'kv/a');

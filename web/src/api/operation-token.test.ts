@@ -34,7 +34,7 @@ test('a new one-time password has the length asked for and only letters and digi
   );
 });
 
-test('bytes that would make some letters likelier are drawn again', () => {
+test('bytes that would make some characters likelier are drawn again', () => {
   let round = 0;
   const otp = newOtp(4, (bytes) => {
     bytes.fill(round === 0 ? 255 : 61);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { rowAgreement, secondaryAgreement } from './agreement.ts';
 import { parseDr } from './facts.ts';
 
-test('numbers that come as texts are numbers, and what is not there is undefined', () => {
+test('numeric strings become numbers, and missing values are undefined', () => {
   const dr = parseDr({
     mode: 'primary',
     secondaries: [
@@ -23,7 +23,7 @@ test('a status of any shape is read without an error', () => {
   }
 });
 
-test('equal roots prove equality; different ones mean something only at the same index', () => {
+test('matching Merkle roots prove equality; different ones mean something only at the same index', () => {
   const dr = (mine: string, theirs: string | null, myIndex: number, theirIndex: number | null) =>
     parseDr({
       mode: 'secondary',
@@ -48,7 +48,7 @@ test('equal roots prove equality; different ones mean something only at the same
   assert.equal(rowAgreement(primary, row).text, 'Equal');
 });
 
-test('of a side that is not heard any more nobody says that it is equal', () => {
+test('a side that is unreachable is never reported as equal', () => {
   const alone = parseDr({
     mode: 'secondary',
     merkle_root: 'aa',
@@ -71,7 +71,7 @@ test('of a side that is not heard any more nobody says that it is equal', () => 
   assert.equal(rowAgreement(primary, row).text, 'Equal at the last contact');
 });
 
-test('a fence tells why, when and by which epoch', () => {
+test('a fence reports its reason, time and epoch', () => {
   const time = '2024-01-01T00:00:00Z';
   const dr = parseDr({
     mode: 'primary',

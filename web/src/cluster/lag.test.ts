@@ -26,7 +26,7 @@ test('a secondary remembers its own lag', () => {
   assert.deepEqual([...addLag(new Map(), dr, 3)], [[OWN_LAG, [{ at: 3, records: 7, seconds: 0.5 }]]]);
 });
 
-test('a secondary that lost its primary does not know how many records it is behind, only for how long', () => {
+test('a secondary that lost its primary does not know how many WAL entries it is behind, only for how long', () => {
   const dr = parseDr({
     mode: 'secondary',
     connection_state: 'transient_failure',
@@ -36,7 +36,7 @@ test('a secondary that lost its primary does not know how many records it is beh
   assert.deepEqual([...addLag(new Map(), dr, 3)], [[OWN_LAG, [{ at: 3, records: undefined, seconds: 9 }]]]);
 });
 
-test('a moment without an answer, or without the secondary, is a gap in the line and forgets nothing', () => {
+test('a moment without a response, or without the secondary, is a gap in the graph and drops no samples', () => {
   let history: LagHistory = addLag(new Map(), primary(1), 0);
   history = addLag(history, undefined, 1);
   history = addLag(history, parseDr({ mode: 'primary', secondaries: [] }), 2);
@@ -49,7 +49,7 @@ test('a moment without an answer, or without the secondary, is a gap in the line
   assert.equal(addLag(history, undefined, LAG_WINDOW_MS + 4).size, 0, 'in the end it is forgotten');
 });
 
-test('a cluster that changed its role begins anew', () => {
+test('a role change resets the samples', () => {
   const secondary = parseDr({ mode: 'secondary', lag_records: 7, lag_seconds: 0 });
   const history = addLag(addLag(new Map(), primary(1), 0), secondary, 1);
   assert.deepEqual([...history.keys()], [OWN_LAG]);

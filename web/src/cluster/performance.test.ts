@@ -27,7 +27,7 @@ test('the header names the role, and the worst state of a secondary', () => {
     assert.equal(performanceRole(given), text);
 });
 
-test('a secondary that is cut off tells the age of its data, or that it is unknown', () => {
+test('a secondary that is cut off reports the age of its data, or that it is unknown', () => {
   const text = (lag_seconds: number | null) => {
     const given = secondary({ connection_state: 'connecting', lag_seconds });
     assert.ok(given?.mode === 'secondary');

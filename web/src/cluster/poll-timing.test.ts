@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nextTimeout, pauseMs, TIMEOUT_MS_MAX, TIMEOUT_MS_MIN, unknownSince } from './poll-timing.ts';
 
-test('a page that is looked at asks again within a second, so that a role shows within two', () => {
+test('a visible page polls again within a second, so that a role shows within two', () => {
   assert.ok(pauseMs(false, false) <= 1_000);
   for (const hidden of [false, true])
     assert.ok(pauseMs(true, hidden) < 500, 'sooner while something is awaited');
 });
 
-test('answers that take longer than the first patience are waited for in the end, and from then on', () => {
+test('the timeout grows until slow responses arrive, and then stays', () => {
   for (const tookMs of [10, 3_999, 5_000, 15_000]) {
     let patience = TIMEOUT_MS_MIN;
     let unheard = 0;
@@ -21,7 +21,7 @@ test('answers that take longer than the first patience are waited for in the end
   }
 });
 
-test('patience has bounds, a refused connection uses none up, and quick answers bring back the first one', () => {
+test('the timeout is bounded, a refused connection does not raise it, and fast responses reset it', () => {
   let patience = TIMEOUT_MS_MIN;
   for (let i = 0; i < 10; i += 1) patience = nextTimeout(patience, 1, false);
   assert.equal(patience, TIMEOUT_MS_MIN);

@@ -60,7 +60,7 @@ test('after login the visitor is where they wanted to be', () => {
   assert.equal(redirectFor('app', 'login', '/login', next), wanted);
 });
 
-/** Where a browser that opened `link` stands after the cluster has gone through `screens`. */
+/** Returns where a browser that opened `link` is after the cluster has gone through `screens`. */
 function arrival(link: string, owner: RouteScreen, ...screens: readonly Screen[]): string {
   let here = link;
   for (const screen of screens) {
@@ -111,7 +111,7 @@ test('a link cannot lead to another host', () => {
   assert.equal(safeNext('/secrets/secret/a%20b?version=2'), '/secrets/secret/a%20b?version=2');
 });
 
-test('a session ends with the role it belonged to, and not for a moment without answer', () => {
+test('a session ends with the role it belonged to, but not at a missed response', () => {
   assert.deepEqual(SCREENS.filter(endsSession), ['uninitialized', 'sealed', 'dr-secondary']);
   assert.equal(endsSession('connecting'), false);
 });
@@ -121,7 +121,7 @@ const stepsThatCarry = (token: string): readonly string[] =>
     SCREENS.filter((to) => carriedToken(from, to, token)).map((to) => `${from} to ${to}`),
   );
 
-test('only the step that an operation token was made for leaves it in the browser', () => {
+test('only the step that an operation token was generated for leaves it in the browser', () => {
   assert.deepEqual(stepsThatCarry('hvs.operation'), ['fenced to dr-secondary']);
 });
 

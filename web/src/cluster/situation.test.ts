@@ -50,13 +50,13 @@ test('the role of a primary does not rate its protection', () => {
   }
 });
 
-test('a primary is alive, silent, or gone from its post', () => {
+test('a primary is alive, silent, or no longer the primary', () => {
   const kind = (more: Json): string => contactOf(parseDr(secondary(more)), NOW).kind;
   assert.deepEqual(contactOf(parseDr(secondary({ seconds_since_contact: 0.4 })), NOW), {
     kind: 'alive',
     secondsAgo: 0.4,
   });
-  // The link stands, and nobody has said anything for 40 seconds.
+  // The link is connected, but has been silent for 40 seconds.
   assert.deepEqual(contactOf(parseDr(secondary({})), NOW), { kind: 'silent', time: HEARD, secondsAgo: 40 });
   const cut = { connection_state: 'transient_failure' };
   assert.equal(kind({ ...cut, seconds_since_contact: 0.4 }), 'silent');

@@ -16,7 +16,7 @@ const board = {
   },
 };
 
-/** What is under way is done. */
+/** Waits for pending clipboard operations. */
 async function settled(): Promise<void> {
   for (let i = 0; i < 10; i++) await Promise.resolve();
 }
@@ -60,11 +60,11 @@ test('a secret that is copied again has its minute again', async () => {
   assert.equal(held, '');
 });
 
-test('what is copied while an older secret is being looked for stays', async () => {
+test('a value copied while the clipboard is being checked for an older secret stays', async () => {
   await copyTo(board, 'older', true);
   reading = () => {
     reading = undefined;
-    // The answer to the look is already under way.
+    // The response to that check is already in flight.
     void copyTo(board, 'newer', true);
   };
   await pass(60_000);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { helpBeyond } from './help-text.ts';
 
-test('help that only restates its label goes', () => {
+test('help that only restates its label is dropped', () => {
   for (const [label, help] of [
     ['Token TTL', 'TTL of a token.'],
     ['Connection', 'Name of the connection.'],

@@ -32,7 +32,7 @@ test('a token means the same however it was pasted', () => {
   for (const [pasted, meant] of table) assert.equal(tokenText(pasted), meant, JSON.stringify(pasted));
 });
 
-test('a password keeps its blanks until somebody says otherwise', () => {
+test('a password keeps its whitespace unless the user removes it', () => {
   const table: readonly (readonly [string, string | undefined])[] = [
     ['secret', undefined],
     ['two words', undefined],

@@ -20,7 +20,7 @@ test('a moment of another clock is never in the future', () => {
   assert.equal(agoText('nonsense', 0), 'nonsense');
 });
 
-test('one of a thing is not many', () => {
+test('a count of one is singular', () => {
   assert.deepEqual(
     [0, 1, 1_200].map((count) => countedText(count, 'record')),
     ['0 records', '1 record', '1,200 records'],
@@ -32,7 +32,7 @@ test('amounts of data', () => {
   assert.deepEqual([0, 999, 1_000, 2_500_000].map(bytesText), ['0 B', '999 B', '1.0 KB', '2.5 MB']);
 });
 
-test('every instant is shown in UTC; what is no time stays as it is', () => {
+test('every instant is shown in UTC; a value that is not a time is unchanged', () => {
   assert.equal(utcText('2026-11-24T21:07:48.756+01:00'), '2026-11-24 20:07:48 UTC');
   assert.equal(clockText('2026-11-24T20:07:48Z', Date.parse('2026-11-24T23:00:00Z')), '20:07:48 UTC');
   assert.equal(

@@ -39,11 +39,11 @@ test('deprecated fields and those of the path are not shown; named ones are, in 
   assert.throws(() => formFields(endpoint, ['nothing']), /no field nothing/);
 });
 
-test('what nobody touched is not sent, except defaults that stand in the form', () => {
+test('untouched fields are not sent, except defaults that the form shows', () => {
   assert.deepEqual(send({}), { ttl: '30m', renewable: true });
 });
 
-test('texts become what the declaration says', () => {
+test('text input is converted to the declared type', () => {
   assert.deepEqual(
     send({
       title: ' kept as typed ',
@@ -82,7 +82,7 @@ test('what had a value and was emptied is sent as empty', () => {
   assert.equal(values['title'], '');
 });
 
-test('durations stand in the largest unit that leaves no rest', () => {
+test('durations are shown in the largest unit that leaves no remainder', () => {
   for (const [seconds, shown] of [
     [90, '90s'],
     [120, '2m'],
@@ -94,7 +94,7 @@ test('durations stand in the largest unit that leaves no rest', () => {
   }
 });
 
-test('what is wrong is said at its field', () => {
+test('a validation error is shown at its field', () => {
   const wrong = validateInput(
     fields,
     { ...initial, count: '1.5', ttl: 'soon', meta: 'nothing', data: '[1]' },

@@ -9,7 +9,7 @@ const fields = ['token', 'token_policies', 'id', 'primary_api_addr'].map((name) 
 }));
 const at = (status: number, ...lines: string[]) => serverFieldErrors(new ServerError(status, lines), fields);
 
-test('a refusal that names a field stands at it, in the words of the server', () => {
+test("a refusal that names a field is shown at that field, with the server's text", () => {
   assert.deepEqual(at(400, 'primary_api_addr is no URL'), { primary_api_addr: 'primary_api_addr is no URL' });
   assert.deepEqual(at(400, 'field "id" is missing'), { id: 'field "id" is missing' });
   assert.deepEqual(at(400, "bad 'token_policies'", 'second'), { token_policies: "bad 'token_policies'" });

@@ -6,14 +6,14 @@ const ONCE = { title: 'Leave without the token?', text: 'It is not shown again.'
 
 afterEach(() => leavingStore.set(undefined));
 
-test('with nothing to lose a step is taken at once', () => {
+test('without unsaved changes, navigation proceeds at once', () => {
   let gone = 0;
   confirmBeforeLeaving(() => (gone += 1));
   assert.equal(gone, 1);
   assert.equal(leavingStore.get(), undefined);
 });
 
-test('a step waits while something would be lost, and the question names what', () => {
+test('navigation waits while something would be lost, and the prompt names it', () => {
   const release = guard(ONCE);
   const also = guard(UNSAVED);
   let gone = 0;
@@ -29,7 +29,7 @@ test('a step waits while something would be lost, and the question names what', 
   assert.equal(isGuarded(), false);
 });
 
-test('what follows from sending is no loss, also when it fails', async () => {
+test('navigation during a submission is not guarded, and the guard returns if that fails', async () => {
   const release = guard(UNSAVED);
   let gone = 0;
   await whileSending(async () => confirmBeforeLeaving(() => (gone += 1)));

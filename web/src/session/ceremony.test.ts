@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storableSecrets } from './ceremony.ts';
 
-test('a reload keeps a running ceremony, and never enough to make its token', () => {
+test('a reload keeps a running ceremony, and never enough to decode its token', () => {
   const running = { otp: 'pad', 'otp-nonce': 'n' };
   assert.deepEqual(storableSecrets({ ...running, 'seen-nonce': 'n' }), running);
   assert.deepEqual(

@@ -18,7 +18,7 @@ test('only the last copies are remembered', () => {
   clearSecrets();
 });
 
-test('closing the browser loses what of an operation token is nowhere else', () => {
+test('closing the browser loses the parts of an operation token that exist nowhere else', () => {
   const none = new Set<string>();
   assert.equal(holdsOnlyCopy({}, none), false);
   assert.equal(holdsOnlyCopy({ otp: 'pad' }, none), false, 'nothing was begun with it');

@@ -4,7 +4,7 @@ import { aheadOf } from './server-clock.ts';
 
 const NOON = 1_700_000_000;
 
-test('clocks that agree within the time of an answer are the same clock', () => {
+test('clocks that agree within one response time count as equal', () => {
   assert.equal(aheadOf(0, NOON, NOON * 1000 + 900, NOON * 1000 + 950), 0);
   assert.equal(aheadOf(0, NOON, NOON * 1000 - 100, NOON * 1000 + 3_900), 0);
 });

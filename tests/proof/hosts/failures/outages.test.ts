@@ -98,7 +98,7 @@ type Login = {
   readonly deleted?: Difference;
 };
 
-/** What can happen to the token of any login. Leaves a live one in `$token`. */
+/** Returns the steps that can happen to the token of any login. They leave a live one in `$token`. */
 function lifeOfLogin({
   mount,
   login,

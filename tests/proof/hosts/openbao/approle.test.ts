@@ -185,5 +185,5 @@ const LOGINS: readonly Compared[] = [
   'DELETE sys/auth/approle',
 ];
 
-test('roles, secret ids and logins of AppRole are answered as OpenBao answers them', (t) =>
+test('AppRole roles, secret ids and logins get the same responses as in OpenBao', (t) =>
   compareResponses(t, [...ROLES, ...OPTIONS, ...SECRET_IDS, ...LOGINS]));

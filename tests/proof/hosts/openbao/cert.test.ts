@@ -1,4 +1,4 @@
-/** Logins with client certificates answer as OpenBao's do, but for a list of differences, each with its reason. */
+/** Certificate logins respond as OpenBao's do, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { certify, chainPem, revocationList, SERVER } from '@holdfast/core/base/x509/testing/authority';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
@@ -9,7 +9,7 @@ const SAID = 'OpenBao answers with an empty success and renews nothing';
 
 const line = (path: string, body: object) => `POST auth/cert/${path} ${JSON.stringify(body)}`;
 
-test('roles, revocation lists and logins are answered as OpenBao answers them', async (t) => {
+test('roles, CRLs and logins get the same responses as in OpenBao', async (t) => {
   const root = await certify('CN=Root', { authority: {} });
   const middle = await certify('CN=Middle', { issuer: root, authority: { pathLength: 0 } });
   const names = { dns: ['web.example'], emails: ['a@web.example'], uris: ['spiffe://web/a'] };

@@ -1,4 +1,4 @@
-/** The database engine answers as OpenBao's does, but for a list of differences, each with its reason. */
+/** The database engine responds as OpenBao's does, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { startPostgresql } from '../../databases/servers.ts';
 import { BLAME, compareResponses } from './beside.ts';
@@ -6,7 +6,7 @@ import { BLAME, compareResponses } from './beside.ts';
 const PLAINER = 'the sentence names the cause, or what to do';
 const SCHEDULES = 'OpenBao has no rotation_schedule';
 
-test('connections, roles and credentials are answered as by OpenBao', async (t) => {
+test('connections, roles and credentials get the same responses as in OpenBao', async (t) => {
   const database = await startPostgresql(t);
   const root = await database.addUser('engine');
   await database.addUser('app');

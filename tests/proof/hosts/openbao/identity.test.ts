@@ -1,4 +1,4 @@
-/** Identity answers as OpenBao does, but for a list of differences, each with its reason. */
+/** Identity responds as OpenBao does, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
 
@@ -245,13 +245,13 @@ const IDENTITY_TOKENS: readonly Compared[] = [
   'as: GET identity/oidc/.well-known/keys',
 ];
 
-test('entities, aliases and merges are answered as OpenBao answers them', (t) =>
+test('entities, aliases and merges get the same responses as in OpenBao', (t) =>
   compareResponses(t, [...MOUNTS, ...ENTITIES, ...MERGING, ...METADATA]));
 
-test('groups, their aliases and what tokens have by them are answered as OpenBao answers them', (t) =>
+test('groups, their aliases and what they grant to tokens get the same responses as in OpenBao', (t) =>
   compareResponses(t, [...MOUNTS, ...GROUPS, ...TOKENS]));
 
-test('identity tokens are answered as OpenBao answers them', (t) =>
+test('identity tokens get the same responses as in OpenBao', (t) =>
   compareResponses(t, [
     ...MOUNTS,
     'POST sys/policy/all {"policy":"path \\"*\\" { capabilities = [\\"read\\"] }"}',

@@ -128,7 +128,7 @@ test('a cluster is not imported into one of its own namespaces', async () => {
   assert.match((await cli(other, ['-namespace=retail'], itself)).stderr, /the same cluster/);
 });
 
-test('a namespace that is gone on the source stays until -overwrite, and one that came again is not merged', async () => {
+test('a namespace that is gone on the source stays until -overwrite, and a recreated one is not merged', async () => {
   const gone = async (path: string) => {
     await old('DELETE', path);
     const asked = { method: 'GET', path, body: undefined, token: bao.rootToken, headers: {} };

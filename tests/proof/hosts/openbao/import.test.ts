@@ -218,7 +218,7 @@ test('the CRLs name the same certificates, under higher numbers', async () => {
   }
 });
 
-test('a later run brings just what changed, and the one after it nothing', async () => {
+test('a later run imports only the changes, and the next one nothing', async () => {
   await old('POST', 'secret/data/team', { data: { second: true } });
   await old('DELETE', 'secret/metadata/planned');
   await old('POST', 'transit/keys/locked/rotate');

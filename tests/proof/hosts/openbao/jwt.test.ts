@@ -1,4 +1,4 @@
-/** JWT and Kubernetes logins answer as OpenBao's do, but for a list of differences, each with its reason. */
+/** JWT and Kubernetes logins respond as OpenBao's do, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
@@ -17,7 +17,7 @@ const TOLD = 'the sentence says what to do';
 
 const line = (path: string, body: object) => `POST ${path} ${JSON.stringify(body)}`;
 
-test('configurations, roles and logins by token are answered as OpenBao answers them', async (t) => {
+test('configurations, roles and JWT logins get the same responses as in OpenBao', async (t) => {
   const [rsa, ec, other] = await Promise.all(
     (['RS256', 'ES256', 'RS256'] as const).map((algorithm) => signer(nodeCrypto(), algorithm)),
   );
@@ -120,7 +120,7 @@ test('configurations, roles and logins by token are answered as OpenBao answers 
   await compareResponses(t, requests);
 });
 
-test('service accounts of Kubernetes are answered as OpenBao answers them', async (t) => {
+test('Kubernetes service accounts get the same responses as in OpenBao', async (t) => {
   const { server: api, caPem } = await serveOutside(t, testApiServer);
   api.accounts.set('u1', { namespace: 'ns', name: 'app' });
   const key = await signer(nodeCrypto(), 'RS256');

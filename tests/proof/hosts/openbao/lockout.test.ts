@@ -1,4 +1,4 @@
-/** Users are locked out, shown and let in again as by OpenBao, but for a list of differences, each with its reason. */
+/** Users are locked out, listed and unlocked as in OpenBao, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { type Compared, compareResponses } from './beside.ts';
 
@@ -8,7 +8,7 @@ const SECRET = 'an answer of its own would tell that nobody has the name';
 const wrong = (times: number, user: string): readonly Compared[] =>
   Array.from({ length: times }, () => `as: POST auth/userpass/login/${user} {"password":"wrong"}`);
 
-test('lockout is answered as by OpenBao', (t) =>
+test('lockout gets the same responses as in OpenBao', (t) =>
   compareResponses(t, [
     'GET sys/locked-users',
     'POST sys/auth/userpass {"type":"userpass"}',

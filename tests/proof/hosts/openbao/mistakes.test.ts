@@ -1,5 +1,5 @@
 /**
- * What clients get wrong is refused as by OpenBao, but for a list of differences, each with its reason. Other files of this folder
+ * Invalid requests are refused as in OpenBao, except for a list of differences, each with its reason. Other files of this folder
  * have the mistakes of the engines and auth methods that they are about.
  */
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** PKI answers as OpenBao's does, but for a list of differences, each with its reason. */
+/** PKI responds as OpenBao's does, except for a list of differences, each with its reason. */
 import { test } from 'node:test';
 import { BLAME, type Compared, compareResponses } from './beside.ts';
 
@@ -238,6 +238,6 @@ const REVOCATION: readonly Compared[] = [
   ['POST pki/config/acme {"eab_policy":"x"}', BLAME],
 ];
 
-test('issuers, roles, certificates and revocations are answered as OpenBao answers them', async (t) => {
+test('issuers, roles, certificates and revocations get the same responses as in OpenBao', async (t) => {
   await compareResponses(t, [...EMPTY_MOUNT, ...ISSUERS, ...ROLES, ...REVOCATION], {}, OTHERS);
 });

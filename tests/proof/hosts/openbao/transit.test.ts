@@ -1,6 +1,6 @@
 /**
- * Transit answers as OpenBao does, but for a list of differences, each with its reason; and keys pass from the one to the
- * other with everything that was encrypted and signed.
+ * Transit responds as OpenBao does, except for a list of differences, each with its reason. Keys move between the two, and still
+ * decrypt and verify everything.
  */
 import assert from 'node:assert/strict';
 import { constants, createCipheriv, publicEncrypt, randomBytes } from 'node:crypto';
@@ -239,7 +239,7 @@ const LOOSE_TYPES: readonly Compared[] = [
   'POST transit/verify/signer {"batch_input":[{"input":"YQ==","hmac":"vault:v1:YQ==","key_version":"1"}]}',
 ];
 
-test('keys, ciphertexts and signatures are answered as OpenBao answers them', (t) =>
+test('keys, ciphertexts and signatures get the same responses as in OpenBao', (t) =>
   compareResponses(t, [...KEYS, ...CIPHERTEXTS, ...SIGNATURES, ...XCHACHA, ...LOOSE_TYPES, ...SETTINGS]));
 
 const PASSING = [

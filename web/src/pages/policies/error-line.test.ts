@@ -14,7 +14,7 @@ path "secret/data/read" {
 path "x" { policy = "rw" }
 `;
 
-test('a position in the words of the server is taken as it is', () => {
+test("a position in the server's error is used as is", () => {
   const line = (error: string) => policyErrorLine(TEXT, [error]);
   assert.equal(line('failed to parse policy: At 3:28: expected "]"'), 3);
   assert.equal(line('failed to parse policy: path "secret/data/a": invalid key "x" on line 2'), 2);
@@ -29,7 +29,7 @@ test('without a position, the word is looked for in the block of the path', () =
     line('failed to parse policy: path "secret/data/a": invalid use of wildcards (\'+*\' is forbidden)'),
     2,
   );
-  // The word stands in an earlier block and in the path too: neither is meant.
+  // The word also occurs in an earlier block and in the path; neither is meant.
   assert.equal(line('path "secret/data/read": invalid capability "read"'), 6);
 });
 

@@ -9,7 +9,7 @@ const tree = (type: string, pages: unknown, corrupted = false) => ({
   tree_type: type,
 });
 
-test('a report without damage has both roots and the time', () => {
+test('a report without damage has both Merkle roots and the time', () => {
   const report = parseCheckReport({
     merkle_check_report: {
       corrupted_root: false,
@@ -43,7 +43,7 @@ test('damaged pages are counted and sorted by number; a page no index has is lef
   ]);
 });
 
-test('what is no report is none, and a report of any shape is read without an error', () => {
+test('input that is not a report yields none, and a report of any shape is read without an error', () => {
   assert.equal(parseCheckReport({}), undefined);
   assert.equal(parseCheckReport({ merkle_check_report: 'x' }), undefined);
   const odd = parseCheckReport({ merkle_check_report: { corrupted_tree_map: [1], root_hash: 7 } });

@@ -17,12 +17,12 @@ test('texts that look like JSON stay texts', () => {
   assert.deepEqual(recordLines(answer(text, text)), [text, text]);
 });
 
-test('blanks between are left out, as a line is a record', () => {
+test('whitespace between tokens is dropped, because each record is one line', () => {
   const spread = JSON.stringify({ data: { records: [{ a: 'b c', n: [1, 2] }] } }, null, 2);
   assert.deepEqual(recordLines(spread), ['{"a":"b c","n":[1,2]}']);
 });
 
-test('lists of this name at another place are no records', () => {
+test('nested lists of the same name are not records', () => {
   assert.deepEqual(recordLines(answer()), []);
   assert.deepEqual(recordLines('{"records":[{"a":1}],"data":{"x":{"records":[{"a":1}]}}}'), []);
 });

@@ -34,14 +34,14 @@ test('a write of a secret is one row, whatever it changes in the storage', () =>
   assert.deepEqual(told([[`-${BELOW}/versions/a/b/2`, ...written]]), ['Write Version 12 of secret/a/b']);
 });
 
-test('what was done to a secret is told by what it left', () => {
+test('the operation on a secret is derived from its stored changes', () => {
   const [one, two, metadata] = [1, 2].map((at) => `${BELOW}/versions/a/${at}`).concat(`${BELOW}/metadata/a`);
   assert.deepEqual(told([[`-${one}`, `-${two}`, `-${metadata}`]]), ['Delete secret/a, with all versions']);
   assert.deepEqual(told([[`-${one}`, `-${two}`, `${metadata}`]]), ['Delete Versions 1, 2 of secret/a']);
   assert.deepEqual(told([[`${metadata}`]]), ['Write Metadata of secret/a']);
 });
 
-test('other writes are told by their API path, without their index entries', () => {
+test('other writes are described by their API path, without their index entries', () => {
   const change = { index: 1, time: '', path: 'auth/token/create', name: '', deleted: false };
   const changes = [
     { ...change, key: 'local/token/parent/a', isBookkeeping: true, deleted: true },

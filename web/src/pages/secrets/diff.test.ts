@@ -17,7 +17,7 @@ test('each key is added, removed, changed or the same, and what differs comes fi
   assert.deepEqual(found[1], { key: 'c', change: 'changed', before: '3', after: '4' });
 });
 
-test('values are compared as JSON: type counts, order of members does not', () => {
+test('values are compared as JSON: type counts, order of fields does not', () => {
   const change = (a: unknown, b: unknown) => diffDocuments({ k: a }, { k: b })[0]?.change;
   assert.equal(change('1', 1), 'changed');
   assert.equal(change({ x: 1, y: [2] }, { y: [2], x: 1 }), 'same');
@@ -27,7 +27,7 @@ test('values are compared as JSON: type counts, order of members does not', () =
   assert.equal(change({ x: undefined }, { y: undefined }), 'changed');
 });
 
-test('keys that objects are born with are keys like others', () => {
+test('keys of Object.prototype are treated like any other', () => {
   const empty = JSON.parse('{}');
   const odd = JSON.parse('{"__proto__": "x", "toString": "y"}');
   assert.deepEqual(

@@ -33,7 +33,7 @@ test('texts are shown as they are, other values as JSON', () => {
   assert.equal(shownText(null), 'null');
 });
 
-test('what is no JSON object is refused with the line, and without the secret', () => {
+test('input that is not a JSON object is refused with the line, and without the secret', () => {
   assert.throws(() => parseDocument('{\n  "password": hunter2\n}'), {
     message: 'This is not valid JSON: check line 2.',
   });
@@ -50,7 +50,7 @@ test('a patch holds only what changed, and refuses a new null', () => {
   assert.throws(() => patch('{}', '{"o":{"a":null}}'), /cannot store null/);
 });
 
-test('what the eye would miss in a value is named', () => {
+test('invisible characters and whitespace in a value are named', () => {
   for (const value of ['', 'a b', 'a\n\tb\n', '👩‍💻', 1]) assert.equal(unseenIn(value), undefined);
   for (const value of ['a\0', 'a\rb', '\ud800', 'a\u200bb', 'a\u00a0b'])
     assert.equal(unseenIn(value), 'has invisible characters');

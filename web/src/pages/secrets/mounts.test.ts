@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isBuiltIn, parseMounts, typeWords } from './mounts.ts';
 
-test('mounts are sorted by path, and kv tells its version', () => {
+test('mounts are sorted by path, and kv reports its version', () => {
   const mounts = parseMounts({
     'sys/': { type: 'system', options: null },
     'kv/': { type: 'kv', options: null, description: 'old' },

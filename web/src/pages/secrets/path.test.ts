@@ -13,7 +13,7 @@ test('a path is taken apart and put together', () => {
   assert.equal(joinPath('a/b', 'c'), 'a/b/c');
 });
 
-test('what cannot be a path is told from what merely looks odd', () => {
+test('an invalid path is distinguished from one that is merely unusual', () => {
   for (const bad of ['', '/a', 'a/', 'a//b', '.', '..', 'a/../b', 'a/.']) assert.ok(checkPath(bad), bad);
   for (const good of ['a', 'a/b', '...', 'a b', '%2e%2e', '.hidden/x', '<b>', 'ä']) {
     assert.equal(checkPath(good), undefined, good);

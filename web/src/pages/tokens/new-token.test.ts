@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rootRisk } from './new-token.ts';
 
-test('a root token is made only when the policy root is named', () => {
+test('a root token is created only when the policy root is named', () => {
   const table: readonly (readonly [string, string, readonly string[], ReturnType<typeof rootRisk>])[] = [
     ['default', '', ['root'], undefined],
     ['', '', ['root'], 'unasked'],

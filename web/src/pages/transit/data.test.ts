@@ -10,7 +10,7 @@ test('texts of every script come back as they were', () => {
   }
 });
 
-test('what is no text stays base64', () => {
+test('binary data stays base64', () => {
   for (const bytes of [[0xff, 0xfe], [0, 1, 2], [0xc3]]) {
     assert.equal(textIn(Buffer.from(bytes).toString('base64')), undefined);
   }
