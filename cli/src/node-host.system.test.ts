@@ -26,7 +26,7 @@ test('all of a pipe can be read at once', () => {
   assert.equal(inProcess('console.log(JSON.stringify(await host.stdin.readAll()))', 'ä\nb').out, '"ä\\nb"\n');
 });
 
-test('a pipe is no terminal', () => {
+test('a pipe is not a terminal', () => {
   const script = 'console.log(host.stdin.isTerminal, host.stdout.isTerminal, host.stderr.isTerminal)';
   assert.equal(inProcess(script, '').out, 'false false false\n');
 });

@@ -91,7 +91,7 @@ test('the operations of a DR secondary need a DR operation token', async (t) => 
   assert.equal((await b.drStatus()).mode, 'secondary');
 });
 
-test('a cluster that is no DR secondary says so', async (t) => {
+test('a cluster that is not a DR secondary says so', async (t) => {
   const a = await startSite(t, 'a');
   for (const name of ['promote', 'disable', 'update-primary', 'generate-operation-token/attempt']) {
     const answer = await a.call(

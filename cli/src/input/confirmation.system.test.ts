@@ -70,7 +70,7 @@ test('an import that overwrites and a migration that starts over ask too', async
     assert.match((await attempt(`operator ${line}`, { typed: 'no' })).err, /Nothing has changed/);
 });
 
-test('without a person there is neither a question nor a further request', async () => {
+test('without an interactive user there is neither a prompt nor a further request', async () => {
   for (const [flag, pretence] of [
     ['', { stdin: 'no' }],
     ['', { typed: 'no', person: false }],

@@ -123,7 +123,7 @@ class Trial {
     return expected;
   }
 
-  /** Each request begins after up to so many turns of the microtask queue. */
+  /** Each request begins after up to `turnsMax` iterations of the microtask queue. */
   #ask(reader: Send, turnsMax: number): Promise<readonly number[]> {
     const paths = NAMESPACES.flatMap((namespace) => SECRETS.map((name) => `${namespace}data/${name}`));
     const read = async (path: string, token: string) => {

@@ -304,7 +304,7 @@ test('synchronous mode refuses a rotation that the seal of a secondary would hol
   await sites.settle(a.write('sys/mounts/kv', { type: 'kv' }));
 });
 
-test('a secondary that waits for its key service goes on granting the write lease', async () => {
+test('a secondary that waits for its key service keeps granting the write lease', async () => {
   const sites = new SealedSites();
   const a = await sites.add('a', { writeLease: { secondaries: 1, ttlMs: 2000, stopsReads: false } });
   const b = await sites.site('b', 'auto');

@@ -168,7 +168,7 @@ for (const how of ['seal', 'step-down'] as const) {
   });
 }
 
-test('disabling a mount aborts its jobs, and those of other mounts go on', async () => {
+test('disabling a mount aborts its jobs, and those of other mounts keep running', async () => {
   const visits: string[] = [];
   const tasks = new Map<string, Signal>();
   const { vault, env, must } = await counterVault(async ({ mount, spawn }) => {
@@ -249,7 +249,7 @@ test('idle mounts add no timers', async () => {
   await vault.close();
 });
 
-test('a step that hangs for one mount runs once, and the job goes on for the next', async () => {
+test('a step that hangs for one mount runs once, and the job continues with the next', async () => {
   const visits: string[] = [];
   const { vault, env } = await counterVault(async ({ mount, signal }) => {
     visits.push(mount.path);

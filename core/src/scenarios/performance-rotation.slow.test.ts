@@ -25,7 +25,7 @@ import { PERFORMANCE } from '../testing/sites.ts';
 
 const LOST = /A root key rotation is missing/;
 
-test('forwarded writes go on during a rotation, and the local data of a secondary gets a new key', async () => {
+test('forwarded writes continue during a rotation, and the local data of a secondary gets a new key', async () => {
   const { regions, a, b } = await Regions.joined();
   await b.write('sys/mounts/mine', { type: 'kv', local: true });
   await b.write('mine/app', { value: 'local' });

@@ -352,7 +352,7 @@ test('templates see the alias metadata of the own login, in service, batch and c
   }
 });
 
-test('on a DR secondary a batch token needs sudo where the primary requires it~a verb~a command, and a denial stops a verb', async (t) => {
+test('on a DR secondary a batch token needs sudo where the primary requires it, and a denial stops a command', async (t) => {
   const { sites, a, b } = await Sites.pair();
   t.after(() => Promise.all([a, b].map(({ vault }) => vault.close())));
   const status = async (policy: string, operation: OperationName, path: string, body: Json = {}) => {

@@ -192,7 +192,7 @@ describe('forms', () => {
     }
   });
 
-  test('PEM text is read as people paste it', async () => {
+  test('PEM text is read as users paste it', async () => {
     const key = direct.read(await direct.generate('ecdsa-p256', ASKER));
     assert.ok(key);
     const pem = direct.toPem(key.publicKey, 'spki');

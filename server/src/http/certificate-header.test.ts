@@ -103,7 +103,7 @@ test("of Envoy's elements only the last counts, whatever a client has put before
   for (const [at, [value, wanted]] of rows.entries()) assert.equal(read(value), wanted, `row ${at}`);
 });
 
-test("a certificate that stands before the proxy's own value is refused, or that value is marked", () => {
+test("a certificate that precedes the proxy's own value is refused, or that value is marked", () => {
   assert.equal(read([base64(other), base64(own)]), ADDED);
   assert.equal(read([base64(other), '']), ADDED);
   assert.equal(read(`${base64(other)}, ${base64(own)}`), ADDED);

@@ -176,7 +176,7 @@ test('no body, blanks and null are a body without fields', () => {
   }
 });
 
-test('a body that is no JSON object is refused with Vault prefix', () => {
+test('a body that is not a JSON object is refused with Vault prefix', () => {
   for (const body of ['[]', '"a"', '1', 'true', '{', '{"a":}', "{'a':1}", '{"a":1,}', 'a=1', '\ufeff[]']) {
     const [status, text] = refusal('POST', '/v1/a', { body });
     assert.equal(status, 400, body);
@@ -184,7 +184,7 @@ test('a body that is no JSON object is refused with Vault prefix', () => {
   }
 });
 
-test('a document behind a comment is no form', () => {
+test('a document after a comment is not a form', () => {
   const headers = { 'content-type': ['application/x-www-form-urlencoded'] };
   for (const body of ['// exported\n{"a":1}', '```json\n{"a":1}\n```']) {
     assert.match(refusal('POST', '/v1/a', { headers, body })[1] ?? '', /malformed at line 1, column 1$/);

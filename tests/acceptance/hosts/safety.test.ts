@@ -12,7 +12,7 @@ async function dr(site: Site, status: number, ...args: string[]): Promise<string
   return result.stdout;
 }
 
-test('the doctor names the faulty hop~good~valid, and leaves the token good for the enable', async (t) => {
+test('the doctor names the faulty hop, and leaves the token valid for the enable', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a', { storage: 'file' }), startSite(t, 'b')]);
   const ca = `ca_cert=@${a.node.tls.caFile}`;
   const wrongHop = async (...args: string[]) =>

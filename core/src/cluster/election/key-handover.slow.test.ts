@@ -72,7 +72,7 @@ test('a standby node takes over at once after a rotation and after a rekey, with
   assert.deepEqual(cluster.nodes.filter(wasSealed), []);
 });
 
-test('the active node replaces the certificate once, and forwarding goes on', async (t) => {
+test('the active node replaces the certificate once, and forwarding continues', async (t) => {
   const { active, standby, write, pass } = await setUp(t);
   const seen = new Set([active.vault.forwardedBy?.()]);
   await write(active, ROTATE);

@@ -102,7 +102,7 @@ for (const victim of ['a', 'b']) {
   });
 }
 
-test('a member that fails to start is discarded, and the node goes on alone without an unseal', async () => {
+test('a member that fails to start is discarded, and the node continues alone without an unseal', async () => {
   const raft = new RaftNodes();
   const a = await withSecret(raft);
   const machine = raft.machine('a');

@@ -67,7 +67,7 @@ for (const isAuto of [false, true]) {
     assert.deepEqual(logOf(stale, /unseal this node again/), []);
   });
 
-  test(`${seal}: a join goes on when the root key is rotated between its challenge and its answer`, async (t) => {
+  test(`${seal}: a join continues when the root key is rotated between its challenge and its response`, async (t) => {
     const { raft, a, allHave } = await setUp(t, isAuto);
     const before = keyIdOf(a);
     raft.intercept = async (request, send) => {
@@ -113,7 +113,7 @@ test('recovery keys open a stale member while the key service is down', async (t
   await allHave(keyIdOf(a));
 });
 
-test('the others go on without an unseal, at whichever call of a rotation the active node dies', async (t) => {
+test('the others continue without an unseal, at whichever call of a rotation the active node dies', async (t) => {
   const { raft, allHave } = await setUp(t);
   const outcomes = new Set<boolean>();
   for (let calls = 1, isDone = false; !isDone; calls++) {

@@ -213,7 +213,7 @@ describe('a replica', () => {
     assert.deepEqual(await waitedFor(env, adopted), [true, undefined, undefined]);
   });
 
-  it('refuses a swap that no majority holds, and goes on with the old data', async (t) => {
+  it('refuses a swap that no majority holds, and keeps the old data', async (t) => {
     const { env, a, b, c } = await threeNodes(t);
     for (const { peers } of [b, c]) peers.alterCopy = () => new Uint8Array();
     const staged = await a.ledger.stage();

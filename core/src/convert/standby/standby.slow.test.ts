@@ -534,7 +534,7 @@ const ACTIVITIES: Record<string, (source: SourceCluster) => void> = {
 };
 
 for (const [verdict, activity] of Object.entries(ACTIVITIES)) {
-  test(`a switchover waits for the source to stop, and tells of later writes: ${verdict}`, async (t) => {
+  test(`a switchover waits for the source to stop, and reports later writes: ${verdict}`, async (t) => {
     const { site, source, env, operate, stored } = await following(t, { interval: '1h' });
     source.kv.put('last', { value: 'two' });
     assert.equal((await operate('switchover')).at('data.state'), 'waiting');

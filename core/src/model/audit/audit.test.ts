@@ -681,7 +681,7 @@ test('a device that opens when it is no longer wanted is closed, and one prepare
   assert.deepEqual(made.slice(1), [{ closed: true }, { closed: false }]);
 });
 
-test('a local record that cannot be reopened is opened anew for the next line', async () => {
+test('a local record whose reopen failed is opened again for the next line', async () => {
   const { env, store } = world();
   let opened = 0;
   const broker = createAuditBroker({

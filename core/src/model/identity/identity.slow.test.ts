@@ -268,7 +268,7 @@ test('renaming a group frees its old name', async () => {
   assert.notEqual(await group('OLD'), id);
 });
 
-test('a deleted group is no parent of its members any more', async () => {
+test('a deleted group is no longer a parent of its members', async () => {
   const { store, group } = world();
   const member = await group('member');
   const id = await group('above', { memberGroupIds: [member] });
@@ -414,7 +414,7 @@ test('an external group just above the entry size is refused, since shards would
   await assert.rejects(saved, refused(413, /larger/));
 });
 
-test('a large group keeps its rows while its member groups leave no room for shards', async () => {
+test('a large group keeps its rows while its member groups leave no space for shards', async () => {
   const { store, env } = world();
   const ids = Array.from({ length: RECORD_OPS_MAX + 1 }, (_, i) => `m${i}`);
   const group = { ...newGroup(env, 'g'), memberEntityIds: ids };

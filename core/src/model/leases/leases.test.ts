@@ -70,7 +70,7 @@ test('the expiry job ends tokens with their children, cubbyholes and leases, and
   assert.deepEqual(world.rows(''), ['local/token/salt']);
 });
 
-test('a thousand tokens that end together are gone after bounded steps', async () => {
+test('a thousand tokens that expire together are deleted in bounded steps', async () => {
   const world = leaseWorld();
   for (let i = 0; i < 1000; i++) await world.create({ ttlMs: 1000 });
   world.env.clock.setNow(world.env.clock.now() + 1000);
@@ -200,7 +200,7 @@ test('a token that was renewed is not ended at its old time', async () => {
   assert.ok(await world.lookup(text));
 });
 
-test('no jump of the clock revives a token that the job has ended', async () => {
+test('no clock jump revives a token that the job has expired', async () => {
   const world = leaseWorld();
   const { text } = await world.create({ ttlMs: 1000 });
   const start = world.env.clock.now();

@@ -199,7 +199,7 @@ test('unmounting revokes leases and deletes the bytes of the mount and nothing e
   );
 });
 
-test('data of a path that is mounted again does not come back and is not lost', async () => {
+test('a remounted path neither gets its old data back nor loses its new data', async () => {
   const { store, add, remove } = await world();
   const old = await add('a', 'kv');
   await store.transact(async (tx) => tx.put(`${mountPrefix(old)}v1/x`, utf8('old')));

@@ -32,7 +32,7 @@ function refusedPolicy(text: string, message: RegExp): void {
   );
 }
 
-test('what no rule names is denied; an empty capability list denies', () => {
+test('a path without a rule is denied; an empty capability list denies', () => {
   const rules = acl('path "a" { capabilities = [] }');
   assert.equal(may(rules, 'read', 'a'), false);
   assert.equal(may(rules, 'read', 'b'), false);
@@ -40,7 +40,7 @@ test('what no rule names is denied; an empty capability list denies', () => {
   assert.deepEqual(rules.capabilities('b'), ['deny']);
 });
 
-test('a key given twice adds to its list, and the author is told', () => {
+test('a repeated key adds to its list, with a warning', () => {
   for (const text of [
     'path "a" {\n capabilities = ["read"]\n capabilities = ["update"]\n allowed_parameters = { x = ["1"] }\n allowed_parameters = { x = ["2"] }\n}',
     '{"path": {"a": {"capabilities": ["read"],\n "allowed_parameters": {"x": ["1"]},\n "capabilities": ["update"], "allowed_parameters": {"x": ["2"]}}}}',
@@ -242,7 +242,7 @@ test('wrapping TTL bounds', () => {
   refusedPolicy('path "a" { min_wrapping_ttl = "x" }', /error parsing min_wrapping_ttl/);
 });
 
-test('mistakes in a policy are refused with their place', () => {
+test('errors in a policy are refused with their position', () => {
   refusedPolicy(
     'path "a" {\n  capabilites = ["read"]\n}',
     /^failed to parse policy: path "a": invalid key "capabilites" on line 2$/,

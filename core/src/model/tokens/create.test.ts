@@ -50,7 +50,7 @@ test('a root token never expires and carries root alone', async () => {
   assert.equal(entry?.renewable, false);
 });
 
-test('only root may live for ever', async () => {
+test('only a root token may have no expiry', async () => {
   const world = tokenWorld();
   await assert.rejects(world.create({ ttlMs: 0 }), /only a root token/);
   await assert.rejects(world.create({ ttlMs: 0, policies: ['root'], type: 'batch' }), /only a root token/);

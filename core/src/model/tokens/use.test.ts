@@ -16,7 +16,7 @@ test('fifty callers at once get exactly the ten uses of a token', async () => {
   assert.equal(await world.lookup(text), undefined);
 });
 
-test('uses that are not counted never run out', async () => {
+test('a token without a use limit never runs out', async () => {
   const world = tokenWorld();
   const { entry } = await world.create({ numUses: 0 });
   const batch = await world.create({ type: 'batch' });

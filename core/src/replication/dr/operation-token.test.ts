@@ -79,7 +79,7 @@ test('the stored operation token authorises, by body or header; the body wins', 
   await world.close();
 });
 
-test('on a cluster that is no DR secondary every token is refused alike', async () => {
+test('on a cluster that is not a DR secondary every token is refused alike', async () => {
   const { world, a } = await pairInSync();
   for (const token of [undefined, 'x']) {
     await assert.rejects(

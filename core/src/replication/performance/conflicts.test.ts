@@ -16,7 +16,7 @@ const conflicts = async (site: Site) => {
     : [];
 };
 
-test('a local mount or audit device hides the shared one that collides with it, and replication goes on', async () => {
+test('a local mount or audit device hides the shared one that collides with it, and replication continues', async () => {
   const { regions, a, b, clock } = await Regions.joined();
   regions.openAuditDevice = async () => ({
     write: async () => {},

@@ -345,7 +345,7 @@ test('a copy of a damaged primary cannot take over until that entry is rewritten
   await world.close();
 });
 
-test('a forced promotion of a damaged copy warns of the damage, and the status goes on reporting it', async () => {
+test('a forced promotion of a damaged copy warns of the damage, and the status keeps reporting it', async () => {
   const { world, a, b } = await copyOfDamagedPrimary();
   await world.settle(a.halt());
   const { warnings } = await promote(b, true);

@@ -39,7 +39,7 @@ test('a performance secondary follows replicated audit devices, quotas, CORS rul
   assert.equal(opened[1]?.length, 2);
 });
 
-test('a replicated audit device that cannot be opened fails requests, and replication goes on', async () => {
+test('a replicated audit device that cannot be opened fails requests, and replication continues', async () => {
   const { regions, a, b, clock, opened, disk } = await audited();
   disk.isMounted = false;
   await a.write('sys/audit/file', DEVICE);

@@ -30,7 +30,7 @@ test('a seal waits for the write that a worker has begun, and no worker serves a
   assert.deepEqual([await one.get('x'), await two.get('x')], [2, 2]);
 });
 
-test('a worker that does not release its keys is terminated, and the seal goes on', async () => {
+test('a worker that does not release its keys is terminated, and the seal proceeds', async () => {
   const { site, one, two, clock } = await servedSite();
   await one.get('x');
   await two.get('x');

@@ -232,7 +232,7 @@ test('the workers of a node that cannot renew its lease stop before another node
   await nodes.env.clock.advance(GRANT_RENEW_MS);
   await nodes.ask(first, 'update', 'kv/x', { n: 1 });
   assert.deepEqual(await servedValue(nodes, first), { n: 1 });
-  // The writer goes on renewing grants, but no longer its lease.
+  // The writer keeps renewing grants, but no longer its lease.
   nodes.leases.cut.add(first.name);
   await nodes.until('taken over', () => second.state === 'active');
   await nodes.ask(second, 'update', 'kv/x', { n: 2 });
@@ -250,7 +250,7 @@ test('the workers of a node that cannot renew its lease stop before another node
   await nodes.close();
 });
 
-test('workers go on when a lone Raft node becomes a member', async () => {
+test('workers keep serving when a lone Raft node becomes a member', async () => {
   const nodes = new RaftNodes();
   nodes.workers = { count: 2 };
   const first = await nodes.startLone('n1');

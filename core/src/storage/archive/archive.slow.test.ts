@@ -197,7 +197,7 @@ async function exposed(
 }
 
 for (const layout of LAYOUTS)
-  test(`a damaged, missing, stray or misplaced entry ends the snapshot: no file is made that could not be restored (${layout})`, async () => {
+  test(`a damaged, missing, stray or misplaced entry fails the snapshot, so that no unrestorable file is created (${layout})`, async () => {
     const damages: readonly [Readonly<Record<string, string | undefined>>, RegExp][] = [
       [{ 'shared/a': 'rotten' }, /damaged: it differs/],
       [{ 'shared/a': undefined }, /damaged: 1 entries of the Merkle tree are missing/],
@@ -216,7 +216,7 @@ for (const layout of LAYOUTS)
   });
 
 for (const [from, to] of LAYOUT_PAIRS)
-  test(`commits go on while a page is read, and the snapshot is exact whichever value the page has (${from} to ${to})`, async () => {
+  test(`commits continue while a page is read, and the snapshot is exact whichever value the page has (${from} to ${to})`, async () => {
     let writes = 0;
     const write = async () => {
       for (const end = writes + 20; writes < end; writes++)

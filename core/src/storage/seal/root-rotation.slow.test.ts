@@ -283,7 +283,7 @@ test('a migration from strict recovery keys that a standby node approved before 
   assert.ok(await site.serves());
 });
 
-test('batch tokens outlast a rotation unless it revokes them, which holds for good', async () => {
+test('batch tokens outlast a rotation unless it revokes them, which is permanent', async () => {
   const { site, restart } = await setUp('shamir');
   const create = async () =>
     Object((await site.write('auth/token/create', { type: 'batch', policies: ['kept'] })).json['auth'])

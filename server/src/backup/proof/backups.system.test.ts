@@ -34,7 +34,7 @@ test('a restore reaches every second across incremental and full backups, with t
   }
 });
 
-test('a new server restores when every cluster is gone, opens with the old keys and goes on backing up', async (t) => {
+test('a new server restores when every cluster is gone, opens with the old keys and resumes its backups', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure({ retain: 1 });
@@ -134,7 +134,7 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
   for (const name of ['removed', 'deleted']) await assert.rejects(read(name), /404/);
 });
 
-test('a restore to before the retained WAL~the set~the stranded set keeps the values that it replaces, and says that the set is incomplete', async (t) => {
+test('a restore to before the retained WAL keeps the values that it replaces, and says that the stranded set is incomplete', async (t) => {
   const world = sites(t);
   const a = await world.start('a');
   await a.configure();

@@ -118,7 +118,7 @@ test('no password is sent empty, in clear after a failed StartTLS, on a new conn
   assert.deepEqual([received.length, sockets.length], [2, 1]);
 });
 
-test('a paged search goes on after an empty page, and a partial result is a failure', async (t) => {
+test('a paged search continues after an empty page, and a partial result is a failure', async (t) => {
   const { session } = await serve(
     t,
     message(1, result(0x65), page('more')),

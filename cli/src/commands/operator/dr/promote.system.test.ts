@@ -203,7 +203,7 @@ test("the host's failed checks are reported before a key is requested, and stop 
   assert.match(refused.text, /Error promoting: no device/);
 });
 
-test('a cluster without replication says at once that it is no secondary', async () => {
+test('a cluster without replication says at once that it is not a secondary', async () => {
   await using server = await secondary();
   server.answer(`GET ${STATUS}`, { status: 200, body: '{"data":{"mode":"disabled"}}' });
   const { code, text } = await promote(server, { typed: 'share-1' });

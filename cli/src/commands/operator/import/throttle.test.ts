@@ -18,7 +18,7 @@ test('a rate spaces the requests', async () => {
   assert.deepEqual(pauses, [250, 250]);
 });
 
-test('requests that are refused together follow Retry-After once, and go on at half the rate', async () => {
+test('requests that are refused together follow Retry-After once, and continue at half the rate', async () => {
   const { throttle, pauses } = throttled();
   for (let served = 0; served < 20; served++) throttle.served();
   const rounds = await Promise.all([throttle.acquire(), throttle.acquire()]);

@@ -35,7 +35,7 @@ test("valid ids give a token with the role's settings and the secret id's metada
   );
 });
 
-test('ids that people paste with line ends, spaces or quotes mean the same as clean ones', async () => {
+test('ids pasted with line ends, spaces or quotes mean the same as clean ones', async () => {
   const { credentials, login, write } = await approleWorld();
   const { login: clean } = await credentials('app');
   for (const around of ['\n', '\r\n', ' ', '"']) {

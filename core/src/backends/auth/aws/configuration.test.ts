@@ -51,7 +51,7 @@ test('a role is written while AWS is down, unless a principal has to be resolved
   assertRefused(await write('role/web', IAM), /unable to resolve ARN/, 500);
 });
 
-test('a configuration changes in parts, hides its secret and refuses what cannot work', async () => {
+test('a configuration is updated in parts, hides its secret and refuses invalid values', async () => {
   const { write, read, must } = await awsWorld();
   await must('config/client', { allowed_sts_header_values: 'x-one,X-TWO' });
   const { data } = await read('config/client');

@@ -147,7 +147,7 @@ test('the configuration chooses the endpoint, and a client at most its region', 
   );
 });
 
-test('only an answer that is one whole GetCallerIdentityResponse counts', async () => {
+test('only a response that is one complete GetCallerIdentityResponse is accepted', async () => {
   const { login, sts } = await webWorld();
   const arn = `arn:aws:sts::${ACCOUNT_ID}:assumed-role/web/s`;
   const xml = identityXml(arn, 'AROAWEB:s');

@@ -181,7 +181,7 @@ test("behind commas, a client may send its chain, its role's CAs, and the issuer
   assert.equal((await login([web, middle, root, next])).status, 200);
 });
 
-test('a connection without TLS logs nobody in', async () => {
+test('a connection without TLS cannot log in', async () => {
   const { ask } = await certWorld();
   const { status, errors } = await ask('update', `${PATH}/login`, { token: '' });
   assert.deepEqual([status, errors], [400, ['tls connection required']]);
@@ -314,7 +314,7 @@ test('a published CRL is fetched again when it is out of date, and the old one r
   assert.equal((await write('crls/b', { url: 'http://crl.example/b' })).status, 400);
 });
 
-test('a CRL with~taken~accepted half a million certificates is taken, and shown in part', async () => {
+test('a CRL with half a million certificates is accepted, and shown in part', async () => {
   const { ask, write, login, outside } = await certWorld();
   const der = longRevocationList(500_000);
   outside.set('crl.example', async ({ replyBytesMax = 0 }) => {

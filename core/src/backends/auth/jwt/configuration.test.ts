@@ -109,7 +109,7 @@ test('keys may be pasted without line ends, and several in one text', async () =
   }
 });
 
-test('a role that lets everybody in, or nobody, is refused with the reason', async () => {
+test('a role that admits everybody, or nobody, is refused with the reason', async () => {
   const { write, ask } = await jwtWorld();
   const role = { role_type: 'jwt', user_claim: 'sub' };
   for (const [given, text] of [

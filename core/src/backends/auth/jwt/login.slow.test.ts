@@ -38,7 +38,7 @@ test('a signed token gives what the role says, with its claims as metadata and g
   assert.deepEqual([data['display_name'], data['path']], ['jwt-ann', 'auth/jwt/login']);
 });
 
-test('tokens that people paste with line ends, spaces or quotes mean the same as clean ones', async () => {
+test('tokens pasted with line ends, spaces or quotes mean the same as clean ones', async () => {
   const { login, good } = await withStaticKey();
   const jwt = await good();
   for (const pasted of [` ${jwt}\n`, `"${jwt}"`, `${jwt.slice(0, 40)}\r\n${jwt.slice(40)}`]) {
@@ -78,7 +78,7 @@ test('a login with missing input is told what is missing', async () => {
   assert.deepEqual((await login({ jwt: 'x' })).errors, ['could not load configuration']);
 });
 
-test('every algorithm with public keys works, and none without', async () => {
+test('every asymmetric algorithm works, and no other', async () => {
   const { login, write, env } = await withStaticKey();
   const claims = claimsAt(env.clock.now());
   for (const algorithm of ['RS256', 'PS384', 'ES256', 'ES512', 'EdDSA'] satisfies Algorithm[]) {
@@ -206,7 +206,7 @@ test('a login joins the external groups that the token names, and leaves them by
   assert.deepEqual(await policies('other,crew'), ['ops'], 'this issuer writes a list as one text');
 });
 
-test('addresses are bound by the role, and a token is renewed by the role as it is now', async () => {
+test('the role binds CIDRs, and renewal uses the current role', async () => {
   const { login, good, write, ask } = await withStaticKey({
     token_bound_cidrs: '192.0.2.0/24',
     token_ttl: '1h',

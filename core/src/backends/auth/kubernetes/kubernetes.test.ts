@@ -292,7 +292,7 @@ test('an address with a port binds login and token to that address, and is read 
   }
 });
 
-test('addresses are bound by the role, and a token is renewed by the role as it is now', async () => {
+test('the role binds CIDRs, and renewal uses the current role', async () => {
   const { login, tokenOf, ask, write } = await kubernetesWorld(
     {},
     { bound_cidrs: '192.0.2.0/24', ttl: '1h' },

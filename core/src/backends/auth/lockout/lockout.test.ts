@@ -87,7 +87,7 @@ test('guessing writes nothing but one entry for each user that exists', async ()
   assert.equal(await login('right'), 403);
 });
 
-test('of many guesses at once five are answered', async () => {
+test('only five of many concurrent guesses are evaluated', async () => {
   const { login } = await world();
   const guesses = await Promise.all(Array.from({ length: 40 }, () => login('wrong')));
   assert.equal(guesses.filter((status) => status === 400).length, 5);

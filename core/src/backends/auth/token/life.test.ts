@@ -63,7 +63,7 @@ test('the root token of init shows no lease', async () => {
   );
 });
 
-test('unknown tokens and accessors: status and text of each', async () => {
+test('status and error text for unknown tokens and accessors', async () => {
   const world = await tokenEndpoints();
   const rows: [path: string, body: Record<string, string>, status: number, text: string][] = [
     ['lookup', { token: 'hvs.none' }, 403, 'bad token'],

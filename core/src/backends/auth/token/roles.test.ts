@@ -128,7 +128,7 @@ test('a role decides about parent, renewal, uses, path, type and times', async (
   );
 });
 
-test('two periods or two maxima: the lesser, with a warning', async () => {
+test('of two periods or two maximum TTLs the lesser applies, with a warning', async () => {
   const world = await tokenEndpoints();
   await world.call('roles/app', { allowed_policies: 'a', token_period: '2h', token_explicit_max_ttl: '9h' });
   const { auth, warnings } = await world.call('create/app', { period: '3h', explicit_max_ttl: '8h' });
@@ -240,7 +240,7 @@ test("renewal applies the role's current maximum, within the one requested at cr
   assert.equal(await left('0', undefined, '3h'), 3 * 3600);
 });
 
-test('which policies a role lets through', () => {
+test('the policies that a role allows', () => {
   type Lists = Partial<typeof NEW_ROLE>;
   const rows: [role: Lists, asked: string[], result: string[] | RegExp][] = [
     [{ allowedPolicies: ['a', 'b'] }, [], ['a', 'b', 'default']],

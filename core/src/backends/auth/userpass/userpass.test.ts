@@ -246,7 +246,7 @@ test('users are listed and deleted', async () => {
   await assert.rejects(login('bob', 'x'), refused(400, 'invalid username or password'));
 });
 
-test('a write asks for create while the user does not exist', async () => {
+test('a write requires the create capability while the user does not exist', async () => {
   const { write, store, env } = world();
   const exists = () => {
     const { exists: check } = userRoute;

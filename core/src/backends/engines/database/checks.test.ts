@@ -133,7 +133,7 @@ test('a name that no role or connection can have is not found', async () => {
   }
 });
 
-test('a busy database is tried again, and is no mistake of the configuration', async () => {
+test('a busy database is retried, and is not reported as a configuration error', async () => {
   const { env, server, read, refusal } = await databaseWorld();
   server.busyFor = 2;
   assert.ok(server.letsIn(await waitedFor(env, read('creds/reader'))));

@@ -133,7 +133,7 @@ test('a user whose lease is put back and renewed outlasts the lease that the sea
   assert.equal(server.users.size, 2);
 });
 
-test('a search that runs out of time goes on where it stopped', async () => {
+test('a search that runs out of time resumes where it stopped', async () => {
   const { disk, read, promote } = await databaseWorld();
   const copy = disk.clone();
   await Promise.all(Array.from({ length: 130 }, () => read('creds/reader')));

@@ -52,7 +52,7 @@ test('tokens find their entity through several merges, and no further than it li
   for (const id of [ann, bob, cay]) assert.equal(await store.read((tx) => entityOfToken(tx, id)), undefined);
 });
 
-test('two aliases on one auth method: the answer names them, and the request says which one stays', async () => {
+test('two aliases on one auth method: the response names them, and the request says which one stays', async () => {
   const { write, read, alias, ann, bob } = await twoPeople();
   const [anns, bobs] = [await alias('ann', 'up_1', ann), await alias('bob', 'up_1', bob)];
   const plain = { to_entity_id: ann, from_entity_ids: [bob] };

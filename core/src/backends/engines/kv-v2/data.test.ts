@@ -21,7 +21,7 @@ function get(world: Mounted, path: string, version?: number): Promise<Outcome> {
   );
 }
 
-test('a write answers with the metadata of the new version, a read with the data too', async () => {
+test('a write returns the metadata of the new version, and a read also returns the data', async () => {
   const world = await mountedFixture();
   const metadata = {
     created_time: NOW,
@@ -335,7 +335,7 @@ test('a version counts as deleted from the moment its time has come', async () =
   assert.equal((await get(world, 'app')).status, 404);
 });
 
-test('a patch merges as RFC 7396 says and makes a new version', async () => {
+test('a patch merges as RFC 7396 says and creates a new version', async () => {
   // The examples of appendix A whose documents are objects.
   const cases: [string, string, string][] = [
     ['{"a":"b"}', '{"a":"c"}', '{"a":"c"}'],
@@ -364,7 +364,7 @@ test('a patch merges as RFC 7396 says and makes a new version', async () => {
   }
 });
 
-test('a patch honours check-and-set and finds nothing where nothing is', async () => {
+test('a patch honours check-and-set, and fails for a missing secret', async () => {
   const world = await mountedFixture();
   const patch = (body: object) => world.ask('patch', 'secret/data/app', { body: { ...body } });
   assert.deepEqual(await patch({ data: { a: 1 } }), { status: 404, errors: [] });
@@ -537,7 +537,7 @@ test('paths of version 1 and roots without a name answer 404 with a hint', async
   assert.deepEqual(await world.ask('read', 'secret/data/'), { status: 404, errors: [] });
 });
 
-test('a write asks for create where nothing is and for update where something is', async () => {
+test('a write requires create for a new secret and update for an existing one', async () => {
   const world = await mountedFixture();
   for (const path of ['secret/data/app', 'secret/metadata/app', 'kv/app']) {
     assert.equal(await world.asksFor(path), 'create', path);

@@ -292,7 +292,7 @@ test('a partial wildcard is an alternative name', async () => {
   );
 });
 
-test('a role warns of a country that is no ISO code', async () => {
+test('a role warns of a country that is not an ISO code', async () => {
   const { ask } = await pkiWorld();
   const answer = await ask('update', 'roles/abroad', { body: { country: 'DE,Germany' } });
   assert.deepEqual(JSON.stringify(answer).match(/have: \w+/g), ['have: Germany']);

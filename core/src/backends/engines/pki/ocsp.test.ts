@@ -14,7 +14,7 @@ const SHA1 = element(SEQUENCE, element(0x06, Uint8Array.of(0x2b, 0x0e, 0x03, 0x0
 test('an OCSP request reads no more with other issuers, and follows their changes', async () => {
   const { vault, env, call } = await stage();
   await call('update', 'sys/mounts/pki', { type: 'pki' });
-  /** Generates a root, and gives a function that asks for a certificate of it and answers with the HTTP status. */
+  /** Generates a root, and returns a function that queries one of its certificates and returns the HTTP status. */
   const root = async (name: string) => {
     const body = { common_name: name, issuer_name: name, key_type: 'ec', ttl: '1h' };
     const { json } = await call('update', 'pki/root/generate/internal', body);

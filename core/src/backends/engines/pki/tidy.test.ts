@@ -38,7 +38,7 @@ test('tidy removes what expired before its safety buffer, and nothing else', asy
   );
 });
 
-test('the next active node goes on with a run, until it is cancelled', async () => {
+test('the next active node resumes a run, until it is cancelled', async () => {
   const world = await pkiWorld();
   await world.issue();
   await world.write('tidy', { ...ALL, pause_duration: '1h' });

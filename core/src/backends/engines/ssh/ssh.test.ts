@@ -12,7 +12,7 @@ async function authority() {
   return { ...world, line };
 }
 
-test('a public key is read as people save and paste it, and refused when it is cut', async () => {
+test('a public key is accepted as users save and paste it, and refused when truncated', async () => {
   const { line, refusal } = await authority();
   const digits = line.trim().split(' ')[1] ?? '';
   const putty = `---- BEGIN SSH2 PUBLIC KEY ----\r\nComment: "mine"\r\n${digits.slice(0, 64)}\r\n${digits.slice(64)}\r\n---- END SSH2 PUBLIC KEY ----`;

@@ -40,7 +40,7 @@ test('a code is valid once, in any spelling, and within the skew', async () => {
   assert.deepEqual(await write('code/loose', { code }), { valid: false });
 });
 
-test('the address of a generated key makes the same key, whatever its names hold', async () => {
+test('the URL of a generated key recreates the same key, whatever its names contain', async () => {
   const { write, read } = await engineWorld('totp');
   const { url } = await write('keys/a@b.c', {
     generate: true,

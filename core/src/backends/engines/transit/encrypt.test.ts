@@ -18,7 +18,7 @@ test('every cipher gives back what it encrypted, an empty text too', async () =>
   }
 });
 
-test('a text with spaces is no base64, so it is refused instead of changed', async () => {
+test('a string with spaces is not base64, so it is refused instead of changed', async () => {
   const { write, refusal } = await transitWorld();
   await write('keys/k');
   const card = '4111 1111 1111 1111';
@@ -33,7 +33,7 @@ test('a text with spaces is no base64, so it is refused instead of changed', asy
   }
 });
 
-test('the same text never looks the same, unless the key is convergent', async () => {
+test('the same plaintext never gives the same ciphertext, unless the key is convergent', async () => {
   const { write, refusal } = await transitWorld();
   const encrypt = async (name: string, context: string, text = 'x') =>
     (await write(`encrypt/${name}`, { plaintext: base64(text), context: base64(context) }))['ciphertext'];
@@ -240,7 +240,7 @@ test('requests that create the same key at the same time all encrypt with the on
   }
 });
 
-test('encrypting with a key that is there writes nothing', async () => {
+test('encrypting with an existing key writes nothing', async () => {
   const { store, write } = await transitWorld();
   await write('keys/k');
   const before = store.dump();

@@ -90,7 +90,7 @@ test('a key moves to another mount without being seen', async () => {
   assert.deepEqual(await there.write('decrypt/k', { ciphertext }), { plaintext: base64('x') });
 });
 
-test('what is no key for this mount is refused, and leaves nothing', async () => {
+test('input that is not a key for this mount is refused, and stores nothing', async () => {
   const { ask, read, write, refusal } = await transitWorld();
   const { public_key: wrappingKey } = await read('wrapping_key');
   await write('keys/made');

@@ -90,7 +90,7 @@ test('impossible keys are refused in Vault’s words', async () => {
   }
 });
 
-test('a key is deleted when that is allowed, and one of the same name begins anew', async () => {
+test('a key is deleted when that is allowed, and one of the same name starts fresh', async () => {
   const { ask, store, read, write, refusal } = await transitWorld();
   const empty = store.dump();
   await write('keys/k');
@@ -109,7 +109,7 @@ test('a key is deleted when that is allowed, and one of the same name begins ane
   assert.equal((await read('keys/k'))['deletion_allowed'], false);
 });
 
-test('settings keep to the versions that there are', async () => {
+test('version settings must stay within the existing versions', async () => {
   const { write, refusal } = await transitWorld();
   await write('keys/k');
   await write('keys/k/rotate');
@@ -129,7 +129,7 @@ test('settings keep to the versions that there are', async () => {
   assert.deepEqual([kept['exportable'], kept['allow_plaintext_backup']], [true, true]);
 });
 
-test('trimming deletes old versions for good', async () => {
+test('trimming permanently deletes old versions', async () => {
   const { store, write, refusal } = await transitWorld();
   await write('keys/k');
   const { ciphertext } = await write('encrypt/k', { plaintext: '' });

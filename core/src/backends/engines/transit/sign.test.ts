@@ -102,7 +102,7 @@ test('what cannot be signed or verified is refused in Vault’s words', async ()
   }
 });
 
-test('HMACs come from keys of every type, and a batch tells of each item', async () => {
+test('HMACs come from keys of every type, and a batch has a result for each item', async () => {
   const { write, refusal } = await transitWorld();
   await write('keys/a');
   await write('keys/h', { type: 'hmac', key_size: 32 });

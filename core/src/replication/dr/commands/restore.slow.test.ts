@@ -142,7 +142,7 @@ test('a copy that is restored at another address does not serve beside the livin
   await world.close();
 });
 
-test('a copy on its own leaves the set by force, and the living primary goes on', async () => {
+test('a standalone copy leaves the replication set by force, and the running primary keeps serving', async () => {
   const { world, a } = await pairInSync();
   const c = await world.cluster('c');
   await restore(c, await snapshotOf(a), true);

@@ -18,7 +18,7 @@ async function onProbation(stopReads: boolean) {
   return { ...pair, levels };
 }
 
-test('the wait for one ttl is no error, and advises no suspension', async () => {
+test('the wait for one ttl is not an error, and advises no suspension', async () => {
   for (const stopReads of [true, false]) {
     const { sites, a, pass, write, levels } = await onProbation(stopReads);
     assert.deepEqual((await sites.settle(put(a))).at('errors'), [SAFETY_TEXT.probation]);

@@ -16,7 +16,7 @@ const field = async (site: Site, path: string) => (await performanceStatus(site)
 const fenced = (regions: Regions, site: Site) =>
   regions.until(`${site.name} is fenced`, async () => Boolean(await field(site, 'fenced')));
 
-test('a promotion fences the running primary, which tells its secondaries and goes on with local work', async () => {
+test('a promotion fences the running primary, which notifies its secondaries and continues its local work', async () => {
   const { regions, a, b } = await Regions.joined();
   const c = await regions.add('c');
   await regions.join(a, c);

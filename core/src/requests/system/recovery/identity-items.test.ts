@@ -111,7 +111,7 @@ for (const whole of ['items', 'namespace']) {
   });
 }
 
-test('a merged entity is not reported as recovered~heir~successor, and gets no MFA secret back that its heir has destroyed', async () => {
+test('recovering a merged entity is not a success, and restores no MFA secret that its successor has destroyed', async () => {
   const { world, a, ann, entity, mfa, secret, past } = await people('team/');
   const heir = (await a.write('team/identity/entity', { name: 'heir' })).text('data.id');
   await a.write('team/identity/entity/merge', { from_entity_ids: [ann], to_entity_id: heir });

@@ -58,7 +58,7 @@ it('a secondary yields while it applies a backlog', async () => {
   assert.deepEqual(ledger.head(), source.head());
 });
 
-it('a primary yields~record~WAL entry while it commits a large record', async () => {
+it('a primary yields while it commits a large WAL entry', async () => {
   const { ledger, assertShortTurns } = await counted();
   await write(ledger, Object.fromEntries(Array.from({ length: 4000 }, (_, i) => [`shared/${i}`, 'x'])));
   assertShortTurns();
@@ -81,7 +81,7 @@ const REPAIRS: Readonly<Record<string, (staged: Ledger) => Promise<void>>> = {
 };
 
 for (const [name, repair] of Object.entries(REPAIRS)) {
-  it(`a secondary yields~mended~repaired while it is mended with ${name}`, async () => {
+  it(`a secondary yields while it is repaired with ${name}`, async () => {
     const { ledger, assertShortTurns } = await counted();
     const staged = await ledger.stage();
     await staged.beginRepair();

@@ -4,7 +4,7 @@ import { LogTail } from './log-tail.ts';
 
 const record = (index: number) => ({ index, hash: '', bytes: new Uint8Array(100) });
 
-it('gives records from an index on, up to a number of bytes and at least one', () => {
+it('returns WAL entries from an index on, up to a number of bytes and at least one', () => {
   const tail = new LogTail(1000);
   for (let index = 5; index <= 9; index++) tail.push(record(index));
   const indexes = (from: number, bytesMax: number) => tail.from(from, bytesMax)?.map(({ index }) => index);
@@ -25,7 +25,7 @@ it('keeps the newest within its bytes', () => {
   );
 });
 
-it('a record larger than everything leaves the tail empty, not wrong', () => {
+it('a WAL entry larger than the whole buffer leaves the tail empty, not wrong', () => {
   const tail = new LogTail(50);
   tail.push(record(1));
   assert.equal(tail.from(1, 1000), undefined);

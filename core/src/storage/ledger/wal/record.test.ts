@@ -50,7 +50,7 @@ it('decodes what it encoded: empty values, no ops, large numbers, any key', () =
   for (const record of records) assert.deepEqual(decodeRecord(encodeRecord(record)), record);
 });
 
-it('refuses a record that is cut short, at every length', () => {
+it('refuses a truncated WAL entry, at every length', () => {
   const bytes = encodeRecord(EXAMPLE);
   for (let length = 0; length < bytes.length; length++) {
     assert.throws(() => decodeRecord(bytes.slice(0, length)), Fault, `${length} bytes`);
@@ -70,7 +70,7 @@ it('refuses bytes after the end, unknown versions and unknown flags: it halts an
   assert.throws(() => decodeRecord(flags), /unknown flags 4/);
 });
 
-it('refuses lengths that reach beyond the record, without allocating them', () => {
+it('refuses lengths that reach beyond the WAL entry, without allocating them', () => {
   const bytes = encodeRecord({ ...EXAMPLE, ops: [{ key: 'shared/a', value: utf8('hi'), was: undefined }] });
   new DataView(bytes.buffer).setUint32(bytes.length - 6, 0xffffffff);
   assert.throws(() => decodeRecord(bytes), Fault);

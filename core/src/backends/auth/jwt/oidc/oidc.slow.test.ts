@@ -37,7 +37,7 @@ async function withBrowser(config: object = {}, role: object = {}) {
   return { ...world, begin, end, logIn };
 }
 
-test('a person logs in at the issuer, and its claims and user info make the token', async () => {
+test('a user logs in at the issuer, and the token is built from their claims and user info', async () => {
   const { logIn } = await withBrowser(
     {},
     { token_policies: 'one', claim_mappings: { team: 'team', mail: 'mail' } },

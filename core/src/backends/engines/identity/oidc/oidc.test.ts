@@ -274,7 +274,7 @@ test('discovery names the issuer: the address that was set, else that of the clu
   }
 });
 
-test('a node that takes over goes on with the issuer that services know, until another is set', async () => {
+test('a node that takes over keeps the issuer that services know, until another is set', async () => {
   const { ann, call, key, role } = await world();
   const here = { node: 'a', apiAddress: 'https://a.test' };
   const there = { node: 'b', apiAddress: 'https://b.test' };

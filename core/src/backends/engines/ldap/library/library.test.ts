@@ -87,7 +87,7 @@ test('an account stays checked out until its password has changed, also when its
   assert.partialDeepStrictEqual(await read(`${SET}/status`), { svc1: { available: true } });
 });
 
-test('a check-out that a failover lost ends, and a known one goes on', async () => {
+test('a check-out that a failover lost ends, and a known one continues', async () => {
   const { checkOut, directory, disk, promote } = await world();
   const known = await checkOut();
   const copy = disk.clone();

@@ -14,7 +14,7 @@ import { Regions } from '../../../../../testing/regions.ts';
 import { type Node, SeveralNodes } from '../../../../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../../../../testing/sites.ts';
 
-test('a failover that loses the exchange of a code does not revive it; issuer, tokens and a lost client go on', async () => {
+test('a failover that loses the exchange of a code does not revive it; issuer, tokens and a lost client keep working', async () => {
   const { sites, a, b } = await Sites.pair();
   const [before, after] = [new Flow(sites, a), new Flow(sites, b)];
   await prepare(a);
