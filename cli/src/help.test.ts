@@ -4,7 +4,7 @@ import { childrenOf, commandNames, load, topLevel } from './commands/registry.ts
 import { commandHelp, rootHelp } from './help.ts';
 import { SECTIONS } from './help-sections.ts';
 
-/** As a program reads them: the indented lines below Vault's headings. */
+/** Returns the command names as a program would parse them: the indented lines below Vault's headings. */
 function namesIn(help: string): readonly string[] {
   const lists = help.match(/^(?:Sub|Common |Other )commands:\n(?:(?: .*)?\n)*/gm) ?? [];
   return lists.join('').match(/(?<=^ {4})[a-z-]+(?= {2})/gm) ?? [];

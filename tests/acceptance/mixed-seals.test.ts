@@ -11,7 +11,7 @@ import { follow, get, operationToken, put, type Site, startSite, staticSeal, tra
 
 const DR = 'sys/replication/dr';
 
-/** Nobody submits a key. */
+/** Restarts the site without submitting a key. */
 async function restartUnattended(site: Site): Promise<void> {
   await site.node.stop('SIGKILL');
   await site.node.start();

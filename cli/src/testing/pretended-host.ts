@@ -20,7 +20,7 @@ export type Pretence = {
   /** Who runs the command at a terminal; a person by default. */
   readonly caller?: Caller;
   readonly hasScreen?: boolean;
-  /** What the browser does with an address. Without it there is none. */
+  /** Called when the command opens a URL. If absent, the host has no browser. */
   readonly browser?: (address: string) => void;
 };
 

@@ -196,7 +196,7 @@ function policyOf(caller: Caller, path: string, operation: OperationName): strin
   }
 }
 
-/** What a token with nothing but the policy `default` reaches. */
+/** The operations that a token with only the `default` policy reaches. */
 const BY_DEFAULT: readonly string[] = [
   'delete cubbyhole/x1',
   'list cubbyhole/x1',
@@ -343,7 +343,7 @@ test('an undeclared operation reaches no handler, and only authorized callers ar
   }
 });
 
-/** By access: `operation path`, and the states when there are others than `active`. */
+/** Lists the operations with these kinds of access as `operation path`, with their states if any is not `active`. */
 function listed(...accesses: readonly string[]): readonly string[] {
   return [...declaredOperations()]
     .map(([endpoint, operation]) => [endpoint, operation, endpoint.operations[operation]] as const)

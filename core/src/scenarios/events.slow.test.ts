@@ -34,7 +34,7 @@ function at(sites: Sites, site: Site) {
   };
 }
 
-/** Each namespace has `kv/`. */
+/** Creates a site with these namespaces, each with `kv/`. */
 async function setUp(...namespaces: string[]) {
   const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2', old: 'kv' });
   for (const path of namespaces) {
@@ -58,7 +58,7 @@ async function logIn(site: Site) {
   return { token: login.text('auth.client_token'), entity: login.text('auth.entity_id') };
 }
 
-/** Gives the events that it must cause. */
+/** Runs every operation, and returns the events that they must cause. */
 async function everyOperation(site: Site): Promise<string[]> {
   await site.write('kv/config', { max_versions: 5 });
   await site.write('kv/data/x', SECRET);

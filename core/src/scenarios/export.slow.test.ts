@@ -64,7 +64,7 @@ async function pair(t: TestContext) {
     await sites.until('the data is read', async () => (await status()).state !== 'exporting');
     return nonce;
   }
-  /** As the edge does when it sends the snapshot. */
+  /** Reads the export's snapshot, as the edge does when it sends it. */
   async function download(nonce: string): Promise<void> {
     const request = testRequest({
       operation: 'read',

@@ -83,7 +83,7 @@ const FAILOVER_WRITES = [
   ...below('sys/storage/raft', 'configuration autopilot/state'),
 ];
 
-/** Those that it allows the full token besides. */
+/** The additional writes that it allows the full token. */
 const RUNBOOK_WRITES = [
   ...below(
     DR,

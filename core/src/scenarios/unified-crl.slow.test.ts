@@ -35,7 +35,7 @@ async function certificateAt(site: Site, name: string) {
   return readCertificate(new Uint8Array(raw)) ?? assert.fail();
 }
 
-/** What the responder at `path` of `site` says of a certificate that `origin` has. */
+/** Returns the status that the responder at `path` of `site` gives for a certificate of `origin`. */
 async function ocsp(site: Site, path: string, origin: Site, serial: string): Promise<string> {
   const { env } = site.vault.core;
   const subject = {

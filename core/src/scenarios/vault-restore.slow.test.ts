@@ -49,7 +49,7 @@ class Cluster extends SeveralNodes {
     return this.send(this.first, 'update', `sys/storage/raft/${path}`, {}, this.token, { upload, query });
   }
 
-  /** Gives the last answer. */
+  /** Submits key shares, and returns the last response. */
   async submit(
     node: Node,
     shares: readonly Bytes[],

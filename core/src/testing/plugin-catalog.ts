@@ -15,7 +15,7 @@ async function setup(host: PluginHost, { config }: BackendSetup) {
   return { handle: async () => ({ response: { data: { version: config['plugin_version'] } } }) };
 }
 
-/** Each site has its own directory. */
+/** Creates a site with its own plugin directory. */
 export async function pluginSite(name = 'a', world = new RecoveryWorld()) {
   const plugins = new MemoryPlugins();
   const unused = async () => assert.fail('no connection uses it');

@@ -51,7 +51,7 @@ type Consensus = {
   readonly members: MemoryMembers;
   readonly leases: MemoryLeases;
   readonly raft: MemoryRaft;
-  /** In a cluster of 0.2.0. */
+  /** The node's rows, in a cluster of 0.2.0. */
   rows?: { readonly disk: MemoryDisk; isRaised: boolean };
 };
 
@@ -77,7 +77,7 @@ export class Machine {
   onCopyCall: () => void | Promise<void> = () => undefined;
   /** Runs after each durable change. */
   onStep: (step: string) => void | Promise<void> = () => undefined;
-  /** What its member reads of the rows of 0.2.0. */
+  /** Lets a test alter the rows of 0.2.0 that its member reads. */
   scanned: (page: readonly Entry[]) => readonly Entry[] = (page) => page;
   /** Tells its running member that it was removed. */
   remove: () => void = () => undefined;
@@ -92,7 +92,7 @@ export type RaftNodesOptions = {
 export const addressOf = (name: string): string => `https://${name}.test:8200`;
 
 export class RaftNodes extends SeveralNodes {
-  /** What any `auto_join` finds. */
+  /** The addresses that any `auto_join` finds. */
   discovered: readonly string[] = [];
   /** Intercepts the requests of a joining node to the cluster. */
   intercept: (request: ApiRequest, send: (request: ApiRequest) => Promise<ApiReply>) => Promise<ApiReply> = (

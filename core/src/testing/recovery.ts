@@ -31,7 +31,7 @@ export class RecoveryWorld extends Regions {
     }),
   };
 
-  /** With one site, which has the engines and auth methods of `mounts`, by path. */
+  /** Creates the fixture with one site, which has the engines and auth methods of `mounts`, by path. */
   static async with(mounts: Readonly<Record<string, string>>, world = new RecoveryWorld()) {
     const a = await world.add('a');
     for (const [path, type] of Object.entries(mounts))
@@ -116,13 +116,13 @@ export class Loaded {
     return { ...done, dry };
   }
 
-  /** As `vault recover` does it. */
+  /** Recovers one API path, as `vault recover` does. */
   atPath(path: string, source = ''): Promise<Answer> {
     const headers = { 'x-vault-recover-snapshot-id': this.id, 'x-vault-recover-source-path': source };
     return this.#must(this.#site.send('update', this.#namespace + path, {}, this.#token, undefined, headers));
   }
 
-  /** With `read_snapshot_id`, perhaps through another site. */
+  /** Reads with `read_snapshot_id`, optionally through another site. */
   async read(path: string, site = this.#site): Promise<{ readonly status: number; readonly data?: Json }> {
     const request = testRequest({
       operation: 'read',

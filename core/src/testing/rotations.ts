@@ -7,7 +7,7 @@ export const rotate = (sites: Sites, site: Site): Promise<Answer> =>
 /** Returns the ID of the site's root key. */
 export const rootKeyOf = (site: Site): string => site.vault.core.barrier.rootKeyInfo().id;
 
-/** What readiness says of the root key; '' if nothing. */
+/** Returns the readiness message about the root key, or '' if there is none. */
 export async function rootKeyCheck(site: Site, kind = DR): Promise<string> {
   const rows = (await site.read(`${kind}/verdict`)).rows('data.checks', 'subject', 'reason');
   return rows.filter((row) => row.startsWith('sys/rotate/root')).join();

@@ -29,7 +29,7 @@ export function sitesWithWorkers<S extends Sites>(sites: S, options: Partial<Wor
   return sites;
 }
 
-/** It has `kv/` (version 2). */
+/** Creates a site with request workers and `kv/` (version 2). */
 export async function servedSite(options: Partial<WorkersOptions> = {}) {
   const sites = sitesWithWorkers(new Sites(), options);
   const audit = new AuditFiles();

@@ -131,7 +131,7 @@ export class SeveralNodes {
   disk: MemoryDisk = new MemoryDisk();
   keys: readonly string[] = [];
   token = '';
-  /** For the nodes that start from now on. */
+  /** The request worker options for nodes that start from now on. */
   workers: WorkersOptions | undefined;
   backupEdge: BackupEdge | undefined;
   witness: WitnessStore | undefined;

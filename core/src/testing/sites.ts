@@ -61,7 +61,7 @@ export class Sites extends World {
   readonly #sites = new Map<string, Site>();
   outside: Outside = this.accounts;
   openAuditDevice: OpenDevice = () => Promise.reject(new Fault('there is no audit device'));
-  /** For the sites that start from now on. */
+  /** The write check for sites that start from now on. */
   checkWrite = declaredKeysOnly();
   prober: Prober | undefined;
   raft: RaftCluster | undefined;
@@ -69,7 +69,7 @@ export class Sites extends World {
   witness: (site: string) => WitnessStore | undefined = () => undefined;
   pluginsOf: ((site: string) => Plugins) | undefined;
   hookEdgeOf: ((site: string) => HookEdge) | undefined;
-  /** For the sites that are added from now on. */
+  /** The request worker options for sites that are added from now on. */
   workers: WorkersOptions | undefined;
   config: Partial<CoreConfig> = {};
   /** Sites take these in turn, in the order in which they are added. */

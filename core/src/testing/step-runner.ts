@@ -16,7 +16,7 @@ const OPERATIONS: Readonly<Record<string, OperationName>> = {
   PATCH: 'patch',
   DELETE: 'delete',
 };
-/** Each cluster counts these itself. */
+/** Fields that differ between clusters, because each computes them itself. */
 const VOLATILE = new Set(['modify_index', 'last_update_time', 'last_updated_time', 'expire_time']);
 
 export async function stepRunner(sites: Sites) {

@@ -104,7 +104,7 @@ export class SimulatedWorker {
 }
 
 export class SimulatedWorkers {
-  /** For `VaultDeps.workers`. */
+  /** The pool to pass as `VaultDeps.workers`. */
   readonly pool: WorkerPool;
   readonly all: SimulatedWorker[] = [];
   /** While set, it gets every request. */
@@ -130,7 +130,7 @@ export class SimulatedWorkers {
     return worker;
   }
 
-  /** Gives each request to the next living worker. */
+  /** Passes each request to the next live worker. */
   handle(request: Request, main: RequestHandler['handle']): Promise<HttpResult> {
     const living = this.all.filter(({ isAlive }) => isAlive);
     return (this.chosen ?? living[this.#turn++ % living.length])?.handle(request, main) ?? main(request);

@@ -31,7 +31,7 @@ type Faults = {
   facts?: Partial<NodeFacts>;
   /** The cluster addresses that it cannot reach. */
   blocked?: RegExp;
-  /** Those to which only small packets pass. */
+  /** The cluster addresses to which only small packets pass. */
   dropsLarge?: RegExp;
   isDown?: true;
   answeredBy?: string;

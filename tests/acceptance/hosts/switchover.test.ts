@@ -49,7 +49,7 @@ function start(t: TestContext, file: string, text: string, [program = '', ...arg
   return () => printed;
 }
 
-/** With the checks of docs/operating.md. */
+/** Starts HAProxy with the health checks of docs/operating.md. */
 async function startBalancer(t: TestContext, folder: string, sites: readonly Site[], query: string) {
   needPrograms('haproxy');
   const [http, tcp] = [await freePort(), await freePort()];

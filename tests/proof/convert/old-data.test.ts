@@ -21,7 +21,7 @@ const SHOWN_AS_DEFAULT = [
   'alias_name_source',
 ];
 
-/** By path. Each can be read back. */
+/** Returns settings by path, each of which can be read back. */
 function settingsOf(certificate: string): Readonly<Record<string, object>> {
   const key = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'pem' });
   const aws = {

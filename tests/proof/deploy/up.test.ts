@@ -25,7 +25,7 @@ const before =
   ({ path }) =>
     path.endsWith(ending);
 
-/** True once for each text. */
+/** Returns a predicate that is true the first time it sees each text. */
 function firstTimes(): (text: string) => boolean {
   const seen = new Set<string>();
   return (text) => seen.size < seen.add(text).size;

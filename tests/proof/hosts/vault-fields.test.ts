@@ -46,7 +46,7 @@ test("the list of OpenBao's fields is that of its server", async (t) => {
 /** A Go program contains the HCL name of each setting, but not its stanza. Those of a listener begin like this. */
 const OF_LISTENER =
   /^(?:tls|x_forwarded|max_(?:json|request|token)|http|proxy_protocol|socket|redact|cors|unauthenticated|disable_unauthed)_/;
-/** Of the agent's `vault` stanza. */
+/** Settings of the agent's `vault` stanza. */
 const OF_OTHERS = ['tls_server_name', 'tls_skip_verify'];
 
 test('each listener setting in the programs of Vault and OpenBao has a decision', () => {

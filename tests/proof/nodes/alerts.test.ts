@@ -26,7 +26,7 @@ import { missingIn, ON_EVERY_NODE, ON_THE_ACTIVE_NODE, ON_UNSEALED_NODES } from 
 const MIB = 1024 * 1024;
 const BACKUP = 'sys/replication/dr/backup/config/daily';
 const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
-/** They exist only with their feature, whose tests read them. */
+/** Metrics that exist only with their feature, whose tests read them. */
 const OPTIONAL = [
   'holdfast_listener_proxy_idle_seconds',
   'holdfast_on_call_token_expiry_time',

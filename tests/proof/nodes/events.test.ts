@@ -22,7 +22,7 @@ const LOADED = 'sys/storage/raft/snapshot-load';
 const write = (site: Site, path: string, value: string) =>
   insist(site, path, path.includes('/data/') ? { data: { value } } : { value });
 
-/** It has the manual's policy for each folder. */
+/** Creates a token with the manual's policy for each folder. */
 async function tokenFor(site: Site, folders: readonly string[], namespace = ''): Promise<string> {
   const policy = folders
     .map((folder) => documented('subscribe_event_types').replace(FOLDER, folder))

@@ -28,7 +28,7 @@ type Name = 'a' | 'b';
 type State = Readonly<Record<Name, keyof typeof NODES>> & {
   readonly mode: 'asynchronous' | 'synchronous' | 'armed';
   readonly event?: (typeof EVENTS)[number];
-  /** Of the primary's active node. */
+  /** A fault of the primary's active node. */
   readonly fault?: (typeof FAULTS)[number];
 };
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { violationsEverywhere } from '../accessibility.ts';
 import { disaster } from '../disaster.ts';
 
-/** They hold what no screen of a healthy pair shows. */
+/** Screens that show what no screen of a healthy pair does. */
 const JUDGED = ['failover', 'failover-report', 'recovery', 'drill'];
 
 test('an operator fails over, recovers and fails back by clicks alone, and is kept from the wrong DR secondary', () =>

@@ -22,7 +22,7 @@ type Rules = Readonly<Record<string, string>>;
 
 const TEAM: Rules = { 'secret/data/team/*': 'create read update', 'secret/metadata/team/*': 'list' };
 
-/** They are the same for every user, so only one test opens them. */
+/** The tool pages. They are the same for every user, so only one test opens them. */
 const TOOLS = /^\/(?:tools|console|cubbyhole)/;
 
 let server: DevServer;

@@ -15,7 +15,7 @@ import type { Visitor } from '../visitor.ts';
 
 const STATUS = '**/v1/sys/replication/status';
 
-/** By the buttons that give them. */
+/** The commands, by the label of their button. */
 const COMMANDS = {
   Recover: 'recover',
   Reindex: 'reindex',

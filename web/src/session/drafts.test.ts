@@ -34,7 +34,7 @@ function typing(): void {
   noteDraft(SECRET, { path: PLACE, name: 'secret', value: { base: 3 }, changed: false });
 }
 
-/** As components do when their page is taken away. */
+/** Unregisters the drafts, as components do when their page is removed. */
 function pageIsGone(): void {
   forgetDraft(PATH);
   forgetDraft(SECRET);

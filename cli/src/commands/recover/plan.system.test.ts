@@ -6,7 +6,7 @@ import { fakeServer } from '../../testing/fake-server.ts';
 import { pretendedHost } from '../../testing/pretended-host.ts';
 
 const NONE = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
-/** As 0.3.0 answers. */
+/** A recovery response as release 0.3.0 sends it. */
 const RELEASED = {
   id: 'p',
   path: 'team/',

@@ -11,7 +11,7 @@ const loginOf = (user: Answer) => ({
   password: user.text('data.password'),
 });
 
-/** Each has the role `reader`, whose users live 100 s. */
+/** A fixture for each engine, with the role `reader`, whose users live 100 s. */
 const ENGINES = {
   async aws(sites: Sites, username_template: string) {
     const { a, works } = await awsWorld(sites);

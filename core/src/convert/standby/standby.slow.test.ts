@@ -53,7 +53,7 @@ async function apart(t: TestContext, sourceSeal: 'shamir' | 'auto' = 'shamir') {
     enable: (fields: Json = {}) =>
       post('source/enable', { addresses: [FIRST], token: 'reader', interval: '2s', ...fields }),
     reaches: (state: string) => sites.until(state, async () => (await site.status('source.state')) === state),
-    /** Until a snapshot that has all writes so far is applied. */
+    /** Waits until a snapshot with all writes so far is applied. */
     async pulls() {
       const now = env.clock.now();
       await sites.until(

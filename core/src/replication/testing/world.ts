@@ -108,7 +108,7 @@ export class World {
 }
 
 export type ClusterOptions = {
-  /** For a new cluster with the name of a lost one. */
+  /** Set for a new cluster that has the name of a lost one. */
   readonly clusterId?: string;
   /** The seed of its entropy. Defaults to its name. */
   readonly seed?: string;

@@ -16,7 +16,7 @@ async function setUp() {
     hsm: new TestKeyService(site.env, 'pkcs11'),
   };
   await site.begin(services.east.wrapper());
-  /** In the order of their priority. */
+  /** Returns these seals, in the order of their priority. */
   const seals = (...names: (keyof typeof services)[]) =>
     names.map((name, n) => services[name].wrapper({ name, priority: n + 1 })).reverse();
   const reload = (...names: (keyof typeof services)[]) => {

@@ -10,7 +10,7 @@ export class CachingPlugin {
   /** An invalidation waits for this. */
   invalidating: Promise<void> | undefined;
 
-  /** As the files `secret` and `auth`. */
+  /** Installs the plugin as the files `secret` and `auth`. */
   install(host: MemoryPlugins = new MemoryPlugins()): MemoryPlugins {
     const paths = {
       unauthenticated: ['login'],

@@ -14,7 +14,7 @@ export const EXTERNAL_CONNECTION = {
 };
 
 export class AcmeDatabase {
-  /** With their passwords or public keys. */
+  /** The database users, with their passwords or public keys. */
   readonly users = new Map([
     ['engine', 'first'],
     ['app', 'own'],
@@ -81,7 +81,7 @@ export class AcmeDatabase {
   }
 }
 
-/** With the connection `shop`, and the role `reader` whose users live 100 s. */
+/** Creates a cluster with the connection `shop`, and the role `reader` whose users live 100 s. */
 export async function pluginWorld(connection: Json = {}, multiplexes = true) {
   const server = new AcmeDatabase(multiplexes);
   const first = await worldWith('database', { plugins: server.plugins });

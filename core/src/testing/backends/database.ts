@@ -62,7 +62,7 @@ export function cluster(databases: Databases, options: Staged) {
   return clusterWith('database', { databases }, options);
 }
 
-/** With the connection `cache`, and the role `reader` whose users live 100 s. */
+/** Creates a cluster with the connection `cache`, and the role `reader` whose users live 100 s. */
 export async function databaseWorld(connection: Json = {}) {
   const server = new AclServer();
   const first = await worldWith('database', { databases: server });

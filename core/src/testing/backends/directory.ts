@@ -4,7 +4,7 @@ import { CONFIG, MemoryDirectory } from '../../backends/directory/testing/memory
 import type { Json } from '../../model/logical/request.ts';
 import { worldWith } from './accounts.ts';
 
-/** With a configured mount. The users are Ann, bob and svc1 to svc3. */
+/** Creates a cluster with a configured mount. The users are Ann, bob and svc1 to svc3. */
 export async function ldapWorld(mount: 'ldap' | 'auth/ldap', config: Json = {}) {
   const directory = new MemoryDirectory('Ann', 'bob', 'svc1', 'svc2', 'svc3');
   const first = await worldWith(mount, { directories: directory });

@@ -38,7 +38,7 @@ type Options = {
 export type Converted = {
   readonly env: TestEnv;
   readonly report: ConversionReport;
-  /** Each as `path: text`. */
+  /** The blockers, each as `path: text`. */
   readonly blockers: readonly string[];
   readonly notes: readonly string[];
   /** With a new root token. They fail when there are blockers. */

@@ -38,7 +38,7 @@ export function engineSource(t: TestContext, type: string) {
     at,
     intent: (id: string, kind: string, data: object, hours = 0) =>
       put(`wal/${id}`, { type: kind, data, created_at: Math.floor(Date.parse(at(hours)) / 1000) }),
-    /** It ends an hour after the snapshot. */
+    /** Stores a lease that ends an hour after the snapshot. */
     lease: (path: string, internal_data: object, client_token = 'holder') =>
       source.put(`sys/expire/id/${type}/${path}/one`, {
         client_token,

@@ -30,7 +30,7 @@ export type Exported = {
 
 const NOT_IN_OPENBAO = /^(?:aws|github|ldap|openldap)$/;
 
-/** For `target_plugins`. */
+/** Every backend, as a value for `target_plugins`. */
 export const TARGET_PLUGINS: readonly string[] = BACKENDS.map(({ kind, name }) => `${kind}/${name}`);
 
 /** A new Vault with two of three unseal keys, to take an export. */
@@ -48,7 +48,7 @@ export function emptyCluster(
   return converted(t, new TestSource(), options);
 }
 
-/** Each finding is `path: text`. */
+/** Exports `site` in memory. Each finding is `path: text`. */
 export async function exported(
   site: Site,
   { product = 'vault', tokenTexts = [], isDryRun = false, isQuick = false }: Options = {},

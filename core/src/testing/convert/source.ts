@@ -27,7 +27,7 @@ export const BACKEND_AWARE_UUID = 'b0000000-0000-4000-8000-000000000000';
 
 type Shared = { readonly stored: SortedMap<Bytes>; readonly changed: Set<string>; uuids: number };
 
-/** Its keys and paths are relative to it. */
+/** A namespace of the source. Its keys and paths are relative to it. */
 class TestNamespace {
   readonly prefix: string;
   readonly identity: TestMount;

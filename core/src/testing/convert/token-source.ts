@@ -46,7 +46,7 @@ export class TokenSource extends TestSource {
       : toHex(crypto.digest('sha1', utf8(SALT + text)));
   }
 
-  /** It is an hour old and has an hour left. With `null` it has no lease. */
+  /** Stores a service token that is an hour old and has an hour left. With `lease` null it has no lease. */
   token(fields: Json = {}, lease: Json | null = {}, suffix = ''): string {
     const random = String(++this.#tokens).padStart(24, 'x');
     const entry = {
@@ -91,7 +91,7 @@ export class TokenSource extends TestSource {
     return `hvs.${toBase64Url(encode(SIGNED, { version: 1, hmac, message }))}`;
   }
 
-  /** It is new and lasts an hour. */
+  /** Returns a new batch token that lasts an hour. */
   batch(fields: Encodable<typeof BATCH> = {}, key: Uint8Array = this.terms.get(1) ?? EMPTY): string {
     const { clock, crypto, entropy } = this.env;
     const message = encode(BATCH, {

@@ -18,7 +18,7 @@ export type HttpFault = LinkFault | 'lose' | keyof typeof REPLIES | Reply;
 /** Longer than the delay between two addresses of a host. */
 const LAG_MS = 350;
 
-/** As a load balancer sends them. */
+/** Error responses, as a load balancer sends them. */
 const REPLIES = {
   throttle: { status: 429, headers: { 'retry-after': '0' }, body: 'Too Many Requests' },
   fail: { status: 503, body: '<html><body>Service Unavailable</body></html>' },

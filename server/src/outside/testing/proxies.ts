@@ -56,7 +56,7 @@ export function withVariables(t: TestContext, variables: Readonly<Record<string,
   });
 }
 
-/** It answers 407 for port 407, and never for port 408. */
+/** Starts an HTTP proxy. It responds with 407 for port 407, and never responds for port 408. */
 export async function httpProxy(t: TestContext, tls?: { cert: string; key: string }): Promise<TestProxy> {
   const seen: string[] = [];
   const server: Server = tls === undefined ? createServer() : createTlsServer(tls);
@@ -86,7 +86,7 @@ export async function httpProxy(t: TestContext, tls?: { cert: string; key: strin
   return { address: `localhost:${await listening(t, server)}`, seen };
 }
 
-/** It wants a login, and takes host names. */
+/** Starts a SOCKS proxy that requires a login and accepts host names. */
 export async function socksProxy(t: TestContext): Promise<TestProxy> {
   const seen: string[] = [];
   const server = createTcpServer(async (socket) => {

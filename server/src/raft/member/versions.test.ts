@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unsafePatchWarning, versionProblem } from './versions.ts';
 
-/** For node 0 of a cluster whose nodes last ran `versions`. */
+/** Returns the version problem of node 0 of a cluster whose nodes last ran `versions`. */
 function problem(etcdVersion: string, etcdMinor: number, ...versions: readonly string[]): string {
   const nodes = versions.map((version, at) => ({ id: String(at), etcdVersion: version }));
   return versionProblem({ id: '0', etcdVersion }, { etcdMinor, nodes }) ?? '';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { withNonce } from './ciphers.ts';
 
-/** On an HSM that wants zeros, and replaces each with `generated`. */
+/** Encrypts on a fake HSM that expects a nonce of zeros, and replaces each byte with `generated`. */
 function encrypt(generated: number): Buffer {
   const nonce = Buffer.alloc(12, 1);
   return withNonce(nonce, () => {

@@ -1,4 +1,4 @@
-/** What every type of witness has to do. */
+/** The contract tests that every type of witness must pass. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
@@ -26,7 +26,7 @@ export async function witnessOf(
   return witness;
 }
 
-/** Each call of `open` gives another client of the same witness. */
+/** Registers the contract tests for one type of witness. Each call of `open` gives another client of the same witness. */
 export function testContract(type: string, open: (t: TestContext) => Promise<WitnessStore>): void {
   test(`${type}: it passes the probe from two sites at once`, async (t) => {
     const probe = async () => probeWitness(await open(t), systemEntropy(), signal);

@@ -133,7 +133,7 @@ function policiesAt(path: string, field = 'token_policies'): readonly [string, s
   return [post(path, { [field]: 'other' }), post(path, { [field]: '' })];
 }
 
-/** What can happen to any lease. */
+/** Returns the steps that can happen to any lease. */
 function lifeOfLease(mount: string, issue: string): readonly Step[] {
   const kept = `lease=lease_id ${issue}`;
   return [

@@ -149,7 +149,7 @@ const GROUPS: readonly Compared[] = [
 
 const pairs = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, i) => [`k${i}`, 'v']));
 
-/** Of entities and groups alike. */
+/** Metadata cases, for both entities and groups. */
 const METADATA: readonly Compared[] = ['entity', 'group'].flatMap((kind): Compared[] => {
   const post = (metadata: object) => `POST identity/${kind}/name/limits ${JSON.stringify({ metadata })}`;
   return [

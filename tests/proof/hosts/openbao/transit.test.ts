@@ -313,7 +313,7 @@ test('a key that is restored on the other server decrypts and verifies what the 
   }
 });
 
-/** As the documentation of Vault tells its users to wrap a key. */
+/** Wraps a key as Vault's documentation describes. */
 function wrapped(wrappingKey: string, key: Uint8Array): string {
   const aesKey = randomBytes(32);
   const cipher = createCipheriv('id-aes256-wrap-pad', aesKey, Buffer.from('a65959a6', 'hex'));

@@ -25,14 +25,14 @@ function boxBeside(lisbon: Partial<ObservedCluster>): string | undefined {
   );
 }
 
-test('a failover asks for a tick whenever another cluster is the better place', () => {
+test('a failover needs a confirmation whenever another cluster is the better target', () => {
   assert.equal(boxBeside({ state: 'serving' }), 'I know that lisbon is still serving');
   assert.equal(boxBeside({ last_contact: NOW }), 'I know that lisbon is still connected to the primary');
   assert.equal(boxBeside({ last_index: 101 }), 'I know that lisbon has newer data');
   assert.equal(boxBeside({ epoch: 3, last_index: 90 }), 'I know that lisbon has newer data');
 });
 
-test('the right cluster needs no tick, unless the server asks for force', () => {
+test('the right cluster needs no confirmation, unless the server requires force', () => {
   for (const other of [
     {},
     { last_index: 99 },
@@ -44,7 +44,7 @@ test('the right cluster needs no tick, unless the server asks for force', () => 
   assert.match(confirmationText({ possible: 'force' }, []) ?? '', /force overrides/);
 });
 
-test('a sealed primary and a silent standby are doubts, and a silent primary is none', () => {
+test('a sealed primary and a silent DR secondary get a warning, and a silent primary does not', () => {
   const known = (state: ObservedCluster['state'], primaryId: string) =>
     unknownStateWarnings({ serving: null, summary: '', clusters: [{ ...DUBLIN, state }] }, primaryId)[0]
       ?.known;

@@ -8,7 +8,7 @@ import { engineItems, grantedItems } from './granted-items.ts';
 
 type ByPath = Readonly<Record<string, string>>;
 
-/** Of rules as a policy writes them. */
+/** Returns the ACL of rules as a policy writes them. */
 function aclOf(rules: ByPath) {
   const acl: Record<'exact_paths' | 'glob_paths', Record<string, unknown>> = {
     exact_paths: {},

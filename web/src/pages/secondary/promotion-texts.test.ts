@@ -23,14 +23,14 @@ function words(more: Json, promoted: Json = {}): PromotionTexts {
 
 const CUT = { connection_state: 'transient_failure', seconds_since_contact: 75 };
 
-test('a promotion beside a living primary names it, and has to be agreed to', () => {
+test('a promotion beside a running primary names it, and needs confirmation', () => {
   const alive = words({});
   assert.equal(alive.title, 'frankfurt is running: dublin had contact with it 0.4 s ago.');
   assert.match(alive.text, /fences it.*demote frankfurt first/);
   assert.equal(alive.agree, 'Stop frankfurt and let dublin take over');
 });
 
-test('of a dead primary it says since when, and which cluster heard it last', () => {
+test('for a dead primary it says since when, and which cluster last had contact', () => {
   const dead = words(CUT);
   assert.match(
     dead.title,
@@ -39,7 +39,7 @@ test('of a dead primary it says since when, and which cluster heard it last', ()
   assert.equal(dead.agree, undefined);
 });
 
-test('the loss is told in numbers where they are known; unknown is never 0', () => {
+test('the loss is reported in numbers where they are known; unknown is never 0', () => {
   const lines = (more: Json, promoted: Json): string => words(more, promoted).losses.join('\n');
   assert.match(lines(CUT, {}), /All writes reported by frankfurt were replicated\./);
   assert.match(lines(CUT, { missing_records: 1 }), /1 write reported by frankfurt was not replicated\./);

@@ -22,7 +22,7 @@ export const ADMIN = `cn=admin,${BASE}`;
 /** The configuration that both the auth method and the engine take. */
 export const CONFIG = { url: 'ldap://directory.test', binddn: ADMIN, bindpass: 'first', userdn: PEOPLE };
 
-/** For the engine. */
+/** A dynamic role for the LDAP secrets engine. */
 export const ROLE = {
   creation_ldif: `dn: cn={{.Username}},${PEOPLE}\ncn: {{.Username}}\nuserPassword: {{.Password}}`,
   deletion_ldif: `dn: cn={{.Username}},${PEOPLE}\nchangetype: delete`,
@@ -42,7 +42,7 @@ export class MemoryDirectory implements Directories {
   /** Only this entry may change others. */
   admin: string = ADMIN;
   isAway = false;
-  /** As Active Directory does for an hour. */
+  /** Whether the previous password still binds, as in Active Directory for an hour. */
   acceptsPrevious = false;
   /** A search with more matches fails. */
   sizeLimit = Number.POSITIVE_INFINITY;

@@ -32,7 +32,7 @@ export class MemoryPeers implements Peers {
   hasStaleStatuses = false;
   /** Awaited before each call reaches the node `id`, and again before it answers. It may throw Fault. */
   transit: (id: string, call: 'status' | 'copy') => Promise<void> | void = () => undefined;
-  /** What arrives of each piece of a copy. It may throw Fault. */
+  /** Lets a test alter each piece of a copy in transit. It may throw Fault. */
   alterCopy: (bytes: Bytes, offset: number) => Bytes = (bytes) => bytes;
   /** The source of each copy that this process has opened. */
   readonly copySources: string[] = [];

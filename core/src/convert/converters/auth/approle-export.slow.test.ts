@@ -9,7 +9,7 @@ import { emptyCluster, roundTrip } from '../../../testing/convert/exported.ts';
 
 const ROLE = 'auth/approle/role/web';
 
-/** With the role `web`. */
+/** Creates a cluster with an AppRole mount and the role `web`. */
 async function approle(t: TestContext, role: object = {}, mount: object = {}) {
   const cluster = await emptyCluster(t);
   await cluster.call('update', 'sys/auth/approle', { type: 'approle', ...mount });

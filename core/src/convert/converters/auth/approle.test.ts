@@ -8,7 +8,7 @@ const salted = (id: string) => createHash('sha256').update(`salt${id}`).digest('
 const hmac = (text: string) => createHmac('sha256', 'key').update(text).digest('hex');
 const login = (secret_id: string) => ['update', 'auth/approle/login', { role_id: 'id', secret_id }] as const;
 
-/** With the role `web`. The accessor of a secret ID is `of-` and its text. */
+/** Creates a source with an AppRole mount and the role `web`. The accessor of a secret ID is `of-` and its text. */
 function approle(role: object = {}) {
   const source = new TestSource();
   const mount = source.mount('auth/approle/', 'approle');

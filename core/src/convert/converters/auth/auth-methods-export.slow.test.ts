@@ -11,7 +11,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { emptyCluster, exported, roundTrip } from '../../../testing/convert/exported.ts';
 import type { Product } from '../../contract/converter.ts';
 
-/** By their paths in the mount. */
+/** Request bodies, by their paths in the mount. */
 type Writes = Readonly<Record<string, Json>>;
 type Mount = Awaited<ReturnType<typeof mountWith>>;
 
@@ -55,7 +55,7 @@ async function mountWith(t: TestContext, type: string, writes: Writes) {
     cluster,
     must,
     accessor,
-    /** For a state that no request reaches without the other system. */
+    /** Patches a stored entry, for a state that no request reaches without the external system. */
     patch: (key: string, fields: Json) =>
       cluster.site.vault.core.store.transact(async (tx) =>
         putJson(tx, prefix + key, { ...(await getJson<Json>(tx, prefix + key)), ...fields }),

@@ -22,7 +22,7 @@ const KEY = String(
 );
 const PROFILE = 'arn:aws:iam::1:instance-profile/web';
 
-/** With one entry in the mount `auth/m/`. */
+/** Returns a source with one entry in the mount `auth/m/`. */
 function sourceOf(type: string, key: string, entry: object): TestSource {
   const source = new TestSource();
   source.mount('auth/m/', type).put(key, entry);

@@ -28,7 +28,7 @@ async function filled(t: TestContext) {
       create('identity/entity-alias', { canonical_id, mount_accessor, name }),
     method: async (body: Json = {}) =>
       (await site.write('identity/mfa/method/totp', { issuer: 'example', ...body })).text('data.method_id'),
-    /** As a later version might store it. */
+    /** Adds an unknown field to a stored entry, as a later version might. */
     addField: (key: string) =>
       site.vault.core.store.transact(async (tx) =>
         putJson(tx, key, { ...(await getJson<Json>(tx, key)), later: true }),

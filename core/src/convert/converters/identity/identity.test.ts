@@ -14,7 +14,7 @@ type Named<S extends Schema> = Encodable<S> & { readonly id: string };
 const METHOD = 'c0000000-0000-4000-8000-000000000000';
 const TOTP = { issuer: 'example', period: 30, digits: 6, keyBytes: 20 };
 
-/** Each in a bucket of its own, in this order. The name is the ID by default. */
+/** Stores each item in its own bucket, in this order. The name defaults to the ID. */
 function pack<S extends Schema>(mount: TestMount, folder: string, schema: S, all: readonly Named<S>[]): void {
   for (const [at, one] of all.entries()) {
     const message = { bytes: encode<S>(schema, { name: one.id, ...one }) };

@@ -15,7 +15,7 @@ async function storedIn({ target }: Exported, name: string): Promise<{ readonly 
   return value && Object(jsonOf(value));
 }
 
-/** Each as `path: capabilities`. */
+/** Returns the rules of an exported policy, each as `path: capabilities`. */
 async function rulesIn(result: Exported, name: string): Promise<readonly string[]> {
   const { rules } = parsePolicy((await storedIn(result, name))?.Raw ?? assert.fail(name));
   return rules.map((one) => `${pathOf(one)}: ${[...one.permissions.capabilities].join(' ')}`);

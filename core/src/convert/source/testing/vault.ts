@@ -82,7 +82,7 @@ export class TestVault {
     );
   }
 
-  /** For `packSnapshot` with the ID `bolt-snapshot`. Later writes are not in it. */
+  /** Returns an archive for `packSnapshot` with the ID `bolt-snapshot`. Later writes are not in it. */
   async archive(bulk: Bulk = []): Promise<Archive> {
     const seal = await this.#sealer();
     const own = [...new Map([...this.#sealEntries(seal, ''), ...this.raw])].sort(([a], [b]) =>
@@ -96,7 +96,7 @@ export class TestVault {
     };
   }
 
-  /** Its `bytes` leave out `bulk`. */
+  /** Returns the snapshot as a file, whose `bytes` leave out `bulk`. */
   async file(bulk: Bulk = []): Promise<ArchiveFile> {
     const { state, summary, seal } = await this.archive(bulk);
     const { index, term } = summary();
@@ -200,7 +200,7 @@ export class TestVault {
   }
 }
 
-/** For `BackupEdge.scratchFile`. */
+/** Returns an in-memory file for `BackupEdge.scratchFile`. */
 export async function memoryFile(): Promise<ScratchFile> {
   let content = EMPTY;
   return {

@@ -6,7 +6,7 @@ import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../tes
 import type { MemoryWitness } from './testing/memory-witness.ts';
 import { REASON } from './texts.ts';
 
-/** Gives a function that restores the backup. */
+/** Backs up the witness, and returns a function that restores the backup. */
 function backUp({ records }: MemoryWitness): () => void {
   const backup = [...records];
   return () => {

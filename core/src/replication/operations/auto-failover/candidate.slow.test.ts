@@ -7,7 +7,7 @@ import { DELAY_MS, isPrimary, put, viewOf, witnessedPair } from '../../../testin
 
 type Trouble = 'does not open' | 'fails to write' | 'is full' | 'hangs';
 
-/** Only the device `main` has trouble. `other` are the options of a second one. */
+/** Creates an audited pair in which only the device `main` fails. `other` are the options of a second one. */
 async function auditedPair(other?: Readonly<Record<string, string>>) {
   const sites = new Sites();
   const main: { trouble?: Trouble | undefined } = {};

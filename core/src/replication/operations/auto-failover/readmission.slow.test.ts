@@ -15,7 +15,7 @@ const enrolment = (on: Site, id = 'c') => on.vault.core.barrier.read((tx) => fin
 const undelivered = (on: Site) => on.vault.core.barrier.read(readRevocations);
 const history = async (on: Site) => JSON.stringify((await on.read(`${DR}/events`)).at('data'));
 
-/** Under another name than `c`, the third cluster has no witness. */
+/** Creates three clusters. The third has a witness only if its name is `c`. */
 async function three(name = 'c') {
   const world = await witnessedPair();
   const { sites, a, b, witness, pass, armed } = world;

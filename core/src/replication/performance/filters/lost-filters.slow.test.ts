@@ -40,7 +40,7 @@ async function failOver(regions: Regions, from: Site, to: Site, secondary: Site)
   return promoted.text('warnings');
 }
 
-/** For a change that no other cluster can confirm. */
+/** Writes a change that no other cluster can confirm. */
 async function unconfirmed(regions: Regions, site: Site, path: string, body: Json): Promise<void> {
   const answer = await regions.settle(site.send('update', path, body));
   assert.equal(answer.status, 504);

@@ -8,7 +8,7 @@ import { readIndex, replicatedIndex, writeIndex } from './index-header.ts';
 const indexOf = (answer: Answer) => String(answer.headers['x-vault-index']);
 const put = async (site: Site, n: number) => indexOf(await site.write('kv/data/a', { data: { n } }));
 
-/** As Go's client splits it. */
+/** Parses an index as Go's client does. */
 function parsed(index: string) {
   const [version, cluster, local = '', replicated = '', mac = ''] = atob(index).split(':');
   assert.deepEqual([version, /^[0-9a-f]{64}$/.test(mac)], ['v1', true]);

@@ -86,7 +86,7 @@ test('a failover extends no token that had ended, cannot be renewed, or has reac
   assert.deepEqual(ttls.map(Boolean), [false, false, false, true]);
 });
 
-/** With `max_loss=0`, and one lease of a minute. */
+/** Creates a pair with `max_loss=0`, and one database lease of a minute. */
 async function databasePair(config: Record<string, unknown> = {}) {
   const sites = new Sites();
   sites.outside = { ...unreachableOutside, databases: new AclServer() };

@@ -11,7 +11,7 @@ import { BEFORE, LOST, type Request, type Step } from '../replication/testing/ev
 
 const ALL = 'create read update patch delete list sudo recover';
 const BUILT_IN = /^(?:sys|identity|cubbyhole|auth\/token)\//;
-/** What a namespace has of its own, and needs no external system for. */
+/** Matches the steps that belong to a namespace and need no external system. */
 const OF_TENANT = /^\w+ (?:identity\/|sys\/polic|auth\/token\/roles|sys\/auth\/userpass$|auth\/userpass\/)/;
 /** Steps that revoke, spend or replace a credential or a key version. No recovery undoes them. */
 const FINAL =

@@ -20,7 +20,7 @@ export class TestKeyService {
   encryptsOnly = false;
   calls = 0;
   readonly #env: Pick<Env, 'entropy' | 'crypto'>;
-  /** By key ID, oldest first. */
+  /** The key versions, by key ID, oldest first. */
   readonly #versions = new Map<string, Bytes>();
   #keyId = '';
   #rotations = 0;
@@ -43,7 +43,7 @@ export class TestKeyService {
     for (const keyId of this.#versions.keys()) if (keyId !== this.#keyId) this.#versions.delete(keyId);
   }
 
-  /** As one `seal` stanza yields it. */
+  /** Returns a key wrapper, as one `seal` stanza yields it. */
   wrapper(
     stanza: Partial<Pick<KeyWrapper, 'name' | 'priority' | 'disabled' | 'isMetered'>> = {},
   ): KeyWrapper {

@@ -34,7 +34,7 @@ export function testGitHub(url: string) {
       [ACME, 'Site Ops'],
     ],
   };
-  /** By token. */
+  /** The users, by token. */
   const users = new Map([[ANNS_TOKEN, ann]]);
   const asked: OutboundRequest[] = [];
   const organization = (id: number) => ({ id, login: names.get(id) ?? `org-${id}` });

@@ -89,7 +89,7 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
     url,
     asked,
     sign,
-    /** From now on the key set has this key alone. */
+    /** Replaces the key set with a single new key. */
     async rotate(algorithm: Algorithm, kid: string) {
       keys = [await signer(crypto, algorithm, kid)];
     },

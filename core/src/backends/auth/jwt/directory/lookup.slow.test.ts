@@ -69,7 +69,7 @@ async function withDirectories(memberships: Memberships = { ann: [WANTED] }) {
         distributed_claim_access_token,
       }),
     );
-  /** Gives the callback. */
+  /** Runs a browser login at the issuer, and returns the callback. */
   async function browse(claims = {}) {
     const { data } = await write('jwt/oidc/auth_url', { role: 'web', redirect_uri: HERE });
     const { code, state } = issuer.logIn(String(data['auth_url']), { sub: 'ann', ...claims });

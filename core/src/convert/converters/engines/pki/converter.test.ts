@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 import { test } from 'node:test';
 import { engineSource, sha256Hex } from '../../../../testing/convert/engine.ts';
 
-/** With a CA bundle, and a certificate of that CA. */
+/** Returns a source with a legacy CA bundle, and a certificate of that CA. */
 async function legacySource(t: TestContext) {
   const engine = engineSource(t, 'pki');
   const { site } = await engine.convert();

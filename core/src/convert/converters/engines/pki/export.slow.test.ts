@@ -15,7 +15,7 @@ const PRODUCTS = ['vault', 'openbao'] as const;
 const LOST = '7f'.repeat(20);
 const ELSEWHERE = '6e'.repeat(20);
 
-/** With the roots "one" and "two", and the role "web". */
+/** Creates a PKI mount with the roots "one" and "two", and the role "web". */
 async function mounted(t: TestContext) {
   const cluster = await emptyCluster(t);
   const { site, env } = cluster;

@@ -29,7 +29,7 @@ export const TARGETS: readonly Request[] = [
   post('cubbyhole/note', { v: 1 }),
 ];
 
-/** Those of `sys/` without a probe have no live target. */
+/** Further ending requests. Those of `sys/` without a probe have no live target. */
 export const MORE_ENDINGS: readonly Step[] = [
   ending(
     'POST auth/approle/role/ids/secret-id/destroy',
@@ -55,7 +55,7 @@ export const MORE_ENDINGS: readonly Step[] = [
   ending('POST sys/replication/dr/revived/revoke', { ids: ['4a'.repeat(16)] }),
 ];
 
-/** By the path of a step: the same path below another parent of its mount. */
+/** Maps the path of a step to the same path below another parent in its mount. */
 export const OTHER_PARENTS: readonly (readonly [RegExp, string])[] = [
   [/\/role\/ids\//, '/role/narrow/'],
   [/\/narrow\/check-in/, '/gone/check-in'],

@@ -99,7 +99,7 @@ const optionRequests = <T>(
     ),
   );
 
-/** What both clusters have. `$ca`, `$crl` and `$publicKey` come from the test. */
+/** The writes that reach both clusters. `$ca`, `$crl` and `$publicKey` come from the test. */
 export const BEFORE: readonly Request[] = [
   ...each('pki ssh totp transit database', (type) => post(`sys/mounts/${type}`, { type })),
   ...each('ns-gone ns-lock ns-unlock ns-patch', (name) => post(`sys/namespaces/${name}`)),
@@ -311,7 +311,7 @@ export const BEFORE: readonly Request[] = [
   post('aws/static-roles/gone', { username: 'gone', rotation_period: '24h' }),
 ];
 
-/** What only the former primary has. */
+/** The writes that only the former primary has. */
 export const LOST: readonly Step[] = [
   tightens(
     'POST sys/audit/file',

@@ -43,7 +43,7 @@ export class CountingStore {
     return openMemberStore(this.engine, this.fence, this.machine.env);
   }
 
-  /** Gives the number of the last commit. */
+  /** Runs `commits` commits, and returns the number of the last one. */
   async count(commits: number, entries = 1): Promise<number> {
     const { machine } = this;
     const { rows, head } = machine.content;

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { fromBase32 } from '../../../totp/base32.ts';
 
-/** What an authenticator app shows for an otpauth URL with a period of 30 s. */
+/** Returns the code that an authenticator app shows for an otpauth URL with a period of 30 s. */
 export function passcodeOf(url: string, nowMs: number): string {
   const query = new URL(url).searchParams;
   const counter = Buffer.alloc(8);
