@@ -34,7 +34,7 @@ function typing(): void {
   noteDraft(SECRET, { path: PLACE, name: 'secret', value: { base: 3 }, changed: false });
 }
 
-/** Unregisters the drafts, as components do when their page is removed. */
+/** Forgets the drafts, as components do when their page is removed. */
 function pageIsGone(): void {
   forgetDraft(PATH);
   forgetDraft(SECRET);

@@ -69,7 +69,7 @@ async function withDirectories(memberships: Memberships = { ann: [WANTED] }) {
         distributed_claim_access_token,
       }),
     );
-  /** Runs a browser login at the issuer, and returns the callback. */
+  /** Runs a browser login at the issuer, and returns a function that sends the callback request. */
   async function browse(claims = {}) {
     const { data } = await write('jwt/oidc/auth_url', { role: 'web', redirect_uri: HERE });
     const { code, state } = issuer.logIn(String(data['auth_url']), { sub: 'ann', ...claims });
