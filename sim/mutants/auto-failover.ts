@@ -222,7 +222,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'an-open-record-is-claimed',
     file: ELIGIBILITY,
-    find: '= positionOf(record);',
+    find: '= requiredPositionOf(record);',
     replace: '= 0;',
     also: [{ file: SECONDARY, find: 'if (isOpen && ', replace: 'if (false && ' }],
     breaks: 'a secondary takes over from a primary that has disarmed at the witness',

@@ -64,7 +64,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
     name: 'head-is-noted-too-late',
     file: 'replication/sync/merkle-sync.ts',
     find: 'await replay(options, target, before.head.index);',
-    replace: "await replay(options, target, (await primary.ask({ kind: 'head-request' })).head.index);",
+    replace: "await replay(options, target, (await primary.request({ kind: 'head-request' })).head.index);",
     breaks: 'writes during a Merkle comparison are missed, so the resync never ends',
     profile: 'busy-rejoin',
   },

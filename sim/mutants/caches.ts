@@ -72,7 +72,9 @@ export const CACHE_MUTANTS: readonly Mutant[] = [
     file: 'model/audit/entry.ts',
     find: 'kept?.get(token.id);\n  if (known?.token === token && known.all === all) return known;',
     replace: 'kept?.get(token.type);\n  if (known !== undefined) return known;',
-    also: [{ file: 'model/audit/entry.ts', find: 'kept?.set(token.id,', replace: 'kept?.set(token.type,' }],
+    also: [
+      { file: 'model/audit/entry.ts', find: 'kept?.set(\n    token.id,', replace: 'kept?.set(token.type,' },
+    ],
     breaks: 'audit entries name the token of an earlier request',
     profile: 'audited',
   },

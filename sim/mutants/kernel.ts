@@ -53,9 +53,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'everybody-may-list',
     file: 'requests/kernel/matrix/steps.ts',
-    find: '  const operation = await questionOperation(pass);\n  decide(',
+    find: '  const operation = await policyOperation(pass);\n  decide(',
     replace:
-      "  const operation = await questionOperation(pass);\n  if (operation === 'list') return;\n  decide(",
+      "  const operation = await policyOperation(pass);\n  if (operation === 'list') return;\n  decide(",
     breaks: 'policies are not enforced for LIST',
     profile: 'strangers',
   },

@@ -19,7 +19,7 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-in-a-second-commit',
     file: 'storage/ledger/state-machine.ts',
-    find: 'await persist(writes, content, draft.need ?? this.#needOf(draft));',
+    find: 'await persist(writes, content, draft.need ?? this.#priorityOf(draft));',
     replace: 'await this.commit(writes.slice(0, -1));\n    await this.commit(writes.slice(-1));',
     breaks: 'the WAL entry and the head are committed separately',
   },
@@ -128,11 +128,9 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'head-before-the-disk',
     file: 'storage/ledger/state-machine.ts',
-    find: `    await persist(writes, content, draft.need ?? this.#needOf(draft));
-    this.env.metrics.sample('vault.wal.persistWALs'`,
-    replace: `    this.#content = content;
-    await persist(writes, content, draft.need ?? this.#needOf(draft));
-    this.env.metrics.sample('vault.wal.persistWALs'`,
+    find: "    await persist(writes, content, draft.need ?? this.#priorityOf(draft));\n    this.env.metrics.sample('vault.wal.persistWALs'",
+    replace:
+      "    this.#content = content;\n    await persist(writes, content, draft.need ?? this.#priorityOf(draft));\n    this.env.metrics.sample('vault.wal.persistWALs'",
     breaks: 'a WAL entry is announced before it is durable',
     profile: 'contention',
   },

@@ -21,7 +21,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-fence-is-not-looked-at',
     file: 'server/src/storage/postgresql/engine.ts',
-    find: 'if (row?.[0] !== 1) await this.#confirm(turn, next, unsure);',
+    find: 'if (row?.[0] !== 1) await this.#confirm(current, next, unsure);',
     replace: '',
     breaks: 'a node acknowledges a write that the database fenced',
     profile: 'nodes',
@@ -29,8 +29,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: 'commits-are-not-counted',
     file: 'server/src/storage/writer-row.ts',
-    find: 'return { ...turn, commits: turn.commits + 1 };',
-    replace: 'return turn;',
+    find: 'return { ...current, commits: current.commits + 1 };',
+    replace: 'return current;',
     breaks: 'a database that lost the latest commits accepts new ones',
     profile: 'database-failover',
   },

@@ -24,7 +24,7 @@ export const PLUGIN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-lapse-kills-a-call',
     file: 'requests/kernel/plugins/supervisor.ts',
-    find: 'this.#close(seat, clock.monotonic() + CALLS_DRAIN_MS_MAX)',
+    find: 'this.#close(binding, clock.monotonic() + CALLS_DRAIN_MS_MAX)',
     replace: 'life.end()',
     breaks: `${LOSES} when the write lease lapses`,
     profile: 'rotating-synchronous',

@@ -88,7 +88,7 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'grant-ignores-lost-disable',
     file: PREREQUISITES,
-    find: 'if (path !== undefined && reaches(ranges, folder(path))) yield restriction;',
+    find: 'if (path !== undefined && overlapsAny(ranges, folderRange(path))) yield restriction;',
     replace: '',
     breaks: 'a grant returns over a mount that had been moved or disabled before it',
   },

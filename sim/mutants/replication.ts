@@ -20,8 +20,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'second-promotion-without-force',
     file: 'replication/dr/role-store.ts',
-    find: 'if (row.succession !== undefined && !isPast(',
-    replace: 'if (row.succession !== undefined && row.succession.epoch.counter < 0 && !isPast(',
+    find: 'if (row.succession !== undefined && !hasReachedEpoch(',
+    replace: 'if (row.succession !== undefined && row.succession.epoch.counter < 0 && !hasReachedEpoch(',
     breaks: 'a secondary is promoted without force while another one already serves',
     profile: 'third-site',
   },
@@ -84,7 +84,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'promotion-is-not-announced',
     file: 'replication/dr/commands/promote.ts',
-    find: 'announceTo: untoldBy(was, contact?.sealed === true),',
+    find: 'announceTo: primaryToNotify(was, contact?.sealed === true),',
     replace: 'announceTo: undefined,',
     breaks: 'a promotion is never announced to the old primary',
     profile: 'promote-both',
@@ -164,8 +164,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'fresh-by-late-news',
     file: 'replication/dr/secondary/wal-receiver.ts',
-    find: 'tracker.heard(contact, fresh);',
-    replace: 'tracker.heard(contact, fresh && { ...fresh, monotonic: env.clock.monotonic() });',
+    find: 'tracker.recordContact(contact, fresh);',
+    replace: 'tracker.recordContact(contact, fresh && { ...fresh, monotonic: env.clock.monotonic() });',
     breaks: 'a late response makes a secondary appear caught up',
     profile: 'far-away',
   },
@@ -316,8 +316,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'stranded-sets-are-not-carried',
     file: 'replication/skeleton/bootstrap.ts',
-    find: 'await carryOwnRows(barrier, beside);',
-    replace: 'void carryOwnRows;',
+    find: 'await copyOwnRows(barrier, beside);',
+    replace: 'void copyOwnRows;',
     breaks: 'an initial sync discards the existing stranded sets',
   },
   {
@@ -349,9 +349,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'always-compares',
     file: 'replication/dr/primary/wal-sender.ts',
-    find: 'const result = await locate(ledger, request);',
-    replace: `const found = await locate(ledger, request);
-    const result = found === 'following' && request.index < head.index - 3 ? 'behind' : found;`,
+    find: 'const result = await locateInWal(ledger, request);',
+    replace:
+      "const found = await locateInWal(ledger, request);\n    const result = found === 'following' && request.index < head.index - 3 ? 'behind' : found;",
     breaks: 'a short gap triggers a resync instead of WAL catch-up',
     profile: 'flapping-link',
   },

@@ -15,8 +15,8 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'one-secondary-counts-for-all',
     file: GUARD,
-    find: 'const holders = () => holding(sessions(), index).length',
-    replace: 'const holders = () => holding(sessions(), index).length * wanted',
+    find: 'const holders = () => sessionsHolding(sessions(), index).length',
+    replace: 'const holders = () => sessionsHolding(sessions(), index).length * wanted',
     breaks: 'remote:2 is acknowledged after only one confirmation',
     profile: 'synchronous-two',
   },
@@ -39,7 +39,7 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-repeated-deletion-does-not-wait',
     file: 'requests/kernel/durability/await-secondaries.ts',
-    find: '(pass.admitted || vouchesForState(pass))',
+    find: '(pass.admitted || assertsState(pass))',
     replace: 'pass.admitted',
     breaks: 'a no-op deletion is acknowledged without waiting for secondaries',
     profile: 'synchronous',

@@ -101,7 +101,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'cubbyhole-stays',
     file: 'model/tokens/revoke.ts',
-    find: 'for (const key of cubbyhole.slice(0, room)) tx.delete(key);',
+    find: 'for (const key of cubbyhole.slice(0, budget)) tx.delete(key);',
     replace: '',
     breaks: 'the cubbyhole of a revoked token is not deleted',
     profile: 'tenants',
@@ -125,7 +125,7 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'maximum-in-whole-seconds',
     file: 'model/tokens/ttl.ts',
-    find: 'expireTime: Math.min(now + ttlMs, wish.startTime + capMs)',
+    find: 'expireTime: Math.min(now + ttlMs, request.startTime + capMs)',
     replace: 'expireTime: now + ttlMs',
     breaks: 'a renewal exceeds the maximum TTL',
     profile: 'short-lives',
@@ -175,8 +175,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'lease-of-a-live-request-ends',
     file: 'requests/kernel/matrix/steps.ts',
-    find: 'const UNCONFIRMED_MS = 2 * REACH_MS_MAX;',
-    replace: 'const UNCONFIRMED_MS = 2;\nvoid REACH_MS_MAX;',
+    find: 'const UNCONFIRMED_MS = 2 * EXTERNAL_CALL_MS_MAX;',
+    replace: 'const UNCONFIRMED_MS = 2;\nvoid EXTERNAL_CALL_MS_MAX;',
     also: [
       {
         file: 'model/leases/register.ts',

@@ -79,11 +79,11 @@ test("a fork before the peer's oldest known entry is not guessed", async () => {
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
   // The peer diverges somewhere before the last four WAL entries, which are all that it retains.
-  const ask = async ({ index }: { readonly index: number }) => {
+  const request = async ({ index }: { readonly index: number }) => {
     if (index === 0) return { kind: 'hash-answer', id: 1, hash: '0'.repeat(64) };
     return { kind: 'hash-answer', id: 1, hash: index > limit - 4 ? 'f'.repeat(64) : undefined };
   };
-  const questions = { ask } as unknown as SyncClient;
+  const questions = { request } as unknown as SyncClient;
   assert.equal(await findFork(a.ledger, questions, limit), undefined);
   await world.close();
 });
@@ -94,10 +94,10 @@ test('a WAL entry that the peer has trimmed is not mistaken for one that it neve
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
   // After truncation the last hash of each epoch stays known: here that of the WAL entry before the last one.
-  const ask = async ({ index }: { readonly index: number }) => {
+  const request = async ({ index }: { readonly index: number }) => {
     const hash = index < limit ? await hashAt(a.ledger, index) : undefined;
     return { kind: 'hash-answer', id: 1, hash };
   };
-  assert.equal(await findFork(a.ledger, { ask } as unknown as SyncClient, limit), undefined);
+  assert.equal(await findFork(a.ledger, { request } as unknown as SyncClient, limit), undefined);
   await world.close();
 });

@@ -344,7 +344,7 @@ export function contextOf(
   pass: Pick<Pass, 'core' | 'request' | 'tx' | 'view' | 'validated' | 'caller' | 'identityChanged'> & {
     readonly target: Pick<Target, 'mount' | 'route'>;
     readonly probe?: Pass['probe'];
-    readonly asked?: Pass['policyInput'];
+    readonly policyInput?: Pass['policyInput'];
   },
 ): SystemContext<Endpoint> {
   const { core, target, request } = pass;
@@ -376,9 +376,10 @@ export function contextOf(
     sharesCredentials: core.config.sharesCredentials,
     isConversion: core.config.isConversion,
     async isGrantedByRoot() {
-      const { caller, asked } = pass;
-      if (caller === undefined || asked === undefined || caller.token.namespace !== undefined) return false;
-      const { allowed, sudo } = caller.acl.grantedFrom(undefined).decide(asked);
+      const { caller, policyInput } = pass;
+      if (caller === undefined || policyInput === undefined || caller.token.namespace !== undefined)
+        return false;
+      const { allowed, sudo } = caller.acl.grantedFrom(undefined).decide(policyInput);
       return allowed && (sudo || target.route.endpoint.operations[request.operation]?.access !== 'sudo');
     },
     epochs: core.epochs,
