@@ -8,14 +8,14 @@
 import { writeSync } from 'node:fs';
 import { versionText } from './release.ts';
 
-const VERSION_WORDS: readonly string[] = ['version', '-v', '-version', '--version'];
+const VERSION_ARGUMENTS: readonly string[] = ['version', '-v', '-version', '--version'];
 
 /** Runs a command line with the real terminal; returns the exit code. */
 export async function main(args: readonly string[]): Promise<number> {
   const { env } = process;
   const program = programName(env['HOLDFAST_ARGV0'] ?? process.argv[1] ?? '');
   const line = env['COMP_LINE'];
-  if (line === undefined && args.length === 1 && VERSION_WORDS.includes(args[0] ?? '')) {
+  if (line === undefined && args.length === 1 && VERSION_ARGUMENTS.includes(args[0] ?? '')) {
     if (tryWriteSync(`${versionText(env, program)}\n`)) return 0;
   }
   const { nodeHost } = await import('./node-host.ts');

@@ -18,7 +18,7 @@ import { sealFacts } from './config/seal-stanza.ts';
 import type { ServerConfig } from './config/server-config.ts';
 import { multiplierOf } from './config/storage-stanza.ts';
 import { nodeCrypto } from './crypto/node-crypto.ts';
-import { type DevCertificates, makeDevCertificates } from './dev/dev-certificates.ts';
+import { type DevCertificates, generateDevCertificates } from './dev/dev-certificates.ts';
 import { writeDevCluster } from './dev/dev-cluster-json.ts';
 import { devSettings } from './dev/dev-config.ts';
 import { registerDevPlugins, startDev } from './dev/dev-start.ts';
@@ -170,7 +170,10 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
 
 async function devCertificates(dev: DevArguments | undefined): Promise<DevCertificates | undefined> {
   if (dev?.tls !== true) return undefined;
-  return makeDevCertificates(dev.tlsCertDir, dev.tlsNames, { crypto: nodeCrypto(), clock: systemClock() });
+  return generateDevCertificates(dev.tlsCertDir, dev.tlsNames, {
+    crypto: nodeCrypto(),
+    clock: systemClock(),
+  });
 }
 
 /** Loads the configuration. Flags override the environment, which overrides files. */

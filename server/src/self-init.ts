@@ -84,7 +84,9 @@ export class SelfInit {
   async isFounder(vault: Vault, signal: Signal): Promise<boolean> {
     const waiting = new FailureLog(this.#env.clock, this.#env.log.named('raft'));
     while (this.isCandidate(vault)) {
-      const replies = await Promise.all(joinTargetsOf(this.#config).map((target) => ask(target, signal)));
+      const replies = await Promise.all(
+        joinTargetsOf(this.#config).map((target) => fetchInitStatus(target, signal)),
+      );
       const { sees, obstacle } = assessRound(this.shown.id, replies);
       this.shown.sees = sees;
       if (obstacle === undefined) return !signal.aborted;
@@ -103,7 +105,7 @@ function joinTargetsOf({ storage }: ServerConfig): readonly JoinTarget[] {
   return storage.type === 'raft' ? storage.raft.retryJoin : [];
 }
 
-async function ask(target: JoinTarget, signal: Signal): Promise<Reply> {
+async function fetchInitStatus(target: JoinTarget, signal: Signal): Promise<Reply> {
   if (target.kind !== 'address')
     return {
       address: 'a node that "auto_join" misses',

@@ -22,7 +22,7 @@ import {
   Timer,
   Users,
 } from 'lucide-react';
-import { ANY_REST, type Area, listing, mounting } from './api/reach.ts';
+import { ANY_SUFFIX, type Area, listing, mounting } from './api/reach.ts';
 
 export type NavigationEntry = {
   readonly to: string;
@@ -62,7 +62,7 @@ export const TOKEN_AREAS = {
 } as const;
 
 /** Below `auth/`: neither a role nor a wildcard that may cover one. */
-const NO_ROLE = new RegExp(`^(?!.*(?:/role/[^/]*|${ANY_REST})$)|/(?:users|groups|certs)/`);
+const NO_ROLE = new RegExp(`^(?!.*(?:/role/[^/]*|${ANY_SUFFIX})$)|/(?:users|groups|certs)/`);
 
 /** Writing a policy and the role that gets it. */
 export const GRANTING_LOGINS: Area = {

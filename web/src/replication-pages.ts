@@ -55,8 +55,8 @@ export type Entry = (typeof ENTRY_GROUPS)[number]['entries'][number];
 
 type Page = Omit<ReplicationPage, 'screens' | 'type'>;
 
-const LOST_WORDS = 'put back stranded revived';
-const MANAGE_WORDS = 'restart reindex demote disable';
+const STRANDED_KEYWORDS = 'put back stranded revived';
+const MANAGE_KEYWORDS = 'restart reindex demote disable';
 
 const MANAGE: readonly Area[] = [{ path: 'sys/replication/', change: true }];
 
@@ -98,7 +98,7 @@ const DR_PRIMARY: readonly Page[] = [
   {
     to: '/replication/dr/manage',
     label: 'Manage DR replication',
-    words: MANAGE_WORDS,
+    words: MANAGE_KEYWORDS,
     entry: 'Manage',
     needs: MANAGE,
   },
@@ -113,7 +113,7 @@ const DR_PRIMARY: readonly Page[] = [
   {
     to: '/replication/dr/recovery',
     label: 'Lost writes',
-    words: LOST_WORDS,
+    words: STRANDED_KEYWORDS,
     entry: 'Lost writes',
     needs: lostWritesAreas('dr'),
     warmStandby: false,
@@ -130,12 +130,12 @@ const DR_SECONDARY: readonly Page[] = [
     entry: 'Update Primary',
     warmStandby: false,
   },
-  { to: '/dr-secondary/manage', label: 'Manage DR replication', words: MANAGE_WORDS, entry: 'Manage' },
+  { to: '/dr-secondary/manage', label: 'Manage DR replication', words: MANAGE_KEYWORDS, entry: 'Manage' },
   { to: '/dr-secondary/raft', label: 'Raft storage', entry: 'Raft storage', storage: 'raft' },
   {
     to: '/dr-secondary/stranded',
     label: 'Lost writes',
-    words: LOST_WORDS,
+    words: STRANDED_KEYWORDS,
     entry: 'Lost writes',
     warmStandby: false,
   },
@@ -144,8 +144,8 @@ const DR_SECONDARY: readonly Page[] = [
 const DR_FENCED: readonly Page[] = [
   { to: '/fenced', label: 'DR status', entry: 'Details' },
   { to: '/fenced/operation-token', label: 'Operation Token', entry: 'Operation Token' },
-  { to: '/fenced/manage', label: 'Manage DR replication', words: MANAGE_WORDS, entry: 'Manage' },
-  { to: '/fenced/lost-writes', label: 'Lost writes', words: LOST_WORDS, entry: 'Lost writes' },
+  { to: '/fenced/manage', label: 'Manage DR replication', words: MANAGE_KEYWORDS, entry: 'Manage' },
+  { to: '/fenced/lost-writes', label: 'Lost writes', words: STRANDED_KEYWORDS, entry: 'Lost writes' },
 ];
 
 const DR_WORKFLOWS: readonly Page[] = [

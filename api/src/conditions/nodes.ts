@@ -10,7 +10,7 @@ import {
   WRITES_BLOCKED,
 } from './shared-advice.ts';
 
-const ASK_NODE: Step = {
+const CHECK_NODE_STATUS: Step = {
   text: 'A start or an election takes seconds. If this lasts, ask the node for the cause.',
   command: 'status',
 };
@@ -89,7 +89,7 @@ export const NODE_CONDITIONS = {
     kind: 'storage',
     text: '{site} has no active node.',
     risk: '{risk}',
-    next: ASK_NODE,
+    next: CHECK_NODE_STATUS,
     section: 'a-cluster-has-no-active-node',
     variants: { 'not-joined': { text: '{site} is not initialized, or has not joined its cluster.' } },
     causes: { ...REPLACED, ...causesIn('site', 'quorum', 'etcd-corrupt') },
@@ -115,7 +115,7 @@ export const NODE_CONDITIONS = {
     next: 'Start the server on {nodes}, or repair its network. It catches up by itself.',
     section: 'a-node-is-down',
     variants: {
-      apart: { text: '{subject} runs, but takes no part in its cluster.', next: ASK_NODE },
+      apart: { text: '{subject} runs, but takes no part in its cluster.', next: CHECK_NODE_STATUS },
       check: { next: commandStep('doctor', 'Check its nodes.') },
       unlisted: {
         text: '{site} announces only 2 Raft nodes.',

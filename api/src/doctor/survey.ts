@@ -55,7 +55,7 @@ const SEALED = unknownCheck(
   'The node is sealed, or has not joined its cluster.',
   'Unseal it. With an auto seal, "holdfast status" there gives the cause.',
 );
-const STRANGER = unknownCheck(
+const UNKNOWN_CLUSTER_CHECK = unknownCheck(
   'nodes',
   'The address leads to no cluster of this deployment, so no token was sent.',
   'Correct api_addr of the node, or its DNS record.',
@@ -92,7 +92,7 @@ export async function surveyDeployment(
     if ('problem' in health) return health.problem;
     if (health.state === 'sealed' || health.state === 'not-joined') return SEALED;
     const clusters = reports().flatMap((report) => [report, ...report.peers]);
-    if (!clusters.some((cluster) => cluster.cluster_id === health.cluster_id)) return STRANGER;
+    if (!clusters.some((cluster) => cluster.cluster_id === health.cluster_id)) return UNKNOWN_CLUSTER_CHECK;
     const token = token_is_portable || health.cluster_id === cluster_id ? options.token : options.onCallToken;
     if (token === '') return LOCAL_TOKEN;
     const found = await visitor.report(address, token);
@@ -109,7 +109,7 @@ export async function surveyDeployment(
       .map(({ address }) => address);
     // The last round may have identified the cluster of a node that was unknown before.
     const due = [...new Set(addresses)].filter(
-      (address) => !problems.has(address) || problems.get(address) === STRANGER,
+      (address) => !problems.has(address) || problems.get(address) === UNKNOWN_CLUSTER_CHECK,
     );
     await Promise.all(due.map(async (address) => problems.set(address, await visit(address))));
   }

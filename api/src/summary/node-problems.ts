@@ -33,7 +33,7 @@ export function lacksQuorum(site: Site): boolean {
 }
 
 /** Whether the queried node needs key shares. They do not help a node that is sealed because it lacks a quorum or its key service. */
-export function askedNeedsShares({ asked, sites }: Facts): boolean {
+export function queriedNodeNeedsShares({ asked, sites }: Facts): boolean {
   if (asked.state !== 'sealed' || asked.seal_state !== undefined) return false;
   return !sites.some((site) => site.isAsked && lacksQuorum(site));
 }

@@ -5,7 +5,7 @@ import { nodeHealthOf } from '../node-health.ts';
 import { observedClusterOf, whoServes } from '../who-serves.ts';
 import { collectFacts, type Read } from './collect.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
-import { askedNeedsShares } from './node-problems.ts';
+import { queriedNodeNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
 import { summarize } from './summarize.ts';
 import {
@@ -440,7 +440,7 @@ test('clients are kept from a sealed site only while a former primary is away', 
 
 test('only its own state says whether the asked node needs key shares', () => {
   const needs = (asked: Node, others: Node) =>
-    askedNeedsShares({
+    queriedNodeNeedsShares({
       ...of(
         { ...site('a', 'sealed', undefined, others, others, asked), isAsked: true },
         site('b', 'sealed', undefined, SEALED, SEALED, SEALED),

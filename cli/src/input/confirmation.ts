@@ -43,7 +43,7 @@ export async function confirm(
   // What has arrived during that request is no answer to a question that is not shown yet.
   if (await isScript(call, client)) return;
   try {
-    await ask(call, client, question, name, firstKeyMs);
+    await promptForConfirmation(call, client, question, name, firstKeyMs);
   } catch (error) {
     if (!(error instanceof Unanswered)) throw error;
     call.terminal.warn('Nobody answered. Continuing as in a script; add -yes to skip the wait.');
@@ -65,16 +65,21 @@ export async function firstKeyMsOf(host: Host): Promise<number> {
 }
 
 /** Asks on standard input, even if that is a pipe. Throws Failure 1 unless they agree. */
-export async function requireAnswer(
+export async function requireConfirmationFromStdin(
   call: BaseCall,
   client: Client | undefined,
   question: Question,
 ): Promise<void> {
-  await ask(call, client, question, call.host.stdin.isTerminal ? await clusterName(client) : '');
+  await promptForConfirmation(
+    call,
+    client,
+    question,
+    call.host.stdin.isTerminal ? await clusterName(client) : '',
+  );
 }
 
 /** `name` is the cluster's. Throws Unanswered after `firstKeyMs`. */
-async function ask(
+async function promptForConfirmation(
   { host, terminal, nonInteractive }: BaseCall,
   client: Client | undefined,
   { effect, byName, preview, verb = 'continue', declined }: Question,

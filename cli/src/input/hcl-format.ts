@@ -39,7 +39,7 @@ const HERE_DOCUMENT = /<<-?([A-Za-z_]\w*)\r?\n/y;
 export function formatHcl(source: string): string {
   const reader = new Reader(tokensOf(source));
   const entries = reader.entries('end');
-  return `${layOut(entries, 'file').join('\n')}\n`.replaceAll(`\n${KEEP}`, '\n');
+  return `${formatEntries(entries, 'file').join('\n')}\n`.replaceAll(`\n${KEEP}`, '\n');
 }
 
 function tokensOf(source: string): readonly Token[] {
@@ -152,7 +152,7 @@ class Reader {
     if (token.kind === 'value') return token.text;
     if (token.text === '{') {
       const entries = this.entries('}');
-      return entries.length === 0 ? '{}' : `{\n${indented(layOut(entries, 'block'))}\n}`;
+      return entries.length === 0 ? '{}' : `{\n${indented(formatEntries(entries, 'block'))}\n}`;
     }
     if (token.text !== '[') throw new HclSyntaxError(`At ${token.line}:1: unexpected "${token.text}"`);
     const items = this.entries(']');
@@ -191,7 +191,7 @@ function indented(lines: readonly string[]): string {
     .join('\n');
 }
 
-function layOut(entries: readonly Entry[], place: 'file' | 'block'): readonly string[] {
+function formatEntries(entries: readonly Entry[], place: 'file' | 'block'): readonly string[] {
   const out: string[] = [];
   let group: Entry[] = [];
   const flush = (): void => {

@@ -26,17 +26,17 @@ const BLANK_LINES_MAX = 100;
 
 /** Prompts without echo, and returns the trimmed answer. Throws Failure 1 when there is none, or when the user pressed Ctrl-C. */
 export function askHidden(host: Host, prompt: Prompt): Promise<string> {
-  return ask(host, prompt, false);
+  return promptForLine(host, prompt, false);
 }
 
 /** The same with echo, for an answer that is not secret. */
 export function askShown(host: Host, prompt: Prompt): Promise<string> {
-  return ask(host, prompt, true);
+  return promptForLine(host, prompt, true);
 }
 
 /** A key share, or '' at the end of the input and when a person enters nothing. Blank lines of a pipe are skipped. */
 export function askKeyShare(host: Host, text: string): Promise<string> {
-  return ask(
+  return promptForLine(
     host,
     { text, to: 'stderr', optional: true },
     false,
@@ -46,12 +46,12 @@ export function askKeyShare(host: Host, text: string): Promise<string> {
 
 /** The same for a command that cannot do without it. Throws Failure 1 with `tooFew` at the end of the input. */
 export async function requireKeyShare(host: Host, text: string, tooFew: string): Promise<string> {
-  const key = await ask(host, { text, to: 'stderr', optional: true }, false, BLANK_LINES_MAX);
+  const key = await promptForLine(host, { text, to: 'stderr', optional: true }, false, BLANK_LINES_MAX);
   if (key === '') throw new Failure(1, wrap(tooFew));
   return key;
 }
 
-async function ask(host: Host, prompt: Prompt, isShown: boolean, blanksMax = 0): Promise<string> {
+async function promptForLine(host: Host, prompt: Prompt, isShown: boolean, blanksMax = 0): Promise<string> {
   const sink = host[prompt.to];
   sink.write(prompt.text);
   try {

@@ -16,7 +16,7 @@ import { isFarFuture } from '../base/steady-clock.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
 import type { Archive } from '../storage/archive/archive.ts';
-import { writeIncrement, writeState } from '../storage/archive/write.ts';
+import { writeIncrementalBackup, writeState } from '../storage/archive/write.ts';
 import type { Head } from '../storage/ledger/ledger.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';
@@ -208,7 +208,7 @@ export class Archiver {
         const pace = paceOf(env);
         const archive = archiveOf(
           this.#deps,
-          (facts) => writeIncrement(barrier.ledger, indexOf(from), head, facts),
+          (facts) => writeIncrementalBackup(barrier.ledger, indexOf(from), head, facts),
           {
             paged(fraction) {
               progress?.(fraction);

@@ -2,7 +2,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../base/env.ts';
 import { paceOf } from '../base/pace.ts';
-import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../storage/archive/archive.ts';
+import { BEGIN_NAME, INCREMENTAL_NAME, type StateSink } from '../storage/archive/archive.ts';
 import { readMessages } from '../storage/archive/read.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import { entriesOf } from '../storage/ledger/wal/record.ts';
@@ -34,7 +34,7 @@ export async function repairFromBackup(
     if (file.lineage !== own) continue;
     const isFull = file.from === undefined;
     const sink: StateSink = {
-      begin: isFull ? BEGIN_NAME : INCREMENT_NAME,
+      begin: isFull ? BEGIN_NAME : INCREMENTAL_NAME,
       entries: take,
       records: (records) => take(records.flatMap(entriesOf)),
       end: async () => undefined,

@@ -9,7 +9,7 @@ import { badRequest, Refusal } from '../base/refusal.ts';
 import { type RestoreLink, restoreLinksAfter, type WalPoint } from '../replication/dr/restores.ts';
 import { keyringIn, ownStrandedRows, walEntriesFrom } from '../replication/skeleton/stranded/rows.ts';
 import { listStranded } from '../replication/skeleton/stranded/set.ts';
-import { INCREMENT_NAME, type StateSink } from '../storage/archive/archive.ts';
+import { INCREMENTAL_NAME, type StateSink } from '../storage/archive/archive.ts';
 import { readMessages } from '../storage/archive/read.ts';
 import type { EncodedRecord, LogRecord, Reading } from '../storage/ledger/ledger.ts';
 import { decodeRecord } from '../storage/ledger/wal/record.ts';
@@ -103,7 +103,7 @@ export async function readIncrementalBackup(
 ): Promise<void> {
   const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
   const sink: StateSink = {
-    begin: INCREMENT_NAME,
+    begin: INCREMENTAL_NAME,
     entries: () => Promise.reject(badRequest('an incremental backup contains a storage entry')),
     records,
     end: async () => undefined,

@@ -121,7 +121,7 @@ export class PendingRestore {
     sealMemory.restoreShares.splice(0).forEach(wipe);
     this.#marker = marker;
     this.#runs = undefined;
-    if (!isUnderWay(marker)) return;
+    if (!isInProgress(marker)) return;
     env.log.named('core').write('warn', ABANDONED);
     await this.end(this.#abandoned(marker));
   }
@@ -136,10 +136,10 @@ export class PendingRestore {
     const marker = await readMarker(this.#deps.barrier.ledger);
     await reload();
     const wasPending = this.#runs === 'elsewhere';
-    if (!isUnderWay(marker)) await this.#unsealAfterSwap(wasPending);
+    if (!isInProgress(marker)) await this.#unsealAfterSwap(wasPending);
     if (this.#runs === 'here') return;
     this.#marker = marker;
-    this.#runs = isUnderWay(marker) && (wasPending || this.#hasOtherLeader()) ? 'elsewhere' : undefined;
+    this.#runs = isInProgress(marker) && (wasPending || this.#hasOtherLeader()) ? 'elsewhere' : undefined;
   }
 
   /** Refreshes the marker. A node that cannot read the storage in time reports what it knows. */
@@ -150,7 +150,7 @@ export class PendingRestore {
     await withDeadline(env.timers, NOTICED_MS, 'the storage did not respond in time', async (signal) => {
       const [stored] = await follower.catchUp([RESTORE_MARKER_KEY]);
       const marker = decodeMarker(stored);
-      if (!isUnderWay(marker)) while (this.#runs === 'elsewhere') await env.timers.sleep(POLL_MS, signal);
+      if (!isInProgress(marker)) while (this.#runs === 'elsewhere') await env.timers.sleep(POLL_MS, signal);
       else if (this.#runs === 'elsewhere') this.#marker = marker;
     }).catch(() => undefined);
   }
@@ -197,6 +197,6 @@ export class PendingRestore {
   }
 }
 
-function isUnderWay(marker: RestoreMarker | undefined): marker is RestoreMarker {
+function isInProgress(marker: RestoreMarker | undefined): marker is RestoreMarker {
   return marker !== undefined && marker.state !== 'failed';
 }

@@ -14,7 +14,7 @@ import { parsePublicKey } from '../replication/link/enroll/public-key.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { LOG_PREFIX } from '../storage/archive/archive.ts';
 import { messagesIn } from '../storage/archive/message.ts';
-import { writeIncrement } from '../storage/archive/write.ts';
+import { writeIncrementalBackup } from '../storage/archive/write.ts';
 import { SEALED_ROOT_KEY } from '../storage/barrier/barrier.ts';
 import { openEnvelope, USE_ENTRY } from '../storage/barrier/envelope.ts';
 import { openKeyring } from '../storage/barrier/keyring.ts';
@@ -151,7 +151,7 @@ for (const isRekeyed of [true, false]) {
         'replicated rows': rows.filter(({ key }) => !key.startsWith('own/')),
         'own rows': rows.filter(({ key }) => key.startsWith('own/')),
         WAL: (await ledger.read(index + 1, 1e8)).flatMap(({ bytes }) => writesIn(bytes)),
-        'incremental backup': await entriesIn(writeIncrement(ledger, index, ledger.head(), facts)),
+        'incremental backup': await entriesIn(writeIncrementalBackup(ledger, index, ledger.head(), facts)),
         snapshot: await entriesOf(await snapshotOf(site.vault.core)),
       };
       const opens = openerOf(sites.env, old.keys.unseal, [...earlier, ...Object.values(places).flat()]);

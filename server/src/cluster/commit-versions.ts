@@ -33,12 +33,12 @@ export function commitVersions(source: Source): Service {
       const from = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
       const connection = new FrameSocket(socket, from, certificate, EMPTY.length);
       const close = () => connection.close();
-      answerAll(connection, source).then(close, close);
+      serveCommitVersions(connection, source).then(close, close);
     },
   };
 }
 
-async function answerAll(connection: Connection, source: Source): Promise<void> {
+async function serveCommitVersions(connection: Connection, source: Source): Promise<void> {
   while ((await connection.receive()) !== undefined)
     await connection.send(utf8(source()?.commitVersion?.() ?? ''));
 }

@@ -207,7 +207,7 @@ export class BlockReader {
     const item = this.#items(name).at(-1);
     if (item?.value.kind !== 'string') return this.blocks(name, 0);
     this.#known.set(folded(name), name);
-    const place = this.#placeOf(item);
+    const place = this.#positionOf(item);
     try {
       const parsed = parseHcl(`{"${name}": ${item.value.value.trim() || '[]'}}`);
       return blocks(parsed, name, 0).map((block) => ({ ...block, place }));
@@ -232,7 +232,7 @@ export class BlockReader {
   ignored(name: string, why: string): void {
     this.#known.set(folded(name), name);
     for (const item of this.#items(name)) {
-      this.findings.warning(this.#placeOf(item), `"${name}"${this.#where} has no effect: ${why}`);
+      this.findings.warning(this.#positionOf(item), `"${name}"${this.#where} has no effect: ${why}`);
     }
   }
 
@@ -263,7 +263,7 @@ export class BlockReader {
   refused(name: string, why: string): void {
     this.#known.set(folded(name), name);
     for (const item of this.#items(name)) {
-      this.findings.problem(this.#placeOf(item), `"${name}"${this.#where} is not supported: ${why}`);
+      this.findings.problem(this.#positionOf(item), `"${name}"${this.#where} is not supported: ${why}`);
     }
   }
 
@@ -276,7 +276,7 @@ export class BlockReader {
     for (const item of this.#object.items) {
       const name = item.keys[0]?.text ?? '';
       const known = this.#known.get(folded(name));
-      const place = this.#placeOf(item);
+      const place = this.#positionOf(item);
       if (known === name) continue;
       if (known !== undefined) {
         this.findings.warning(place, `"${name}"${this.#where} is read as "${known}"`);
@@ -303,7 +303,7 @@ export class BlockReader {
     return { ...this.#object, items };
   }
 
-  #placeOf(item: HclItem): SourcePosition {
+  #positionOf(item: HclItem): SourcePosition {
     return sourcePosition(this.file, item.keys[0]?.position ?? item.value.position);
   }
 
@@ -317,7 +317,10 @@ export class BlockReader {
     const item = items.at(-1);
     if (item === undefined) return undefined;
     if (items.length > 1) {
-      this.findings.warning(this.#placeOf(item), `"${name}"${this.#where} is set twice: this value is used`);
+      this.findings.warning(
+        this.#positionOf(item),
+        `"${name}"${this.#where} is set twice: this value is used`,
+      );
     }
     const value = item.assigned && item.keys.length === 1 ? read(item.value) : undefined;
     if (value === undefined) {
@@ -327,7 +330,7 @@ export class BlockReader {
       );
       return undefined;
     }
-    return { value, place: this.#placeOf(item) };
+    return { value, place: this.#positionOf(item) };
   }
 }
 

@@ -13,8 +13,8 @@ const crypto = process.getBuiltinModule('node:crypto');
  * Limits for work on the calling thread. A task takes about 5 µs, which is less than sending it to a thread, and the bytes take 1
  * ms with the slowest cipher.
  */
-const TASKS_IN_PLACE_MAX = 128;
-const BYTES_IN_PLACE_MAX: number = 256 * 1024;
+const INLINE_TASKS_MAX = 128;
+const INLINE_BYTES_MAX: number = 256 * 1024;
 
 /** Fewer tasks gain nothing from sharing a cipher context. */
 const BATCH_TASKS_MIN = 4;
@@ -29,7 +29,7 @@ let aeadBatch: AeadBatch | undefined;
 export function threadCiphers(run: typeof onThread = onThread): Ciphers {
   return {
     ...directCiphers(),
-    run: async (tasks) => (isSmall(tasks) ? inPlace(tasks) : run('ciphers', [tasks])),
+    run: async (tasks) => (isSmall(tasks) ? runInline(tasks) : run('ciphers', [tasks])),
   };
 }
 
@@ -38,7 +38,7 @@ export function directCiphers(): Ciphers {
   return { run: async (tasks) => operations.ciphers(tasks), wrapKey, unwrapKey };
 }
 
-function inPlace(tasks: readonly CipherTask[]): (Uint8Array | undefined)[] {
+function runInline(tasks: readonly CipherTask[]): (Uint8Array | undefined)[] {
   if (tasks.length < BATCH_TASKS_MIN || !isUniform(tasks)) return operations.ciphers(tasks);
   aeadBatch ??= loadBatches();
   return aeadBatch(tasks);
@@ -58,7 +58,7 @@ function isSmall(tasks: readonly CipherTask[]): boolean {
     (sum, task) => sum + task.message.length + ('aad' in task ? task.aad.length : 0),
     0,
   );
-  return tasks.length <= TASKS_IN_PLACE_MAX && bytes <= BYTES_IN_PLACE_MAX;
+  return tasks.length <= INLINE_TASKS_MAX && bytes <= INLINE_BYTES_MAX;
 }
 
 const wrapKey: Ciphers['wrapKey'] = (wrappingKey, key) => {

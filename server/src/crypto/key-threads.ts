@@ -215,7 +215,7 @@ function start(): Thread {
   threads.add(thread);
   worker.on('message', ({ value, error }: { value?: unknown; error?: string }) => {
     const job = thread.job;
-    rest(thread);
+    markIdle(thread);
     if (error === undefined) job?.resolve(value);
     else job?.reject(new Error(error));
     assign();
@@ -225,7 +225,7 @@ function start(): Thread {
   return thread;
 }
 
-function rest(thread: Thread): void {
+function markIdle(thread: Thread): void {
   thread.job = undefined;
   thread.worker.unref();
   thread.idle = setTimeout(() => {

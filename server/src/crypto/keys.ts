@@ -32,7 +32,7 @@ export function threadKeys(run: Run = onThread): Keys {
 
 /** Keys for tests and the simulation: every call completes on the calling thread. */
 export function directKeys(): Keys {
-  return keysBy(inPlace);
+  return keysBy(runInline);
 }
 
 /** SHA-256 of the subject public key info of a DER certificate. Throws Error for an invalid certificate. */
@@ -41,7 +41,7 @@ export function spkiFingerprint(certificate: Bytes): Bytes {
   return plain(crypto.createHash('sha256').update(spki).digest());
 }
 
-const inPlace: Run = async (name, input) => {
+const runInline: Run = async (name, input) => {
   const operation = localKeys[name] as (...input: unknown[]) => ReturnType<KeyOperations[typeof name]>;
   return operation(...input);
 };
@@ -77,7 +77,7 @@ const publicOf = parser('publicKey', (key) =>
 );
 
 function keysBy(run: Run): Keys {
-  const runFor = (key: GivenKey, message: Bytes): Run => (isQuick(key, message) ? inPlace : run);
+  const runFor = (key: GivenKey, message: Bytes): Run => (isQuick(key, message) ? runInline : run);
   return {
     read,
     readJwk,

@@ -76,7 +76,7 @@ export function passwordMatches(
 
 async function limited<T>(queue: Queue, work: () => Promise<T>, who: Owner, signal?: Signal): Promise<T> {
   if (running < RUNNING_MAX) running += 1;
-  else await place(queue, who, signal);
+  else await waitInQueue(queue, who, signal);
   try {
     return await work();
   } finally {
@@ -94,7 +94,7 @@ function next(): (() => void) | undefined {
   return from.waiting.next();
 }
 
-function place({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undefined): Promise<void> {
+function waitInQueue({ waiting, ...limits }: Queue, who: Owner, signal: Signal | undefined): Promise<void> {
   if (waiting.lengthOf(who) >= limits.ownMax)
     throw new OverShare('password_threads', 429, limits.isFullOfOwn);
   if (!waiting.hasCapacityFor(who, limits.lengthMax))

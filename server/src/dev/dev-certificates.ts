@@ -15,7 +15,7 @@ export type DevCertificates = {
 const DAY_MS = 86_400_000;
 
 /** Generates a CA and a certificate for this machine in `folder` (a new temporary one when undefined), under Vault's file names. */
-export async function makeDevCertificates(
+export async function generateDevCertificates(
   folder: string | undefined,
   names: readonly string[],
   env: { readonly crypto: Crypto; readonly clock: Clock },

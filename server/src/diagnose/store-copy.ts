@@ -33,7 +33,9 @@ export async function copyOfStore(path: string): Promise<StoreCopy | string> {
     for (const { name, isFolder } of items) {
       if (isFolder) await mkdir(join(copy.path, name));
       else
-        await copyFile(join(path, name), join(copy.path, name), constants.COPYFILE_FICLONE).catch(unlessGone);
+        await copyFile(join(path, name), join(copy.path, name), constants.COPYFILE_FICLONE).catch(
+          ignoreNotFound,
+        );
     }
     if (!isDeepStrictEqual(await itemsIn(path, ''), items)) continue;
     unused.move();
@@ -44,9 +46,9 @@ export async function copyOfStore(path: string): Promise<StoreCopy | string> {
 
 async function itemsIn(path: string, folder: string): Promise<readonly Item[]> {
   const items: Item[] = [];
-  for (const entry of (await readdir(join(path, folder)).catch(unlessGone)) ?? []) {
+  for (const entry of (await readdir(join(path, folder)).catch(ignoreNotFound)) ?? []) {
     const name = join(folder, entry);
-    const stats = isNeeded(folder, entry) && (await stat(join(path, name)).catch(unlessGone));
+    const stats = isNeeded(folder, entry) && (await stat(join(path, name)).catch(ignoreNotFound));
     if (!stats) continue;
     if (stats.isDirectory())
       items.push({ name, isFolder: true, bytes: 0, changedMs: 0 }, ...(await itemsIn(path, name)));
@@ -63,6 +65,6 @@ function isNeeded(folder: string, entry: string): boolean {
     : entry !== SPARE_FILE;
 }
 
-function unlessGone(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (codeOf(error) !== 'ENOENT') throw error;
 }

@@ -69,7 +69,7 @@ class BodyBuffer {
   /** Appends a chunk. Returns false if the memory cannot be allocated. */
   add(chunk: Uint8Array): boolean {
     const length = this.#length + chunk.length;
-    if (length >= OWN_MEMORY_BYTES && !this.#makeRoom(length)) return false;
+    if (length >= OWN_MEMORY_BYTES && !this.#ensureCapacity(length)) return false;
     this.#length = length;
     this.#chunks.push(chunk);
     if (this.#memory === undefined) return true;
@@ -78,7 +78,7 @@ class BodyBuffer {
     return true;
   }
 
-  #makeRoom(length: number): boolean {
+  #ensureCapacity(length: number): boolean {
     try {
       const memory = this.#memory ?? new ArrayBuffer(0, { maxByteLength: this.#bytesMax });
       if (length > memory.byteLength) memory.resize(Math.min(length + OWN_MEMORY_BYTES, this.#bytesMax));

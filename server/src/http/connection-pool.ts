@@ -25,7 +25,7 @@ export class ConnectionPool {
   readonly #onOtherThreads: () => number;
   #moves = 0;
   #answered = 0;
-  #told = Number.NEGATIVE_INFINITY;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(max: number, log: Log, clock: Clock, onOtherThreads: () => number = () => 0) {
     this.#max = max;
@@ -37,7 +37,7 @@ export class ConnectionPool {
   /** Admits a new connection, or closes it if all others are in use. */
   admit(socket: Socket): void {
     if (this.isFull()) {
-      this.#tell();
+      this.#warnOfLimit();
       const [longest = this.#longIdle()] = this.#silent.keys();
       if (longest === undefined) {
         socket.destroy();
@@ -132,10 +132,10 @@ export class ConnectionPool {
     this.#upgraded.delete(socket);
   }
 
-  #tell(): void {
+  #warnOfLimit(): void {
     const now = this.#clock.monotonic();
-    if (now - this.#told < LOG_INTERVAL_MS) return;
-    this.#told = now;
+    if (now - this.#warnedAt < LOG_INTERVAL_MS) return;
+    this.#warnedAt = now;
     this.#log.write('warn', 'too many connections are open: closing idle ones to accept new ones', {
       open: this.#open.size + this.#onOtherThreads(),
     });

@@ -184,7 +184,7 @@ export function createFront(deps: FrontDeps): Front {
         response.destroy();
         return;
       }
-      const answer = failureAnswer(error, request, deps.log);
+      const answer = failureResponse(error, request, deps.log);
       if (answer !== undefined) send(answer);
     };
     // A request that a worker has begun may be in the audit log already, and has to end there.
@@ -203,7 +203,7 @@ export function createFront(deps: FrontDeps): Front {
       send(refusalResult(badRequest(mistake)));
       return;
     }
-    answerTo({ request, response, ingress, rules, extra }, deps, api)
+    respondTo({ request, response, ingress, rules, extra }, deps, api)
       .then(send)
       .catch(failed)
       .catch((error: unknown) => {
@@ -227,7 +227,7 @@ type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'ingress'> & {
   readonly extra: Record<string, string>;
 };
 
-async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): ReturnType<ApiCalls> {
+async function respondTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): ReturnType<ApiCalls> {
   const { request, response, ingress, rules, extra } = exchange;
   const headers = request.headersDistinct;
   // A probe of the server as a whole (RFC 9110, 9.3.7). Go responds in the same way.
@@ -253,7 +253,7 @@ async function answerTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Ret
   const handler = deps.handler();
   if (handler === undefined) {
     const late = await awaitStart(deps, target);
-    return deps.handler() === undefined ? late : answerTo(exchange, deps, api);
+    return deps.handler() === undefined ? late : respondTo(exchange, deps, api);
   }
   if (headers['origin'] !== undefined) await handler.refreshHeaders?.();
   const cors = decideCors(
@@ -307,7 +307,7 @@ function hostHeaderError({ httpVersion, headersDistinct }: HttpRequest): string 
   return host.length > 1 ? 'too many Host headers' : undefined;
 }
 
-function failureAnswer(error: unknown, request: HttpRequest, log: Log): HttpResult | undefined {
+function failureResponse(error: unknown, request: HttpRequest, log: Log): HttpResult | undefined {
   if (error instanceof BodyAborted) {
     request.socket.destroy();
     return undefined;

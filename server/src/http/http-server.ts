@@ -84,7 +84,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       const error = Object.assign(new Error('the request body was sent too slowly'), {
         code: 'ERR_HTTP_REQUEST_TIMEOUT',
       });
-      answerClientError(error, request.socket);
+      handleClientError(error, request.socket);
     });
     front.serve(request, response, current, wayOf(request));
   };
@@ -141,7 +141,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     });
   });
   server.on('clientError', (error: ClientError, socket: Socket) => {
-    if (!continueWithList(server, error, socket)) answerClientError(error, socket);
+    if (!continueWithList(server, error, socket)) handleClientError(error, socket);
   });
   server.on('tlsClientError', (error: Error & { code?: string }, socket: Socket) => {
     log.write('debug', 'TLS handshake failed', { client: socket.remoteAddress ?? '', error: error.message });
@@ -222,7 +222,7 @@ function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): bool
 type ClientError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 
 /** Responds to the errors that Node detects itself: malformed or oversized headers, and headers or bodies that arrive too slowly. */
-function answerClientError(error: ClientError, socket: HttpSocket): void {
+function handleClientError(error: ClientError, socket: HttpSocket): void {
   // The refusal would become part of a download.
   const isResponding = socket._httpMessage?.headersSent && !socket._httpMessage.writableEnded;
   if (error.code === 'ECONNRESET' || !socket.writable || isResponding) {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { makeDevCertificates } from '../dev/dev-certificates.ts';
+import { generateDevCertificates } from '../dev/dev-certificates.ts';
 import { systemClock } from '../process/system-env.ts';
 import { continueWithList, HTTP_LISTENER, restoreMethod } from './list-method.ts';
 import { openEdge, RawClient } from './testing/edge.ts';
@@ -185,7 +185,7 @@ test('closing the listener ends connections that sent LIST', async () => {
 test('LIST works over TLS', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-list-'));
   try {
-    const files = await makeDevCertificates(folder, [], { crypto: nodeCrypto(), clock: systemClock() });
+    const files = await generateDevCertificates(folder, [], { crypto: nodeCrypto(), clock: systemClock() });
     await using edge = await openEdge({
       settings: { tls_cert_file: files.certFile, tls_key_file: files.keyFile },
     });

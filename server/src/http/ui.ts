@@ -71,22 +71,22 @@ export function createUi(
       if (path === '/' || path === '/ui') return redirect('/ui/', custom());
       if (!path.startsWith('/ui/')) throw notFound();
       if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, []);
-      if (isManual(path)) return manualAnswer(files, path, headers, custom());
+      if (isManual(path)) return manualResponse(files, path, headers, custom());
       const name = path.slice('/ui/'.length);
       const file = files.get(name);
       if (file !== undefined && name === LOOKOUT) {
         const urls = (await peerAddresses()).flatMap((address) => servingUrl(address) ?? []);
         const policy = `default-src 'none'; connect-src ${urls.join(' ') || "'none'"}`;
-        return fileAnswer(file, headers, 'no-store', { 'content-security-policy': policy, ...custom() });
+        return fileResponse(file, headers, 'no-store', { 'content-security-policy': policy, ...custom() });
       }
       if (file !== undefined && name !== 'index.html') {
-        return fileAnswer(file, headers, HASHED_NAME.test(name) ? A_YEAR : REVALIDATE, custom());
+        return fileResponse(file, headers, HASHED_NAME.test(name) ? A_YEAR : REVALIDATE, custom());
       }
       const wantsPage =
         (headers.accept ?? '*/*').includes('html') || extname(name) === '' || name === 'index.html';
       if (!wantsPage) throw notFound();
       const own = AUTHORIZE_PAGE.test(name) ? KEEPS_OPENER : {};
-      return fileAnswer(await index(), headers, REVALIDATE, { ...own, ...custom() });
+      return fileResponse(await index(), headers, REVALIDATE, { ...own, ...custom() });
     },
   };
 }
@@ -104,34 +104,34 @@ function isManual(path: string): boolean {
   return `${path}/`.startsWith(MANUAL_PATH);
 }
 
-function manualAnswer(
+function manualResponse(
   files: Pick<UiFiles, 'get'>,
   path: string,
-  asked: IncomingHttpHeaders,
+  requestHeaders: IncomingHttpHeaders,
   custom: Readonly<Record<string, string>>,
 ): HttpResult {
   // The links of its pages are relative, and need the slash.
   if (!path.startsWith(MANUAL_PATH)) return redirect(MANUAL_PATH, custom);
   const name = path.slice(MANUAL_PATH.length) || 'index.html';
   const file = files.get(MANUAL + name);
-  if (file !== undefined) return fileAnswer(file, asked, REVALIDATE, custom);
+  if (file !== undefined) return fileResponse(file, requestHeaders, REVALIDATE, custom);
   // Help texts name a page by its source, such as docs/deploy.md.
   const page = name.replace(/^docs\/|\.md$|\/$/g, '');
   if (files.get(`${MANUAL}${page}.html`) !== undefined) return redirect(manualPath(page), custom);
   const missing = files.get(`${MANUAL}404.html`);
   if (missing === undefined)
     throw new Refusal(404, 'this build has no manual: its pages are in the folder docs');
-  return { ...fileAnswer(missing, {}, 'no-store', custom), status: 404 };
+  return { ...fileResponse(missing, {}, 'no-store', custom), status: 404 };
 }
 
-function fileAnswer(
+function fileResponse(
   file: UiFile,
-  asked: IncomingHttpHeaders,
+  requestHeaders: IncomingHttpHeaders,
   cacheControl: string,
   custom: Readonly<Record<string, string>>,
 ): HttpResult {
   const coding = CODINGS.find(
-    (entry) => file.coded.has(entry.coding) && acceptsCoding(asked, entry.coding),
+    (entry) => file.coded.has(entry.coding) && acceptsCoding(requestHeaders, entry.coding),
   )?.coding;
   // Each coding has its own ETag, because the bytes differ.
   const etag = coding === undefined ? `"${file.etag}"` : `"${file.etag}-${coding}"`;
@@ -143,7 +143,7 @@ function fileAnswer(
     etag,
     ...(file.coded.size > 0 && { vary: 'Accept-Encoding' }),
   };
-  const known = asked['if-none-match'];
+  const known = requestHeaders['if-none-match'];
   if (known?.split(',').some((tag) => tag.trim().replace(/^W\//, '') === etag)) {
     return { status: 304, headers, body: new Uint8Array(0) };
   }

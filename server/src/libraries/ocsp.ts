@@ -27,14 +27,14 @@ export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspResponse 
     const { responseStatus: status, responseBytes } = AsnConvert.parse(der, ocsp.OCSPResponse);
     if (status !== 0) return `the responder says "${REFUSALS[status] ?? status}"`;
     if (responseBytes?.responseType !== ocsp.id_pkix_ocsp_basic) return 'the response has an unknown type';
-    return answerOf(AsnConvert.parse(responseBytes.response.buffer, ocsp.BasicOCSPResponse), id);
+    return toOcspResponse(AsnConvert.parse(responseBytes.response.buffer, ocsp.BasicOCSPResponse), id);
   } catch {
     // The library reports a malformed document only by throwing.
     return 'the response is not an OCSP response';
   }
 }
 
-function answerOf(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspResponse {
+function toOcspResponse(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspResponse {
   const asked = certIdOf(id);
   const { responses } = basic.tbsResponseData;
   const single = responses.find(({ certID }) => textOf(certID) === textOf(asked));

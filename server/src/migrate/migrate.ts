@@ -42,7 +42,7 @@ export async function migrate(options: MigrationOptions): Promise<CopyResult> {
         ...(options.start !== '' && { start: options.start }),
         reset: options.reset,
         aheadMax: options.maxParallel,
-        progress: tell(log),
+        progress: progressLogger(log),
       });
     } finally {
       await to.close();
@@ -52,14 +52,14 @@ export async function migrate(options: MigrationOptions): Promise<CopyResult> {
   }
 }
 
-function tell(log: Log): (step: CopyStep) => void {
-  let said = Number.NEGATIVE_INFINITY;
+function progressLogger(log: Log): (step: CopyStep) => void {
+  let loggedAt = Number.NEGATIVE_INFINITY;
   return (step) => {
     if (step.kind === 'resumed') log.write('info', 'resuming an earlier run');
     if (step.kind === 'cleared') log.write('info', 'removed the data of an earlier run from the destination');
     if (step.kind === 'comparing') log.write('info', 'verifying the copy');
-    if (step.kind !== 'copied' || performance.now() - said < LOG_INTERVAL_MS) return;
-    said = performance.now();
+    if (step.kind !== 'copied' || performance.now() - loggedAt < LOG_INTERVAL_MS) return;
+    loggedAt = performance.now();
     log.write('info', 'copied', { rows: step.rows, bytes: step.bytes, to: step.next.replace(/\0$/, '') });
   };
 }

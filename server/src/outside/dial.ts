@@ -43,8 +43,8 @@ const SOCKET = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 }
 
 /** Half of the shortest deadline of a connection between nodes. */
 const SLOW_LOOKUP_MS = 1000;
-const ANSWER_AGE_MS_MAX = 86_400_000;
-const ANSWERS_MAX = 4096;
+const DNS_CACHE_AGE_MS_MAX = 86_400_000;
+const DNS_CACHE_ENTRIES_MAX = 4096;
 
 /** Errors of an address family that this machine lacks. They are the least informative about a host. */
 const NO_ROUTE = /^(?:ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL|EAFNOSUPPORT)$/;
@@ -72,7 +72,9 @@ const lookups = new SingleFlight<readonly string[]>();
  * The last result for each name. Lookups that hang can occupy all those threads, and other names are then served stale, as in RFC
  * 8767.
  */
-const answers = new RecentlyUsed<{ readonly addresses: readonly string[]; readonly at: number }>(ANSWERS_MAX);
+const dnsCache = new RecentlyUsed<{ readonly addresses: readonly string[]; readonly at: number }>(
+  DNS_CACHE_ENTRIES_MAX,
+);
 
 /** Opens a connection. Throws DialError. A later error of the socket needs no listener. */
 export function dial(target: Target, limits: DialLimits = {}): Promise<Socket> {
@@ -139,19 +141,19 @@ export function systemAddresses(host: string, family: 0 | 4 | 6 = 0): Promise<re
   const ask = () =>
     lookUp(host || 'localhost', family).then(
       (addresses) => {
-        answers.set(key, { addresses, at: performance.now() });
+        dnsCache.set(key, { addresses, at: performance.now() });
         return addresses;
       },
       (error: unknown) => {
-        if (!isTransientNetworkError(error)) answers.delete(key);
+        if (!isTransientNetworkError(error)) dnsCache.delete(key);
         throw new DialError(`${host} cannot be resolved (${codeOf(error)})`, codeOf(error), error);
       },
     );
   return lookups.share(key, ask, (done) => {
     const { promise, resolve, reject } = Promise.withResolvers<readonly string[]>();
     const slow = setTimeout(() => {
-      const last = answers.get(key);
-      if (last !== undefined && performance.now() - last.at < ANSWER_AGE_MS_MAX) resolve(last.addresses);
+      const last = dnsCache.get(key);
+      if (last !== undefined && performance.now() - last.at < DNS_CACHE_AGE_MS_MAX) resolve(last.addresses);
     }, SLOW_LOOKUP_MS).unref();
     done.finally(() => clearTimeout(slow)).then(resolve, reject);
     return promise;

@@ -63,16 +63,16 @@ export function agentUntil(until: Signal): Agent | undefined {
 /** Like `tlsOptions`, cached for the owner. Without an owner, nothing is cached. */
 export async function cachedTlsOptions(
   trust: Trust | undefined,
-  keeper: ConnectionOwner | undefined,
+  connectionOwner: ConnectionOwner | undefined,
 ): Promise<TlsOptions> {
-  if (keeper === undefined) return tlsOptions(trust);
-  const { contexts } = cacheOf(keeper);
-  const text = JSON.stringify([keeper.owner, trust]);
+  if (connectionOwner === undefined) return tlsOptions(trust);
+  const { contexts } = cacheOf(connectionOwner);
+  const text = JSON.stringify([connectionOwner.owner, trust]);
   const name = hash('sha256', text);
   const known = contexts.get(name);
   if (known !== undefined) return known;
   const options = await tlsOptions(trust);
-  contexts.set(keeper.owner, name, options, CONTEXT_BYTES + BYTES_PER_CHARACTER * text.length);
+  contexts.set(connectionOwner.owner, name, options, CONTEXT_BYTES + BYTES_PER_CHARACTER * text.length);
   return options;
 }
 
@@ -82,11 +82,11 @@ export async function cachedTlsOptions(
  */
 export function overKeptConnection(
   { url, tls, proxy, socketPath }: Route,
-  keeper: ConnectionOwner,
+  connectionOwner: ConnectionOwner,
   send: (agent: Agent) => ClientRequest,
 ): Promise<IncomingMessage> {
-  const route = hash('sha256', JSON.stringify([keeper.owner, url.origin, tls, proxy, socketPath]));
-  const { idle } = cacheOf(keeper);
+  const route = hash('sha256', JSON.stringify([connectionOwner.owner, url.origin, tls, proxy, socketPath]));
+  const { idle } = cacheOf(connectionOwner);
   const closeIdle = () => {
     for (const connection of idle.get(route) ?? []) connection.close();
   };
@@ -96,7 +96,7 @@ export function overKeptConnection(
     const repeat = () => {
       if (isAnswered || requests.length > 1) return;
       closeIdle();
-      attempt(new Connection(route, keeper));
+      attempt(new Connection(route, connectionOwner));
     };
     const attempt = (connection: Connection) => {
       const request = connection.sendRequest(send);
@@ -133,7 +133,7 @@ export function overKeptConnection(
         resolve(response);
       });
     };
-    attempt(idle.get(route)?.at(-1) ?? new Connection(route, keeper));
+    attempt(idle.get(route)?.at(-1) ?? new Connection(route, connectionOwner));
   });
 }
 
@@ -144,14 +144,14 @@ export function overKeptConnection(
 class Connection {
   readonly #agent = connectionPool();
   readonly #route: string;
-  readonly #keeper: ConnectionOwner;
+  readonly #connectionOwner: ConnectionOwner;
   #endMs = performance.now() + AGE_MS_MAX;
   /** Set while it is idle. */
   #leaveIdle: (() => void) | undefined;
 
-  constructor(route: string, keeper: ConnectionOwner) {
+  constructor(route: string, connectionOwner: ConnectionOwner) {
     this.#route = route;
-    this.#keeper = keeper;
+    this.#connectionOwner = connectionOwner;
     this.#agent.on('free', (socket: Socket) => this.#keep(socket));
   }
 
@@ -173,7 +173,7 @@ class Connection {
   }
 
   #keep(socket: Socket): void {
-    const { owner, until } = this.#keeper;
+    const { owner, until } = this.#connectionOwner;
     const leftMs = Math.floor(this.#endMs - performance.now());
     const release = leftMs > 0 && !socket.destroyed && !until.aborted && idleShares.take(owner);
     const close = () => this.close();
@@ -181,7 +181,7 @@ class Connection {
       close();
       return;
     }
-    const { idle } = cacheOf(this.#keeper);
+    const { idle } = cacheOf(this.#connectionOwner);
     const timer = setTimeout(close, Math.min(IDLE_MS_MAX, leftMs)).unref();
     socket.on('close', close);
     idle.set(this.#route, [...(idle.get(this.#route) ?? []), this]);

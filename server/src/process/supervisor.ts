@@ -46,15 +46,15 @@ class DeferredErrorLog {
   add(error: unknown): void {
     if (this.#problem !== undefined) return;
     this.#problem = messageOf(error);
-    this.#tell();
+    this.#logProblem();
   }
 
   sendTo(log: Log): void {
     this.#log = log;
-    this.#tell();
+    this.#logProblem();
   }
 
-  #tell(): void {
+  #logProblem(): void {
     if (this.#problem === undefined) return;
     this.#log?.write('warn', 'could not notify systemd of the server status', { reason: this.#problem });
   }

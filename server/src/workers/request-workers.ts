@@ -74,7 +74,7 @@ export class RequestWorkers {
   readonly #chains: SharedChains[] = [];
   #state: State = { kind: 'off' };
   #timer: NodeJS.Timeout | undefined;
-  #wanted = 0;
+  #targetCount = 0;
   #mainLoad = 0;
   #writes = { headIndex: 0, share: 0 };
   #fetches = 0;
@@ -223,7 +223,7 @@ export class RequestWorkers {
     }
     const busiest = Math.max(own.utilization, ...available.map((worker) => worker.report().utilization));
     const isNeeded =
-      busiest >= SATURATED && this.#areUseful() && workersFor(this.#plan, loads) > this.#wanted;
+      busiest >= SATURATED && this.#areUseful() && workersFor(this.#plan, loads) > this.#targetCount;
     if (!isNeeded) this.#freeCores.reset();
     const freeCores = isNeeded ? this.#freeCores.tick() : undefined;
     void this.#want(workersFor(this.#plan, loads, freeCores ?? 0));
@@ -245,11 +245,11 @@ export class RequestWorkers {
 
   /** Starts workers until there are `count`, or as many as were wanted before. Never rejects. */
   async #want(count: number): Promise<void> {
-    this.#wanted = Math.max(this.#wanted, count);
-    if (this.#wanted > 0 && this.#state.kind === 'waiting') await this.#load();
+    this.#targetCount = Math.max(this.#targetCount, count);
+    if (this.#targetCount > 0 && this.#state.kind === 'waiting') await this.#load();
     if (this.#state.kind !== 'running' || performance.now() < this.#restartAt) return;
     try {
-      while (this.#workers.size < this.#wanted) this.#add();
+      while (this.#workers.size < this.#targetCount) this.#add();
     } catch (error) {
       this.#failed('could not start a request worker', messageOf(error));
     }
@@ -324,7 +324,7 @@ export class RequestWorkers {
     const { registry } = this.#deps;
     const running = [...this.#workers].filter((worker) => worker.isRunning());
     for (const worker of this.#workers) worker.drainMetrics();
-    if (this.#wanted === 0) return;
+    if (this.#targetCount === 0) return;
     registry.gauge('vault.core.worker.running', running.length);
     registry.increment('vault.core.worker.failures', 0);
     for (const worker of running) {

@@ -1,16 +1,19 @@
 /** Explains a permission-denied error in one sentence. It is not a fault, and the server's message adds nothing. Pure. */
 import { errorLines, ServerError } from './server-error.ts';
 
-const WORDS: ReadonlySet<string> = new Set(['permission denied', 'invalid token']);
+const DENIAL_MESSAGES: ReadonlySet<string> = new Set(['permission denied', 'invalid token']);
 
-/** Returns the `WORDS` of an error that consists only of them. Undefined when it says anything else, which is worth showing. */
-function deniedWords(error: unknown): readonly string[] | undefined {
+/**
+ * Returns the `DENIAL_MESSAGES` of an error that consists only of them. Undefined when it says anything else, which is worth
+ * showing.
+ */
+function denialMessages(error: unknown): readonly string[] | undefined {
   if (!(error instanceof ServerError) || error.status !== 403) return undefined;
   const words = errorLines(error)
     .flatMap((text) => text.split('\n'))
     .map((line) => line.replace(/^\s*\* /, '').trim())
     .filter((line) => line !== '' && !/^\d+ errors? occurred:$/.test(line));
-  return words.every((word) => WORDS.has(word)) ? words : undefined;
+  return words.every((word) => DENIAL_MESSAGES.has(word)) ? words : undefined;
 }
 
 /**
@@ -18,7 +21,7 @@ function deniedWords(error: unknown): readonly string[] | undefined {
  * refused; otherwise it was typed, and may be wrong.
  */
 export function deniedText(error: unknown, loggedIn: boolean): string | undefined {
-  const words = deniedWords(error);
+  const words = denialMessages(error);
   if (words === undefined) return undefined;
   if (words.includes('invalid token')) {
     return 'The token is invalid. It may have expired, or belong to another cluster. Log in again, or use another token.';
@@ -34,5 +37,5 @@ export function lackingText(path: string, ...missing: readonly string[]): string
 
 /** Whether the request failed only because of the token's policies. */
 export function isDenied(error: unknown): boolean {
-  return deniedWords(error)?.includes('invalid token') === false;
+  return denialMessages(error)?.includes('invalid token') === false;
 }

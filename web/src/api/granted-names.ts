@@ -1,6 +1,6 @@
 /** The roles, keys or other named items that a token's rules let it use. Pure. */
 import type { Json } from './call.ts';
-import { ANY_REST, ANY_SEGMENT, capabilitiesOn, grantsBelow } from './reach.ts';
+import { ANY_SEGMENT, ANY_SUFFIX, capabilitiesOn, grantsBelow } from './reach.ts';
 
 /** An operation on a named item: a request to `path`, the name and `suffix`, with one of the capabilities in `can`. */
 export type Use = {
@@ -32,15 +32,15 @@ export function grantedNames(acl: Json, uses: readonly Use[], isNested = false):
 }
 
 export function isPattern(name: string): boolean {
-  return name.includes(ANY_SEGMENT) || name.includes(ANY_REST);
+  return name.includes(ANY_SEGMENT) || name.includes(ANY_SUFFIX);
 }
 
 /** Formats a pattern as a policy writes it. */
 export function patternText(name: string): string {
-  return name.replaceAll(ANY_SEGMENT, '+').replaceAll(ANY_REST, '*');
+  return name.replaceAll(ANY_SEGMENT, '+').replaceAll(ANY_SUFFIX, '*');
 }
 
 function nameIn(rest: string, { suffix }: Use): string {
-  const end = suffix && [suffix, `/${ANY_REST}`, `/${ANY_SEGMENT}`].find((one) => rest.endsWith(one));
+  const end = suffix && [suffix, `/${ANY_SUFFIX}`, `/${ANY_SEGMENT}`].find((one) => rest.endsWith(one));
   return end ? rest.slice(0, -end.length) : rest;
 }

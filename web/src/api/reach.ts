@@ -24,12 +24,12 @@ export type Area = {
   readonly along?: Area;
 };
 
-/** The capabilities on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_REST`. */
+/** The capabilities on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_SUFFIX`. */
 export type Grant = { readonly path: string; readonly capabilities: readonly string[] };
 
 /** They stand for a rule's `+` and `*`. No policy spells them out, so only wildcards match them. */
 export const ANY_SEGMENT = '\u0001';
-export const ANY_REST = '\u0002';
+export const ANY_SUFFIX = '\u0002';
 
 export const CHANGING: readonly string[] = ['create', 'update', 'patch'];
 export const EVERYTHING = { capabilities: [...CHANGING, 'read', 'list', 'delete', 'sudo'] } as const;
@@ -107,12 +107,12 @@ export function* grantsBelow(acl: Json, prefix: string): Generator<Grant> {
 /** The pattern with its wildcards filled from `prefix`, as far as that goes. */
 function narrowed({ segments, last, glob }: Pattern, prefix: string): string {
   const given = prefix.split('/');
-  if (given.length > segments.length + 1) return prefix + ANY_REST;
+  if (given.length > segments.length + 1) return prefix + ANY_SUFFIX;
   return [...segments, last]
     .map((segment, at) => {
       const part = given[at] ?? '';
       if (at < given.length - 1) return part;
-      if (glob && at === segments.length) return (segment.startsWith(part) ? segment : part) + ANY_REST;
+      if (glob && at === segments.length) return (segment.startsWith(part) ? segment : part) + ANY_SUFFIX;
       return segment === '+' ? part + ANY_SEGMENT : segment;
     })
     .join('/');

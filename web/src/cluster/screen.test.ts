@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDr, parseSeal } from './facts.ts';
 import {
-  carriedToken,
   endsSession,
   type Facts,
   HOME,
   type RouteScreen,
   redirectFor,
+  retainedToken,
   type Screen,
   safeNext,
   screenFor,
@@ -118,7 +118,7 @@ test('a session ends with the role it belonged to, but not at a missed response'
 
 const stepsThatCarry = (token: string): readonly string[] =>
   SCREENS.flatMap((from) =>
-    SCREENS.filter((to) => carriedToken(from, to, token)).map((to) => `${from} to ${to}`),
+    SCREENS.filter((to) => retainedToken(from, to, token)).map((to) => `${from} to ${to}`),
   );
 
 test('only the step that an operation token was generated for leaves it in the browser', () => {

@@ -103,7 +103,7 @@ export function endsSession(to: Screen): boolean {
  * The token that stays in memory when the screen changes, so that nobody enters it twice. A batch token works in every role.
  * An operation token demotes a fenced primary, and then connects it to its successor.
  */
-export function carriedToken(from: Screen, to: Screen, token: string | undefined): string | undefined {
+export function retainedToken(from: Screen, to: Screen, token: string | undefined): string | undefined {
   if (from === 'fenced' && to === 'dr-secondary') return token;
   const isKept = to === 'fenced' || to === 'dr-secondary' || (from === 'dr-secondary' && to === 'login');
   return from !== to && isKept && isBatchToken(token) ? token : undefined;

@@ -31,7 +31,7 @@ import { RESTORED } from './labels.ts';
 import { addLag, type LagHistory } from './lag.ts';
 import { joinedAsSecondary, performanceIn } from './performance.ts';
 import { nextTimeout, pauseMs, TIMEOUT_MS_MIN } from './poll-timing.ts';
-import { carriedToken, endsSession, type Locked, type Screen, screenFor } from './screen.ts';
+import { endsSession, type Locked, retainedToken, type Screen, screenFor } from './screen.ts';
 
 export type Cluster = {
   readonly seal: Seal | undefined;
@@ -135,22 +135,24 @@ function isAwaiting(): boolean {
 }
 
 /** The numbers of the newest poll that was started, and of the newest whose results are in the stores. */
-let asked = 0;
-let shown = 0;
+let lastStartedPoll = 0;
+let lastStoredPoll = 0;
 
 /** Polls once, and resolves when the stores hold the results. */
 export async function refresh(): Promise<void> {
-  asked += 1;
-  const mine = asked;
+  lastStartedPoll += 1;
+  const mine = lastStartedPoll;
   const waitedMs = timeoutMs;
   const begun = performance.now();
   const options = { token: null, namespace: '', signal: AbortSignal.timeout(waitedMs) };
   const sent = Date.now();
   const hasSentToken = hardenedStore.get() && statusToken() !== undefined;
   const [seal, health, replication] = await Promise.all([
-    ask(() => call(sysSealStatus, 'read', {}, options)),
-    ask(() => call(sysHealth, 'read', ALL_OK, options)),
-    chrootStore.get() === '' ? ask(() => call(sysReplicationStatus, 'read', {}, options)) : UNASKED,
+    outcomeOfRequest(() => call(sysSealStatus, 'read', {}, options)),
+    outcomeOfRequest(() => call(sysHealth, 'read', ALL_OK, options)),
+    chrootStore.get() === ''
+      ? outcomeOfRequest(() => call(sysReplicationStatus, 'read', {}, options))
+      : UNASKED,
   ]);
   const isDisabled = replication.error?.errors.includes(STATUS_CLOSED) ?? false;
   if (isDisabled || seal.json?.['version'] === '' || health.json?.['cluster_name'] === '') {
@@ -166,8 +168,8 @@ export async function refresh(): Promise<void> {
     (told === undefined || told.drMode === 'secondary');
   timeoutMs = nextTimeout(waitedMs, performance.now() - begun, seal.json !== undefined && !isUnsure);
   // Polls overlap, and the results of an older one are stale.
-  if (mine < shown) return;
-  shown = mine;
+  if (mine < lastStoredPoll) return;
+  lastStoredPoll = mine;
   const before = clusterStore.get();
   if (seal.json === undefined) {
     const lag = addLag(before.lag, undefined, performance.now());
@@ -214,7 +216,7 @@ function drOf(status: Json | undefined): DrStatus | undefined {
   return typeof dr === 'object' && dr !== null ? parseDr({ ...dr }) : undefined;
 }
 
-async function ask(question: () => Promise<ApiResponse>): Promise<Outcome> {
+async function outcomeOfRequest(question: () => Promise<ApiResponse>): Promise<Outcome> {
   try {
     const { data, status } = await question();
     return { json: data, status };
@@ -229,7 +231,7 @@ function publish(next: Cluster): void {
   const screen = screenFor(next, sessionStore.get().session !== undefined);
   // A cluster that joins a replication set loses its own tokens.
   const login = before.dr?.mode === 'primary' && isBatchToken(currentToken()) ? currentToken() : undefined;
-  const token = carriedToken(before.screen, screen, secretsStore.get()['operation-token'] ?? login);
+  const token = retainedToken(before.screen, screen, secretsStore.get()['operation-token'] ?? login);
   const held = secretsStore.get()['operation-token'] ?? secretsStore.get()['status-token'];
   const isNewRole = roleChanged(before, next);
   if (isNewRole) clearSecrets();

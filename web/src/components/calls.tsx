@@ -5,7 +5,7 @@ import type { CallText, Target } from './call-text.ts';
 import { CommandBox } from './copy.tsx';
 import { Segments } from './segments.tsx';
 
-const WAYS = ['CLI', 'cURL'] as const;
+const CALL_FORMATS = ['CLI', 'cURL'] as const;
 
 /** This server, in the current namespace. */
 export function useTarget(): Target {
@@ -22,7 +22,7 @@ export function Calls({
   /** The same with its secrets masked. Only copying gives the real ones. */
   readonly shown?: CallText;
 }) {
-  const [way, setWay] = useState<(typeof WAYS)[number]>('CLI');
+  const [way, setWay] = useState<(typeof CALL_FORMATS)[number]>('CLI');
   const key = way === 'CLI' ? 'cli' : 'api';
   return (
     <CommandBox
@@ -30,7 +30,7 @@ export function Calls({
       command={calls[key]}
       shown={(shown ?? calls)[key]}
       secret={shown !== undefined}
-      views={<Segments value={way} options={WAYS} onChange={setWay} />}
+      views={<Segments value={way} options={CALL_FORMATS} onChange={setWay} />}
       {...(way === 'cURL' && { copyLabel: 'Copy API call', copied: 'API call copied!' })}
     />
   );

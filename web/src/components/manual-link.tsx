@@ -19,8 +19,8 @@ export function ManualLink({
     : otherClusters(dr).find(({ apiAddress }) => /^https?:\/\//.test(apiAddress));
   const [path, label] =
     'runbook' in topic
-      ? [runbookPath(topic.runbook), `Runbook: ${wordsOf(topic.runbook)}`]
-      : [manualPath(topic.page, topic.anchor), `Manual: ${wordsOf(topic.page)}`];
+      ? [runbookPath(topic.runbook), `Runbook: ${anchorLabel(topic.runbook)}`]
+      : [manualPath(topic.page, topic.anchor), `Manual: ${anchorLabel(topic.page)}`];
   const origin = peer?.apiAddress.replace(/\/+$/, '') ?? '';
   return (
     <a className={className} href={origin + path} target="_blank" rel="noreferrer noopener">
@@ -29,6 +29,6 @@ export function ManualLink({
   );
 }
 
-function wordsOf(anchor: string): string {
+function anchorLabel(anchor: string): string {
   return anchor.replace(/-(?!call)/g, ' ').replace(' dr ', ' DR ');
 }

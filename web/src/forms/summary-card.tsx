@@ -6,7 +6,7 @@ import { useSearchParams } from 'wouter';
 import type { Json } from '../api/call.ts';
 import { Button } from '../components/button.tsx';
 import { Card, Notice, Warnings } from '../components/page.tsx';
-import { ask, confirmBeforeLeaving, UNSAVED } from '../leaving/guards.ts';
+import { confirmBeforeLeaving, confirmLeaving, UNSAVED } from '../leaving/guards.ts';
 import { ChangesScope } from '../leaving/use-draft.ts';
 import { useLatestWhenSaved } from '../leaving/use-latest-when-saved.ts';
 import { type SummaryProps, SummaryRows } from './summary-rows.tsx';
@@ -62,7 +62,7 @@ export function SummaryCard(props: Props) {
     submit: 'Save',
     why,
     cancel: !isNew && (
-      <Button onClick={() => (changes.size > 0 ? ask(UNSAVED, close) : close())}>Cancel</Button>
+      <Button onClick={() => (changes.size > 0 ? confirmLeaving(UNSAVED, close) : close())}>Cancel</Button>
     ),
     onDone: ({ warnings }) => {
       setSaved({ warnings });

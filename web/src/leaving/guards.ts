@@ -38,10 +38,10 @@ export function isGuarded(): boolean {
 export function confirmBeforeLeaving(go: () => void): void {
   const [loss] = losses.values();
   if (loss === undefined || !isGuarded()) go();
-  else ask(loss, go);
+  else confirmLeaving(loss, go);
 }
 
-export function ask(loss: Loss, go: () => void): void {
+export function confirmLeaving(loss: Loss, go: () => void): void {
   guardedStore.set(true);
   leavingStore.set({ ...loss, go });
 }

@@ -17,7 +17,7 @@ import { mayOpen } from '../pages/replication/area-pages.ts';
 import { usePagesOf } from '../pages/replication/use-pages-of.ts';
 import { entranceOf } from '../pages/secrets/collections.ts';
 import { mayOpenMatch } from '../pages/secrets/granted-paths.ts';
-import { isBuiltIn, mayOpenMethod, parseMounts, typeWords } from '../pages/secrets/mounts.ts';
+import { isBuiltIn, mayOpenMethod, mountTypeLabel, parseMounts } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
 import { authMountRoute, mountRoute, policyRoute, secretRoute } from '../route-paths.ts';
 import { useStore } from '../session/use-store.ts';
@@ -117,7 +117,7 @@ function useMounts(when: boolean): readonly Result[] {
       label: mount.path,
       words: `${mount.type} ${mount.description}`,
       icon: Database,
-      kind: typeWords(mount),
+      kind: mountTypeLabel(mount),
     })),
     // The server's search finds only what can be listed, and no roles.
     ...granted

@@ -1,6 +1,6 @@
 /**
- * Secrets that several pages share: one-time passwords, operation tokens, keys that are shown once. In memory,
- * and gone at logout and at a change of the cluster's role, except for `carriedToken`. `ceremony.ts` says which outlive a reload.
+ * Secrets that several pages share: one-time passwords, operation tokens, keys that are shown once. In memory, and gone at logout
+ * and at a change of the cluster's role, except for `retainedToken`. `ceremony.ts` says which outlive a reload.
  */
 import { createStore, type Store } from './store.ts';
 

@@ -133,7 +133,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
       <main id="main" tabIndex={-1} ref={main} onFocus={() => setOpen(false)}>
         <Banners />
         {children}
-        <UnderWay />
+        <OperationInProgress />
       </main>
     </div>
   );
@@ -205,7 +205,7 @@ function Banners() {
 }
 
 /** Shows the operation in progress on every page. */
-function UnderWay() {
+function OperationInProgress() {
   const cluster = useCluster();
   const awaited = useAwaited();
   const said = useStore(warningsStore);

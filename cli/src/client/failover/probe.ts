@@ -39,7 +39,7 @@ const HEALTHY: readonly number[] = [200, 429, 473];
 /** Probes `address`. When `signal` aborts, it resolves with what is known so far. */
 export async function probe(settings: ProbeSettings, address: Address, signal: AbortSignal): Promise<Probe> {
   const unavailable = (problem: string): Probe => ({ kind: 'unavailable', address, problem });
-  const health = await ask(settings, address, 'sys/health', signal);
+  const health = await sendProbe(settings, address, 'sys/health', signal);
   if (health instanceof TransportError) return unavailable(signal.aborted ? 'no response' : health.reason);
   const { initialized, sealed, replication_dr_mode: mode } = health.body;
   if (initialized === false) return unavailable('not initialized');
@@ -47,7 +47,7 @@ export async function probe(settings: ProbeSettings, address: Address, signal: A
   if (sealed !== false) return unavailable(`unexpected response from sys/health (status ${health.status})`);
   if (mode === 'bootstrapping') return unavailable('DR secondary in its initial sync');
   const hasDr = mode === 'primary' || mode === 'secondary';
-  const status = hasDr ? await ask(settings, address, DR_STATUS, signal) : undefined;
+  const status = hasDr ? await sendProbe(settings, address, DR_STATUS, signal) : undefined;
   return openNode(address, hasDr, health, status instanceof TransportError ? undefined : status);
 }
 
@@ -81,7 +81,7 @@ function problemOf({ status, body }: Reply, dr: Fields, isCutOff: boolean): stri
   return HEALTHY.includes(status) ? undefined : `unhealthy (status ${status})`;
 }
 
-async function ask(
+async function sendProbe(
   { transport, headers }: ProbeSettings,
   address: Address,
   path: string,

@@ -31,7 +31,7 @@ Configuration:
   async login(request) {
     const lookup = parseBool(request.config.get('lookup') ?? 'true');
     if (lookup === undefined) throw new RequestError('Failed to parse "lookup" as boolean');
-    const token = withoutLabel(pastedText(request.config.get('token') ?? (await ask(request))));
+    const token = withoutLabel(pastedText(request.config.get('token') ?? (await promptForToken(request))));
     if (token === '')
       throw new RequestError('a token must be passed to auth, please view the help for more information');
     const auth = { ...NO_AUTH, clientToken: token };
@@ -59,7 +59,7 @@ const NO_AUTH = {
   mfaRequirement: null,
 };
 
-async function ask({ call }: LoginRequest): Promise<string> {
+async function promptForToken({ call }: LoginRequest): Promise<string> {
   if (call.nonInteractive) throw new RequestError("'token' not supplied and refusing to pull from stdin");
   return askHidden(call.host, {
     text: 'Token (will be hidden): ',

@@ -13,7 +13,7 @@ import { type Struct, textOf } from '../../output/tree.ts';
 import { printWritten } from '../write.ts';
 import type { Destination } from './destination.ts';
 import type { SshCall } from './flags.ts';
-import { runSession, sshWords } from './session.ts';
+import { runSession, sshArguments } from './session.ts';
 
 /** What ssh-keygen permits unless it is told otherwise. */
 const PERMITS = ['X11-forwarding', 'agent-forwarding', 'port-forwarding', 'pty', 'user-rc'];
@@ -44,7 +44,7 @@ export async function loginByCertificate(call: SshCall, { user }: Destination): 
       `CertificateFile="${file}"`,
       ...(await hostTrust(call, client, folder)),
     ];
-    return await runSession(sshWords(call, own), call.host.env);
+    return await runSession(sshArguments(call, own), call.host.env);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -9,7 +9,7 @@ import { numberOf, textOf, textsOf } from '../../output/tree.ts';
 import { printWritten } from '../write.ts';
 import type { Destination } from './destination.ts';
 import type { SshCall } from './flags.ts';
-import { runSession, sshWords } from './session.ts';
+import { runSession, sshArguments } from './session.ts';
 
 export async function loginByPassword(call: SshCall, { user, host, port }: Destination): Promise<ExitCode> {
   const { role, 'mount-point': mount } = call.flags;
@@ -20,7 +20,10 @@ export async function loginByPassword(call: SshCall, { user, host, port }: Desti
   if (call.flags['no-exec']) return printWritten(call, path, making);
   const secret = await making;
   if (secret?.data === undefined) throw new Failure(2, 'the response contains no password');
-  const words = sshWords(call, port === undefined ? ['-p', String(numberOf(secret.data.get('port')))] : []);
+  const words = sshArguments(
+    call,
+    port === undefined ? ['-p', String(numberOf(secret.data.get('port')))] : [],
+  );
   try {
     return await withPassword(call, words, textOf(secret.data.get('key')));
   } finally {

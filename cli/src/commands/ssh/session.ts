@@ -10,7 +10,7 @@ import type { SshCall } from './flags.ts';
 const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** Returns the command line of ssh, with the `own` options before the user's. */
-export function sshWords({ flags, args }: SshCall, own: readonly string[]): readonly string[] {
+export function sshArguments({ flags, args }: SshCall, own: readonly string[]): readonly string[] {
   const settings = {
     StrictHostKeyChecking: flags['strict-host-key-checking'],
     UserKnownHostsFile: flags['user-known-hosts-file'],

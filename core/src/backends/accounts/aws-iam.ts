@@ -67,7 +67,7 @@ export async function createKey(
 
 /** Deletes an access key. Returns false if IAM does not know it: it is already deleted, or too new. */
 export async function deleteKey(iam: AwsClient, UserName: string, AccessKeyId: string): Promise<boolean> {
-  return (await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(unlessGone)) !== undefined;
+  return (await iam('DeleteAccessKey', { UserName, AccessKeyId }).catch(ignoreNoSuchEntity)) !== undefined;
 }
 
 /** Returns the HTTP status to report for a request that failed at AWS. */
@@ -86,7 +86,7 @@ export function keysIn(response: AwsResponse, field: 'AccessKey' | 'Credentials'
   return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
 }
 
-export function unlessGone(error: unknown): undefined {
+export function ignoreNoSuchEntity(error: unknown): undefined {
   if (hasAwsCode(error, 'NoSuchEntity')) return undefined;
   throw error;
 }

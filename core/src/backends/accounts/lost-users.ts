@@ -79,7 +79,7 @@ const SERIALS_PER_STEP = 128;
 /** On a busy node a search takes several tasks, each well within the deadline. */
 const TASK_MS_MAX = 10_000;
 /** How far below the last reservation a search starts: it covers the reserved block and the requests that were in flight. */
-const LOOK_BACK = 5000;
+const SEARCH_MARGIN = 5000;
 const EPOCHS_MAX = 8;
 /** A first search that starts within this time of a promotion sees the users as they were at the promotion. */
 const PROMPT_MS = 10_000;
@@ -169,7 +169,7 @@ async function searchSeries<Found extends Listed>(
   const hashOf = serialHasher(crypto, await external.read(getSeed), series.connection, series.epoch);
   const { searchTime = 0, ...stored } = await external.read((view) => getSeries(view, series));
   const gap = Math.min(GAP_MAX, Math.max(PAUSE_MS_MIN, clock.now() - searchTime) / SERIAL_MS);
-  let { reserved, resumeAt: serial = Math.max(0, reserved - LOOK_BACK) } = stored;
+  let { reserved, resumeAt: serial = Math.max(0, reserved - SEARCH_MARGIN) } = stored;
   const isDone = () => users.size === 0 || serial >= reserved + gap;
   while (!isDone() && clock.monotonic() < deadline && !external.signal.aborted) {
     const suspects: Suspect<Found>[] = [];

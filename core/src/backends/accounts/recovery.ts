@@ -11,11 +11,11 @@ import {
   asInSnapshot,
   asLastStored,
   lastStored,
-  mustBeInPlace,
   planByRule,
   type Recoverable,
   type RecoverKey,
   type Recovery,
+  requireSameName,
 } from '../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { Password } from './password.ts';
@@ -69,7 +69,7 @@ export function accountHolders(
     folder,
     needsLater: true,
     async plan(at, from, to) {
-      mustBeInPlace(from, to, 'two keepers would rotate one account');
+      requireSameName(from, to, 'two keepers would rotate one account');
       if ((await at.past.view.get(stored + from)) === undefined) return undefined;
       const isDeleted = (await at.view.get(stored + from)) === undefined;
       if (isDeleted && !at.later.isKnown) at.note(OLD_CREDENTIALS);

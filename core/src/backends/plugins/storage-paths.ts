@@ -89,11 +89,11 @@ export class PluginEntries {
   }
 
   async put(tx: Tx, env: Env, key: string, value: Bytes): Promise<void> {
-    await putEntry(await this.#placeToWrite(tx, key), env, key, value);
+    await putEntry(await this.#viewForWrite(tx, key), env, key, value);
   }
 
   async delete(tx: Tx, key: string): Promise<void> {
-    await deleteEntry(await this.#placeToWrite(tx, key), key);
+    await deleteEntry(await this.#viewForWrite(tx, key), key);
   }
 
   /** Moves some local entries out of the shared ones. False when none was left. */
@@ -114,7 +114,7 @@ export class PluginEntries {
     return false;
   }
 
-  async #placeToWrite(tx: Tx, key: string): Promise<Tx> {
+  async #viewForWrite(tx: Tx, key: string): Promise<Tx> {
     const view = await this.#instance.view(tx);
     if (!this.#isLocal(key)) return view;
     if ((await isWritable(tx, this.#instance)) && (await getEntry(view, key))) await deleteEntry(view, key);

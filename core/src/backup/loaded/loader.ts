@@ -7,7 +7,7 @@ import type { Env, Signal } from '../../base/env.ts';
 import { type Pace, paceOf, UNPACED } from '../../base/pace.ts';
 import { partial } from '../../base/partial.ts';
 import { isFarFuture } from '../../base/steady-clock.ts';
-import { BEGIN_NAME, INCREMENT_NAME, type StateSink } from '../../storage/archive/archive.ts';
+import { BEGIN_NAME, INCREMENTAL_NAME, type StateSink } from '../../storage/archive/archive.ts';
 import { readMessages, type StateRead } from '../../storage/archive/read.ts';
 import type { Write } from '../../storage/engine/engine.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
@@ -90,7 +90,7 @@ export class SnapshotLoader {
         throw new Divergence('its WAL entries do not continue the backup');
     };
     return {
-      begin: INCREMENT_NAME,
+      begin: INCREMENTAL_NAME,
       entries: () => Promise.reject(new Divergence('an incremental backup contains a storage entry')),
       records: async (records) => {
         for (const { bytes, hash } of records) {

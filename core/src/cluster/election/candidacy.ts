@@ -83,7 +83,7 @@ export class Candidacy {
       .causes()
       .filter((cause) => LOCAL_CAUSES.includes(cause) && !shared.includes(cause));
     const mayBeFitter = ({ fitness }: Member) => own.some((cause) => !fitness?.causes.includes(cause));
-    return isRecent && this.#isAwaitingAnswers() && this.#standbys().some(mayBeFitter);
+    return isRecent && this.#isAwaitingResponses() && this.#standbys().some(mayBeFitter);
   }
 
   /** Whether this standby node leaves a free lease to a fitter one for now. A takeover that fails earns no further head start. */
@@ -153,7 +153,7 @@ export class Candidacy {
 
   /** The time until the active node's next heartbeat. */
   heartbeatIntervalMs(): number {
-    return this.#isAwaitingAnswers() ? QUERY_HEARTBEAT_MS : NODE_ECHO_MS;
+    return this.#isAwaitingResponses() ? QUERY_HEARTBEAT_MS : NODE_ECHO_MS;
   }
 
   #report(): FitnessReport {
@@ -199,7 +199,7 @@ export class Candidacy {
     return this.#query;
   }
 
-  #isAwaitingAnswers(): boolean {
+  #isAwaitingResponses(): boolean {
     const query = this.#currentQuery();
     return query !== undefined && this.#parts.env.clock.monotonic() - query.at < QUERY_MS_MAX;
   }

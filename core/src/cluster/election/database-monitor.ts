@@ -36,7 +36,7 @@ const TEXTS = {
 export class DatabaseMonitor {
   readonly #env: Env;
   readonly #log: Env['log'];
-  readonly #ask: () => Promise<unknown>;
+  readonly #sendProbe: () => Promise<unknown>;
   readonly #texts: (typeof TEXTS)[keyof typeof TEXTS];
   readonly #multiplier: number;
   #probing: Promise<void> | undefined;
@@ -51,7 +51,7 @@ export class DatabaseMonitor {
     this.#texts = consensus === undefined ? TEXTS.database : TEXTS.raft;
     this.#env = env;
     this.#multiplier = consensus?.multiplier ?? 1;
-    this.#ask = () => consensus?.confirmQuorum() ?? leaser.holder();
+    this.#sendProbe = () => consensus?.confirmQuorum() ?? leaser.holder();
     this.#log = env.log.named('core');
     this.#answered = env.clock.monotonic();
   }
@@ -114,7 +114,7 @@ export class DatabaseMonitor {
 
   /** Concurrent callers share one probe. */
   #probe(): Promise<void> {
-    this.#probing ??= this.#ask()
+    this.#probing ??= this.#sendProbe()
       .then(
         () => this.answered(),
         (error: unknown) => {

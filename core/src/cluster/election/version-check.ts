@@ -60,9 +60,9 @@ export class VersionCheck {
     const { env, ledger, activeNode } = this.#deps;
     const last = this.#last;
     const active = activeNode();
-    if (last === undefined || active === undefined || !this.#isWorthAsking(last, ownKeys))
+    if (last === undefined || active === undefined || !this.#shouldQuery(last, ownKeys))
       return this.#readStorage(ownKeys, last?.version);
-    const version = await this.#ask(active);
+    const version = await this.#queryActiveNode(active);
     const isUnchanged = version !== undefined && version === last.version;
     // The ledger also follows the storage by itself, and goes back with a database that has lost commits.
     if (isUnchanged && ledger.head().hash === last.headHash) {
@@ -76,14 +76,14 @@ export class VersionCheck {
     return this.#readStorage(ownKeys, version);
   }
 
-  #isWorthAsking(last: Result, ownKeys: readonly Key[]): boolean {
+  #shouldQuery(last: Result, ownKeys: readonly Key[]): boolean {
     const now = this.#deps.env.clock.monotonic();
     const isSameRead =
       ownKeys.length === last.ownKeys.length && ownKeys.every((key, i) => key === last.ownKeys[i]);
     return isSameRead && now >= this.#notBefore && now - last.begun < REUSE_MS_MAX;
   }
 
-  async #ask(active: ActiveNode): Promise<string | undefined> {
+  async #queryActiveNode(active: ActiveNode): Promise<string | undefined> {
     const { env, ask } = this.#deps;
     try {
       return await withDeadline(

@@ -9,13 +9,13 @@ import type { MemberCheck } from '../../storage/ledger/member/view.ts';
 import type { Peer } from './peers.ts';
 
 /** The number of results that are kept: more than the members that may ask at once. */
-const ANSWERS_MAX = 8;
+const RESULTS_MAX = 8;
 
 export class CheckRequests {
   readonly #env: Pick<Env, 'entropy'>;
   readonly #nodes: () => readonly Peer[];
-  #wanted: string | undefined;
-  #answers: StoreStatus['checks'];
+  #pendingId: string | undefined;
+  #results: StoreStatus['checks'];
 
   /** `nodes` includes this one. */
   constructor(env: Pick<Env, 'entropy'>, nodes: () => readonly Peer[]) {
@@ -24,39 +24,39 @@ export class CheckRequests {
   }
 
   get wanted(): string | undefined {
-    return this.#wanted;
+    return this.#pendingId;
   }
 
   get answers(): StoreStatus['checks'] {
-    return this.#answers;
+    return this.#results;
   }
 
   /** Requests a scrub, and returns the ID of the request. A request that is still open is reused. */
   ask(): string {
-    this.#wanted ??= uuid(this.#env.entropy);
-    return this.#wanted;
+    this.#pendingId ??= uuid(this.#env.entropy);
+    return this.#pendingId;
   }
 
   /** Withdraws a request. Scrubs that have begun continue. */
   withdraw(id: string): void {
-    if (this.#wanted === id) this.#wanted = undefined;
+    if (this.#pendingId === id) this.#pendingId = undefined;
   }
 
   /** Closes this node's request once all members have reported. Called at each tick. */
   review(): void {
-    if (this.#wanted !== undefined && this.isAnswered(this.#wanted)) this.#wanted = undefined;
+    if (this.#pendingId !== undefined && this.isAnswered(this.#pendingId)) this.#pendingId = undefined;
   }
 
   /** The requests that this node has yet to answer. */
   pending(): readonly string[] {
     return this.#nodes()
       .flatMap(({ isLive, status }) => (isLive ? (status?.checkWanted ?? []) : []))
-      .filter((id) => this.#answers?.[id] === undefined);
+      .filter((id) => this.#results?.[id] === undefined);
   }
 
   answer(ids: readonly string[], isIntact: boolean): void {
-    const all = [...Object.entries(this.#answers ?? {}), ...ids.map((id) => [id, isIntact] as const)];
-    if (ids.length > 0) this.#answers = Object.fromEntries(all.slice(-ANSWERS_MAX));
+    const all = [...Object.entries(this.#results ?? {}), ...ids.map((id) => [id, isIntact] as const)];
+    if (ids.length > 0) this.#results = Object.fromEntries(all.slice(-RESULTS_MAX));
   }
 
   isAnswered(id: string): boolean {

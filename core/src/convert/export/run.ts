@@ -58,7 +58,7 @@ class Run {
   readonly #pace: Pace;
   readonly #deps: ItemDeps;
   readonly #report = new Report();
-  readonly #places = new Map<ExportedMount, MountContext>();
+  readonly #mountContexts = new Map<ExportedMount, MountContext>();
   #entries = 0;
 
   constructor(input: RunInput, tx: ReadTx, pace: Pace, mounts: MountIndex) {
@@ -75,7 +75,7 @@ class Run {
       tokenTexts,
       mounts,
       leftOut: new Set(),
-      placeOf: (mount) => this.#placeOf(mount),
+      placeOf: (mount) => this.#mountContextOf(mount),
     };
   }
 
@@ -114,7 +114,7 @@ class Run {
     { keys, isIndependent }: Exporting,
     sections: readonly ExportSection[],
   ): AsyncGenerator<readonly [string, Bytes]> {
-    const { view } = await this.#placeOf(mount);
+    const { view } = await this.#mountContextOf(mount);
     const inner = sections
       .map((other) => other.keys)
       .filter((other) => other !== keys && other.startsWith(keys));
@@ -146,7 +146,7 @@ class Run {
     await this.#pace();
     const effects: Effect[] = [];
     try {
-      await work(new Item(this.#deps, await this.#placeOf(mount), effects, name, value));
+      await work(new Item(this.#deps, await this.#mountContextOf(mount), effects, name, value));
     } catch (error) {
       if (!(error instanceof Unconvertible)) throw this.#withoutValues(mount, step, error);
       effects.length = 0;
@@ -199,8 +199,8 @@ class Run {
     return new Fault(`an internal error occurred at an item of ${place}; the server log has its place`);
   }
 
-  async #placeOf(mount: ExportedMount): Promise<MountContext> {
-    const known = this.#places.get(mount);
+  async #mountContextOf(mount: ExportedMount): Promise<MountContext> {
+    const known = this.#mountContexts.get(mount);
     if (known !== undefined) return known;
     const { entry } = mount;
     const tx = inNamespace(this.#tx, entry.namespace);
@@ -208,7 +208,7 @@ class Run {
       ? tx
       : await mountView(tx, entry, keyTableOf(this.#input.core.backends, entry)?.localPaths);
     const place = { mount, tx, view, constants: new Map() };
-    this.#places.set(mount, place);
+    this.#mountContexts.set(mount, place);
     return place;
   }
 }

@@ -8,11 +8,11 @@ export class FindingList {
   omitted = 0;
   readonly #pathsMax: number;
   readonly #merged = new Map<string, { readonly text: string; count: number; readonly paths: Set<string> }>();
-  #room: number;
+  #charactersLeft: number;
 
   /** `pathsMax` is for each text of a mount, and `charactersMax` for the whole list. */
   constructor(pathsMax: number, charactersMax: number = LIST_CHARACTERS_MAX) {
-    this.#room = charactersMax;
+    this.#charactersLeft = charactersMax;
     this.#pathsMax = pathsMax;
   }
 
@@ -36,8 +36,8 @@ export class FindingList {
 
   /** Reserves space for a finding. The first one always fits. */
   #reserve(characters: number): boolean {
-    if (this.#room <= 0) return false;
-    this.#room -= characters;
+    if (this.#charactersLeft <= 0) return false;
+    this.#charactersLeft -= characters;
     return true;
   }
 }

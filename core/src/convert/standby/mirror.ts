@@ -65,7 +65,7 @@ export class Mirror {
   #latest: Pulled | undefined;
   #converted: Pulled | undefined;
   #output: { readonly conversion: Conversion; discard(): Promise<void> } | undefined;
-  #wanted: ReturnType<SourceKeys['wanted']>;
+  #keysNeeded: ReturnType<SourceKeys['wanted']>;
   #report: ConversionReport | undefined;
   /** When key holders gave this node the quorum of the source's seal. */
   #quorumTime: number | undefined;
@@ -80,7 +80,7 @@ export class Mirror {
 
   view(): Pick<FollowerView, 'keysNeeded' | 'report' | 'unapplied'> {
     return {
-      keysNeeded: this.#wanted && { ...this.#wanted, progress: this.#shares.progress() },
+      keysNeeded: this.#keysNeeded && { ...this.#keysNeeded, progress: this.#shares.progress() },
       report: this.#report,
       unapplied: this.hasUnapplied() ? this.#latest?.requested : undefined,
     };
@@ -199,7 +199,7 @@ export class Mirror {
       }
       if (namespace === '') this.#quorumTime = this.#deps.env.clock.now();
       await useStoredQuorums(this.#deps.barrier, keys);
-      this.#wanted = keys.wanted();
+      this.#keysNeeded = keys.wanted();
       return { shares, threshold, progress: threshold, complete: true };
     });
   }
@@ -229,8 +229,8 @@ export class Mirror {
   #opened(): Pulled {
     const pulled = this.#latest;
     assert(pulled !== undefined, 'a conversion follows a download');
-    this.#wanted = pulled.keys.wanted();
-    if (this.#wanted !== undefined)
+    this.#keysNeeded = pulled.keys.wanted();
+    if (this.#keysNeeded !== undefined)
       throw new Stopped('needs-keys', 'the key holders of the source are needed');
     this.#shares.clear();
     if (!this.#isSameLineage(pulled.keys)) throw new Stopped('other-cluster', OTHER_CLUSTER);

@@ -23,7 +23,7 @@ export class SourceSession {
   writes = 0;
   readonly #clock: Clock;
   readonly #login: SourceLogin | undefined;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   /** The token of the last AppRole login. */
   #issued: string | undefined;
   /** Monotonic time of the next renewal or login. */
@@ -37,7 +37,7 @@ export class SourceSession {
 
   /** Renews a token at a third of its TTL, however long the interval is. After a failure the next call tries again. */
   renew(node: SourceNode, signal: Signal): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (this.#login?.kind !== 'token' || this.#clock.monotonic() < this.#dueAt) return;
       const life = await this.#prolong(node, this.#login.token, signal).catch(() => undefined);
       if (life === undefined) return;

@@ -415,7 +415,7 @@ export async function groupsAbove(tx: ReadTx, ids: readonly string[]): Promise<r
 }
 
 /** From this many IDs on, one listing of which IDs have a folder is faster than listing the folder of each. */
-const FOLDERS_WANTED_MIN = 8;
+const BULK_LISTING_IDS_MIN = 8;
 const FOLDERS_LISTED_MAX = 256;
 
 /** The IDs that have a folder below `prefix`; undefined when listing each of the `wanted` ones is quicker. */
@@ -424,7 +424,7 @@ export async function foldersAmong(
   prefix: string,
   wanted: number,
 ): Promise<ReadonlySet<string> | undefined> {
-  if (wanted < FOLDERS_WANTED_MIN) return undefined;
+  if (wanted < BULK_LISTING_IDS_MIN) return undefined;
   const names = await tx.list(prefix, { limit: FOLDERS_LISTED_MAX + 1 });
   return names.length > FOLDERS_LISTED_MAX ? undefined : new Set(names.map((name) => name.slice(0, -1)));
 }

@@ -56,8 +56,8 @@ export const groupMemberKey = (groupId: string, entityId = ''): string =>
 export const GROUP_SHARDS = `${ROOT}group-shard/`;
 export const groupShardKey = (groupId: string, shard: number): string => `${GROUP_SHARDS}${groupId}/${shard}`;
 export const SHARDED_GROUPS = `${ROOT}sharded-groups`;
-export const GONE_GROUPS = `${ROOT}gone-group/`;
-export const goneGroupKey = (id: string): string => `${GONE_GROUPS}${id}`;
+export const DELETED_GROUPS = `${ROOT}gone-group/`;
+export const deletedGroupKey = (id: string): string => `${DELETED_GROUPS}${id}`;
 export const GROUP_ALIASES = `${ROOT}group-alias/`;
 export const groupAliasKey = (id: string): string => `${GROUP_ALIASES}${id}`;
 export const groupFactorKey = (mountAccessor: string, name: string): string =>

@@ -8,7 +8,7 @@ import type { Signal } from '../../base/env.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
-import { entityGroupKey, GONE_GROUPS, goneGroupKey, groupMemberKey } from './keys.ts';
+import { DELETED_GROUPS, deletedGroupKey, entityGroupKey, groupMemberKey } from './keys.ts';
 
 /** Maximum members removed in one transaction; each has up to two rows. */
 const MEMBERS_AT_ONCE_MAX = 500;
@@ -27,13 +27,13 @@ export async function removeMemberships(
   for (const id of [...rows, ...entityIds.slice(0, capacity)]) tx.delete(entityGroupKey(id, groupId));
   for (const id of rows) tx.delete(groupMemberKey(groupId, id));
   const left = capacity === 0 || entityIds.length > capacity;
-  if (left) putJson(tx, goneGroupKey(groupId), entityIds.slice(capacity));
-  else tx.delete(goneGroupKey(groupId));
+  if (left) putJson(tx, deletedGroupKey(groupId), entityIds.slice(capacity));
+  else tx.delete(deletedGroupKey(groupId));
   return left;
 }
 
 export async function hasPendingMemberships(tx: ReadTx, groupId: string): Promise<boolean> {
-  return (await tx.get(goneGroupKey(groupId))) !== undefined;
+  return (await tx.get(deletedGroupKey(groupId))) !== undefined;
 }
 
 /**
@@ -47,10 +47,10 @@ export async function refuseEarlyReturn(tx: ReadTx, groupId: string): Promise<vo
 
 /** Removes the memberships that `removeMemberships` has left. */
 export async function removePendingMemberships(store: Store, signal: Signal): Promise<void> {
-  for (const groupId of await store.read((tx) => tx.list(GONE_GROUPS))) {
+  for (const groupId of await store.read((tx) => tx.list(DELETED_GROUPS))) {
     const more = () =>
       store.transact(async (tx) => {
-        const left = await getJson<readonly string[]>(tx, goneGroupKey(groupId));
+        const left = await getJson<readonly string[]>(tx, deletedGroupKey(groupId));
         return left !== undefined && removeMemberships(tx, groupId, left);
       });
     while (!signal.aborted && (await more()));

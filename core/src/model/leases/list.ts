@@ -8,7 +8,7 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import { featureKey } from '../../storage/ledger/features.ts';
 import { descendShown } from '../mounts/hidden.ts';
 import { LEASE_PREFIX, leaseKey } from '../tokens/keys.ts';
-import { isInReach, namespaceOwner } from '../tokens/owner.ts';
+import { isAccessibleNamespace, namespaceOwner } from '../tokens/owner.ts';
 import type { SecretLease } from './lease.ts';
 import { namesBelow, owns, ownsAnyBelow } from './owned.ts';
 import { servedChildAt, storedLeasePrefix } from './resolve-id.ts';
@@ -50,7 +50,9 @@ export async function irrevocableLeases(
     const lease = await getJson<SecretLease>(tx, leaseKey(id));
     if (lease?.kind === 'secret' && lease.irrevocable) {
       if (
-        withDescendants ? await isInReach(tx, lease.namespace) : sameNamespace(lease.namespace, tx.namespace)
+        withDescendants
+          ? await isAccessibleNamespace(tx, lease.namespace)
+          : sameNamespace(lease.namespace, tx.namespace)
       )
         found.push(lease);
     }

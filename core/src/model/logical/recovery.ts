@@ -251,7 +251,7 @@ export function recoverableDocuments<T extends object>(
 }
 
 /** Throws Refusal 400 if an item would be recovered under a new name. */
-export function mustBeInPlace(from: string, to: string, why: string): void {
+export function requireSameName(from: string, to: string, why: string): void {
   if (from !== to) throw badRequest(`it cannot be recovered under a new name: ${why}`);
 }
 

@@ -160,9 +160,9 @@ export async function changePart(
   const form = await formOf(tx, part);
   await pace();
   if (form.kind === 'list' && fits) return changeList(tx, part, form, change);
-  if (form.kind === 'list') for (const each of parts) await turnIntoPages(tx, each, pace);
+  if (form.kind === 'list') for (const each of parts) await convertToPages(tx, each, pace);
   await changePages(tx, part, change, bytes);
-  if (fits) for (const each of parts) await turnIntoList(tx, each, pace);
+  if (fits) for (const each of parts) await convertToList(tx, each, pace);
 }
 
 /** Converts the tables that version 0.1.0 could hold to lists. A primary does so before it serves and admits a secondary. */
@@ -174,7 +174,7 @@ export async function listTablesThatFit(store: Store, pace: Pace): Promise<void>
         const head = await getJson<Head>(tx, headKey(part));
         if (head === undefined || head.bytes > LIST_BYTES_MAX) return;
       }
-      for (const part of parts) await turnIntoList(tx, part, pace);
+      for (const part of parts) await convertToList(tx, part, pace);
     });
   }
 }
@@ -295,7 +295,7 @@ async function changePages(
   putJson(tx, headKey(part), { bytes, lastPage } satisfies Head);
 }
 
-async function turnIntoPages(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
+async function convertToPages(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
   const form = await formOf(tx, part);
   if (form.kind === 'pages') return;
   let items: readonly MountItem[] = [];
@@ -309,7 +309,7 @@ async function turnIntoPages(tx: Tx, part: TablePart, pace: Pace): Promise<void>
   tx.put(listKey(part), utf8(NOTICE));
 }
 
-async function turnIntoList(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
+async function convertToList(tx: Tx, part: TablePart, pace: Pace): Promise<void> {
   if ((await formOf(tx, part)).kind === 'list') return;
   const mounts = (await treeOf(tx, part).drain(pace)).flatMap(([, mount]) => mount ?? []);
   tx.delete(headKey(part));

@@ -92,13 +92,13 @@ export async function* eachDescendant(
 }
 
 export function storeNamespace(tx: Tx, entry: NamespaceEntry): void {
-  putJson(tx, CHILDREN + placeOf(entry), entry);
-  putJson(tx, IDS + entry.id, placeOf(entry));
+  putJson(tx, CHILDREN + parentAndNameKey(entry), entry);
+  putJson(tx, IDS + entry.id, parentAndNameKey(entry));
   if (entry.isDeleting) tx.put(DELETING + entry.id, EMPTY);
 }
 
 export function dropNamespace(tx: Tx, entry: NamespaceEntry): void {
-  for (const key of [CHILDREN + placeOf(entry), IDS + entry.id, DELETING + entry.id]) tx.delete(key);
+  for (const key of [CHILDREN + parentAndNameKey(entry), IDS + entry.id, DELETING + entry.id]) tx.delete(key);
 }
 
 /** IDs of the namespaces that are being deleted. */
@@ -117,6 +117,6 @@ export function nameOf({ path }: Namespace): string {
   return path.slice(path.lastIndexOf('/', path.length - 2) + 1, -1);
 }
 
-function placeOf(entry: NamespaceEntry): string {
+function parentAndNameKey(entry: NamespaceEntry): string {
   return `${entry.parentId}/${nameOf(entry)}`;
 }

@@ -51,7 +51,7 @@ export async function manages(tx: ReadTx, id: string, issuerId: string): Promise
 }
 
 /** Whether `namespace` is that of `tx` or a descendant, and no former namespace at such a path. */
-export async function isInReach(tx: ReadTx, namespace: Namespace | undefined): Promise<boolean> {
+export async function isAccessibleNamespace(tx: ReadTx, namespace: Namespace | undefined): Promise<boolean> {
   if (!isWithin(namespace, tx.namespace)) return false;
   return (
     (await liveChain(tx, namespace)) !== undefined ||

@@ -6,7 +6,7 @@ import { firstUseOf } from '../../replication/link/first-use.ts';
 import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { markFinished, UNFINISHED } from '../../storage/seal/self-init-marker.ts';
 import type { Vault } from '../vault.ts';
-import { isWanted, mayFail, requestOf, type Step, stepProblem } from './steps.ts';
+import { conditionsHold, mayFail, requestOf, type Step, stepProblem } from './steps.ts';
 import type { Sources } from './values.ts';
 
 /** How long to wait until this node is active. On shared storage it must first win an election, and other nodes may win before it. */
@@ -41,7 +41,7 @@ export async function selfInitialize(
   }
   for (const step of [...steps, REVOCATION]) {
     try {
-      if (isWanted(step, sources)) await runStep(vault, step, sources, rootToken);
+      if (conditionsHold(step, sources)) await runStep(vault, step, sources, rootToken);
     } catch (error) {
       throw new Fault(`${stepProblem(step, error)}\n${UNFINISHED}`);
     }

@@ -64,7 +64,7 @@ export function checkedSources(steps: readonly Step[], env: Env, machine: Machin
   const sources: Sources = { ...machine, env, requests: new Map(), responses: new Map() };
   for (const step of steps) {
     try {
-      if (needsNoRequest(step.conditions) && isWanted(step, sources))
+      if (needsNoRequest(step.conditions) && conditionsHold(step, sources))
         evaluate(sourcesIn(step.fields).filter(needsNoRequest), sources);
     } catch (error) {
       wrong(stepProblem(step, error));
@@ -78,7 +78,7 @@ export function stepProblem({ name }: Step, error: unknown): string {
 }
 
 /** Whether the `when` conditions of a step hold. */
-export function isWanted({ conditions }: Step, sources: Sources): boolean {
+export function conditionsHold({ conditions }: Step, sources: Sources): boolean {
   return conditions.every((condition) => truthOf('when', evaluate(condition, sources)));
 }
 

@@ -24,7 +24,7 @@ export class StartupCheck {
   readonly #env: Env;
   readonly #scope: Scope;
   readonly #pauses: PauseDetector;
-  readonly #askAgain: () => Promise<void>;
+  readonly #repeatCheck: () => Promise<void>;
   #round: Round | undefined;
   #pending: Promise<void> | undefined;
   /** Monotonic time at which the last pause was detected. */
@@ -35,7 +35,7 @@ export class StartupCheck {
     this.#env = env;
     this.#scope = scope;
     this.#pauses = pauses;
-    this.#askAgain = askAgain;
+    this.#repeatCheck = askAgain;
   }
 
   /** Starts watching for process pauses, so that an idle primary detects one too. */
@@ -52,7 +52,7 @@ export class StartupCheck {
     // A role that is stopping leaves the pause to the next one.
     if (!this.#scope.signal.aborted && this.#pauses.detected()) {
       this.#resumed = this.#env.clock.monotonic();
-      this.holdUntil(this.#askAgain().catch((error: unknown) => this.#failed(error)));
+      this.holdUntil(this.#repeatCheck().catch((error: unknown) => this.#failed(error)));
     }
     return this.#pending;
   }

@@ -143,13 +143,14 @@ export class FileServer {
     if (this.#scope.signal.aborted) await this.#release(secondary, held);
     else
       this.#scope.run(
-        (signal) => this.#whileWanted(secondary, held, signal).finally(() => this.#release(secondary, held)),
+        (signal) =>
+          this.#waitWhileInUse(secondary, held, signal).finally(() => this.#release(secondary, held)),
         (error) => this.#log.write('warn', 'could not keep a checkpoint', { error: messageOf(error) }),
       );
     return held;
   }
 
-  async #whileWanted(secondary: string, held: HeldCheckpoint, signal: Signal): Promise<void> {
+  async #waitWhileInUse(secondary: string, held: HeldCheckpoint, signal: Signal): Promise<void> {
     const { clock, timers } = this.#env;
     do await timers.sleep(POLL_MS, signal);
     while (

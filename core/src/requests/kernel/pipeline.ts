@@ -152,7 +152,7 @@ class Call {
           admit(core, { path: this.#head.path, declaration: undefined }, routingFacts(core));
       }
     } catch (failure) {
-      answer = await this.#answerTo(failure);
+      answer = await this.#respondToThrown(failure);
     } finally {
       leave?.();
     }
@@ -284,7 +284,7 @@ class Call {
   }
 
   /** The single exit for a request that has failed or must be forwarded. A worker always hands it over to the main thread. */
-  async #answerTo(thrown: unknown): Promise<HttpResult> {
+  async #respondToThrown(thrown: unknown): Promise<HttpResult> {
     const { core } = this.#deps;
     const { request } = this.#work;
     const pass = this.#pass;

@@ -29,7 +29,7 @@ type Round<T> = { members: number; gathering?: Scope; readonly result: Promise<T
 export class CatchUps<T> {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
   readonly #catchUp: () => Promise<T>;
-  readonly #turns = new Mutex();
+  readonly #mutex = new Mutex();
   /** The round that has not begun. */
   #next: Round<T> | undefined;
   /** How many reads were waiting when the last round ended, on the monotonic clock. */
@@ -49,7 +49,7 @@ export class CatchUps<T> {
   }
 
   #schedule(): Round<T> {
-    const round: Round<T> = { members: 0, result: this.#turns.run(() => this.#run(round)) };
+    const round: Round<T> = { members: 0, result: this.#mutex.run(() => this.#run(round)) };
     this.#next = round;
     return round;
   }

@@ -3,7 +3,7 @@ import { sysLockedUsers } from '@holdfast/api/endpoints/sys-locked-users';
 import { lockedUsers } from '../../backends/auth/lockout/locks.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import { mountByAccessorInCluster } from '../../model/mounts/table.ts';
-import { isInReach } from '../../model/tokens/owner.ts';
+import { isAccessibleNamespace } from '../../model/tokens/owner.ts';
 import { systemRoute } from '../kernel/core.ts';
 
 type OfMount = { mount_accessor: string; counts: number; alias_identifiers: readonly string[] | null };
@@ -21,7 +21,7 @@ export const lockedUsersRoute = systemRoute(sysLockedUsers, {
     ]);
     for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), asked)) {
       const namespace = (await mountByAccessorInCluster(tx, accessor))?.namespace;
-      if (!(await isInReach(tx, namespace))) continue;
+      if (!(await isAccessibleNamespace(tx, namespace))) continue;
       const group = found.get(namespaceId(namespace)) ?? { namespace, mounts: [] };
       found.set(namespaceId(namespace), group);
       group.mounts.push({

@@ -9,7 +9,7 @@ import { allMounts, numberedMount, storeNumbered } from '../../model/mounts/test
 import { mountsForJob } from '../../model/mounts/walk.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
-import { storedPlaces } from './replication/stranded/stored-places.ts';
+import { secretLocator } from './replication/stranded/stored-places.ts';
 import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Json & { readonly data: Record<string, Json> };
@@ -104,7 +104,7 @@ test('mounts of a large table conflict, and are moved, tuned and disabled', asyn
   const byAccessor = () => barrier.read((tx) => mountByAccessor(tx, numberedMount(77).accessor));
   assert.deepEqual(await byAccessor(), numberedMount(77, { path: 'team/b/', description: 'moved' }));
   const key = `${mountPrefix(numberedMount(77))}v1/x`;
-  assert.equal((await storedPlaces(core, [{ key }]))(key)?.path, 'team/b/x');
+  assert.equal((await secretLocator(core, [{ key }]))(key)?.path, 'team/b/x');
   await asRoot('delete', 'sys/mounts/team/b');
   assert.equal(await byAccessor(), undefined);
   const ofType = await barrier.read((tx) => allMounts(tx, 'mounts', { order: 'type', value: 'kv' }));

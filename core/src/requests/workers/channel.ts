@@ -51,7 +51,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
     ...input: Parameters<Other[Name]>
   ): ReturnType<Other[Name]> {
     const reply = new Promise((resolve, reject) => {
-      if (this.#isClosed) return reject(gone());
+      if (this.#isClosed) return reject(threadEndedFault());
       this.#queue(this.#pending.add({ resolve, reject }), name, input);
     });
     // The other side replies with what its function of this name returns.
@@ -61,7 +61,7 @@ export class Channel<Own extends Calls, Other extends Calls> {
   /** Closes the channel after the other side has exited. Pending calls fail, and its last messages are ignored. */
   close(): void {
     this.#isClosed = true;
-    this.#pending.rejectAll(gone);
+    this.#pending.rejectAll(threadEndedFault);
   }
 
   #queue(id: number, tag: string | undefined, content: unknown): void {
@@ -104,6 +104,6 @@ export function invoke<Own extends Calls, Name extends keyof Own>(
   return (calls[name] as (...given: typeof input) => Promise<unknown>)(...input);
 }
 
-function gone(): Fault {
+function threadEndedFault(): Fault {
   return new Fault('the other thread has ended');
 }

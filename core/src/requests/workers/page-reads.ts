@@ -27,14 +27,14 @@ const REQUEST_INTERVAL_MS = 1000;
 export class PageReads {
   readonly #deps: PageReadsDeps;
   #index: Index | undefined;
-  #askedAt = Number.NEGATIVE_INFINITY;
+  #requestedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: PageReadsDeps) {
     this.#deps = deps;
   }
 
   read(key: Key): Promise<Bytes | undefined> {
-    if (this.#index === undefined || this.#index.marks.isSuperseded) this.#ask();
+    if (this.#index === undefined || this.#index.marks.isSuperseded) this.#requestIndex();
     const index = this.#index;
     const keyClass = keyClassOf(key);
     if (index === undefined || (keyClass !== 'shared' && keyClass !== 'local'))
@@ -60,11 +60,11 @@ export class PageReads {
     return writer.call('get', key);
   }
 
-  #ask(): void {
+  #requestIndex(): void {
     const { env, writer, fileOf } = this.#deps;
     this.#index = undefined;
-    if (fileOf === undefined || env.clock.monotonic() - this.#askedAt < REQUEST_INTERVAL_MS) return;
-    this.#askedAt = env.clock.monotonic();
+    if (fileOf === undefined || env.clock.monotonic() - this.#requestedAt < REQUEST_INTERVAL_MS) return;
+    this.#requestedAt = env.clock.monotonic();
     const checksum = (bytes: Bytes) => env.crypto.crc32(bytes);
     writer.call('sharedIndex').then(
       (index) => {

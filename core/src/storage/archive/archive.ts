@@ -97,7 +97,7 @@ export const STRICT_ARCHIVE_FORMAT = 2;
 export const FEATURES_ARCHIVE_FORMAT = 3;
 export const BEGIN_NAME = 'holdfast/begin';
 /** First message of an incremental backup, which contains only WAL entries. */
-export const INCREMENT_NAME = 'holdfast/increment';
+export const INCREMENTAL_NAME = 'holdfast/increment';
 /** Names a rotated root key. Versions without rotation count it as an entry, and so refuse the file. */
 export const ROOT_KEY_NAME = 'holdfast/root-key';
 export const END_NAME = 'holdfast/end';

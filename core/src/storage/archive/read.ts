@@ -12,7 +12,7 @@ import {
   ARCHIVE_FORMAT,
   END_NAME,
   FEATURES_ARCHIVE_FORMAT,
-  INCREMENT_NAME,
+  INCREMENTAL_NAME,
   LOG_PREFIX,
   OWN_PREFIX,
   ROOT_KEY_NAME,
@@ -106,7 +106,7 @@ function refusalOf(error: unknown): unknown {
 }
 
 function beginOf({ name, value }: Message, expected: string): Begin {
-  if (name === INCREMENT_NAME && name !== expected) {
+  if (name === INCREMENTAL_NAME && name !== expected) {
     throw badRequest('the file is an incremental backup: restore it with "operator dr backup restore"');
   }
   if (name !== expected) {

@@ -10,12 +10,12 @@ import { isFarFuture } from '../../base/steady-clock.ts';
 import type { Key, Write } from '../engine/engine.ts';
 import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/wal/record.ts';
-import { INCREMENT_NAME, type StateSink } from './archive.ts';
+import { INCREMENTAL_NAME, type StateSink } from './archive.ts';
 
 const UNDONE_AT_ONCE_MAX = 64;
 
 export class IncrementalReplay implements StateSink {
-  readonly begin: string = INCREMENT_NAME;
+  readonly begin: string = INCREMENTAL_NAME;
   readonly #ledger: Ledger;
   readonly #targetTime: number;
   readonly #storedAt: number;

@@ -26,7 +26,7 @@ import {
   BEGIN_NAME,
   END_NAME,
   FEATURES_ARCHIVE_FORMAT,
-  INCREMENT_NAME,
+  INCREMENTAL_NAME,
   LOG_PREFIX,
   ROOT_KEY_NAME,
   STRICT_ARCHIVE_FORMAT,
@@ -48,7 +48,7 @@ const WORK_MS_PER_MB = { withThread: 6.5, alone: 20 };
 /** Besides its key and value, an entry costs as much as this many bytes. */
 const ENTRY_OVERHEAD_BYTES = 200;
 
-/** The dependencies and callbacks of `writeState` and `writeIncrement`. */
+/** The dependencies and callbacks of `writeState` and `writeIncrementalBackup`. */
 export type StateWriteOptions = {
   readonly env: Pick<Env, 'clock' | 'timers' | 'crypto' | 'sumOnThread'>;
   readonly software: string;
@@ -138,7 +138,7 @@ export async function* writeState(ledger: Reading, options: StateWriteOptions): 
 }
 
 /** Yields an incremental backup: the WAL entries after index `after`, up to `head`. Throws like `writeState`. */
-export async function* writeIncrement(
+export async function* writeIncrementalBackup(
   ledger: Reading,
   after: number,
   head: Head,
@@ -147,7 +147,7 @@ export async function* writeIncrement(
   const watch = watchFor(ledger);
   let records = 0;
   try {
-    yield encodeMessages([await beginMessage(INCREMENT_NAME, ledger.features(), options)]);
+    yield encodeMessages([await beginMessage(INCREMENTAL_NAME, ledger.features(), options)]);
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
       yield encodeMessages(page.map(recordMessage));
       records += page.length;

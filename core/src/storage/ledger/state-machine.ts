@@ -69,7 +69,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
    * writes, it checks that the store has not lost what was written, and otherwise throws and stops all writing.
    */
   catchUp: (() => Promise<void>) | undefined;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #waiters = new Set<Waiter>();
   readonly #changeListeners = new Set<ChangeListener>();
   readonly #indexListeners = new Set<IndexListener>();
@@ -181,7 +181,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
 
   /** Runs `work` when all earlier work has ended. All writers of the ledger pass here. */
   exclusive<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (this.#failure !== undefined) throw this.#failure;
       try {
         return await work();
@@ -203,7 +203,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
 
   /** Resolves when the work that is in progress now has succeeded or failed. */
   settled(): Promise<void> {
-    return this.#turn.run(async () => undefined);
+    return this.#mutex.run(async () => undefined);
   }
 
   /** Makes `draft` durable and notifies the listeners. The writes must not be noted yet unless `noted` says so. */

@@ -15,7 +15,7 @@ export function connectUnixMessages(type: MessageSocketType, address: string, ti
 class MessageConnection implements Connection {
   readonly #name: string;
   readonly #timeoutMs: number;
-  readonly #turns = new Mutex();
+  readonly #mutex = new Mutex();
   #descriptor: number | undefined;
   #waiting = 0;
   /** Set after a line has timed out. Until one gets through, lines fail without waiting. */
@@ -35,7 +35,7 @@ class MessageConnection implements Connection {
     if (this.#waiting >= AUDIT_LINES_WAITING_MAX) throw new Congested(`nobody reads ${this.#name}`);
     const deadline = performance.now() + this.#timeoutMs;
     this.#waiting += 1;
-    await this.#turns
+    await this.#mutex
       .run(async () => {
         // The kernel queues as few as ten messages, and Node cannot poll this descriptor.
         while (!this.#trySend(`${line}\n`)) {

@@ -4,7 +4,7 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
-import { type DevCertificates, makeDevCertificates } from '../../dev/dev-certificates.ts';
+import { type DevCertificates, generateDevCertificates } from '../../dev/dev-certificates.ts';
 import { directLibraries } from '../../libraries/direct.ts';
 import { systemClock } from '../../process/system-env.ts';
 
@@ -14,7 +14,7 @@ export type TestCertificates = DevCertificates &
 /** A new CA and a certificate for localhost, in a folder that goes away at the end of the scope. */
 export async function testCertificates(): Promise<TestCertificates> {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-tls-'));
-  const files = await makeDevCertificates(folder.path, [], {
+  const files = await generateDevCertificates(folder.path, [], {
     crypto: nodeCrypto(directLibraries),
     clock: systemClock(),
   });

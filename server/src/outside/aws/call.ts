@@ -30,10 +30,14 @@ export async function callAws(call: AwsCall, signal: Signal, keeper?: Connection
       throw new AwsFailure(wasNotSent(error) ? 'unreached' : 'lost', messageOf(error));
     },
   );
-  return answerOf(call, url, reply);
+  return parseAwsResponse(call, url, reply);
 }
 
-function answerOf({ service, action }: AwsCall, url: URL, { status, headers, body }: HttpReply): AwsResponse {
+function parseAwsResponse(
+  { service, action }: AwsCall,
+  url: URL,
+  { status, headers, body }: HttpReply,
+): AwsResponse {
   const document = xmlOf(body);
   const response = fieldOf(document, `${action}Response`);
   if (status === 200 && response !== undefined)

@@ -90,7 +90,7 @@ class EtcdLog implements EtcdCommitLog {
 
   append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void> {
     return this.#writes.run(async () => {
-      const { last } = boundsIn(this.#turnOf(fence));
+      const { last } = boundsIn(this.#requireWriterRow(fence));
       if (sequence !== last + 1)
         throw new FencedError(`commit ${sequence} does not follow the Raft log, which ends at ${last}`);
       this.#requireDiskSpace(need);
@@ -120,7 +120,7 @@ class EtcdLog implements EtcdCommitLog {
   async trim(sequence: number, fence: FencingToken): Promise<void> {
     for (let isDone = false; !isDone; ) {
       isDone = await this.#writes.run(async () => {
-        const bounds = boundsIn(this.#turnOf(fence));
+        const bounds = boundsIn(this.#requireWriterRow(fence));
         const goal = Math.min(sequence, bounds.last + 1);
         const oldest = Math.min(goal, bounds.oldest + TRIM_COMMITS_MAX);
         if (oldest > bounds.oldest)
@@ -163,7 +163,7 @@ class EtcdLog implements EtcdCommitLog {
     operations: readonly Operation[],
     moved: Partial<LogBounds>,
   ): Promise<void> {
-    const writerRow = this.#turnOf(fence);
+    const writerRow = this.#requireWriterRow(fence);
     const waiting = this.#waitOptions(this.#stop.isStopped ? READ_ONLY_WAIT_MS_MAX : OUTAGE_WAIT_MS_MAX);
     try {
       const written = await guardedWrite(this.#client, WRITER_KEY, writerRow, operations, waiting, {
@@ -178,7 +178,7 @@ class EtcdLog implements EtcdCommitLog {
     }
   }
 
-  #turnOf(fence: FencingToken): WriterRow {
+  #requireWriterRow(fence: FencingToken): WriterRow {
     if (this.#writerRow?.fence !== fence.token)
       throw new FencedError('another writer has taken over the storage');
     return this.#writerRow;

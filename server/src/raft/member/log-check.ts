@@ -95,7 +95,7 @@ export class LogCheck {
     const { options, roster, signal } = this.#parts;
     const attemptsMax = TAKEOVER_ATTEMPTS_MAX * (options.performanceMultiplier ?? 1);
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const outcome = await this.#askVoters();
+      const outcome = await this.#compareWithVoters();
       if (outcome === 'differs') await this.#compare();
       if (roster.self !== undefined && this.isDiverged(roster.self))
         throw new Fault('the Raft log of this node differs from those of the other nodes');
@@ -116,7 +116,7 @@ export class LogCheck {
     );
   }
 
-  #askVoters(): Promise<'agrees' | 'differs' | 'unknown'> {
+  #compareWithVoters(): Promise<'agrees' | 'differs' | 'unknown'> {
     const own = this.#parts.roster.self?.member?.id ?? '';
     const [voters, members] = [this.#voters(), this.#members()];
     const others = voters.filter((id) => id !== own && !this.#judgement.odd.includes(id));

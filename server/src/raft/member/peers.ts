@@ -212,7 +212,7 @@ export class Peers {
         continue;
       }
       if (!isKnown) break;
-      const answer = await this.#answer(question, caller);
+      const answer = await this.#handleStatusRequest(question, caller);
       await send(connection, {
         ...answer,
         edition: registryVersionOf(roster.registry),
@@ -222,7 +222,10 @@ export class Peers {
     connection.close();
   }
 
-  async #answer(question: StatusRequest, caller: Remote): Promise<Omit<StatusResponse, 'edition'>> {
+  async #handleStatusRequest(
+    question: StatusRequest,
+    caller: Remote,
+  ): Promise<Omit<StatusResponse, 'edition'>> {
     const { roster, tunnels, report } = this.#parts;
     const { pin } = caller;
     const claim = claimOf(question, question.address);

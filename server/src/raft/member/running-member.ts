@@ -318,7 +318,7 @@ export class RunningMember implements RaftMember {
   }
 
   async #handOver(): Promise<void> {
-    await this.#askStatus();
+    await this.#refreshStatus();
     if (!isLeader(this.#status)) return;
     await this.peers.refresh();
     const next = successor({ ...this.#seen(), registry: this.roster.registry })?.member;
@@ -359,7 +359,7 @@ export class RunningMember implements RaftMember {
     if (!isLeader(this.#status)) return this.#pause();
     const parts = { client: this.client, store: this.store, log: env.log, endpoint: self.id };
     if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
-    await this.#askStatus();
+    await this.#refreshStatus();
     return 0;
   }
 
@@ -382,11 +382,11 @@ export class RunningMember implements RaftMember {
 
   async #report(): Promise<Report> {
     const isRecent = this.#options.env.clock.monotonic() - this.#statusAt < IDLE_MS;
-    if (!isRecent || this.#activity() !== 'idle') await within(this.#askStatus(), REPORT_MS_MAX);
+    if (!isRecent || this.#activity() !== 'idle') await within(this.#refreshStatus(), REPORT_MS_MAX);
     return this.#lastReport();
   }
 
-  async #askStatus(): Promise<void> {
+  async #refreshStatus(): Promise<void> {
     const status = await this.local.status();
     const before = this.#status;
     this.#status = status;

@@ -75,9 +75,9 @@ export class Pkcs11Client implements KeyService {
     return this.#mutex.run(async () => {
       if (this.#rejectedPin !== undefined) throw this.#rejectedPin;
       const hadSession = this.#process !== undefined;
-      let reply = await this.#ask(request, signal);
+      let reply = await this.#sendRequest(request, signal);
       // The session may predate an outage of the token.
-      if (reply.kind === 'failed' && hadSession) reply = await this.#ask(request, signal);
+      if (reply.kind === 'failed' && hadSession) reply = await this.#sendRequest(request, signal);
       if (reply.kind !== 'failed') return reply;
       if (reply.error !== 'denied') throw new SealError(reply.error, reply.message);
       const advice =
@@ -87,7 +87,7 @@ export class Pkcs11Client implements KeyService {
     });
   }
 
-  async #ask(request: Request, signal: AbortSignal): Promise<Reply> {
+  async #sendRequest(request: Request, signal: AbortSignal): Promise<Reply> {
     signal.throwIfAborted();
     this.#process ??= this.#start();
     const child = this.#process;

@@ -33,7 +33,7 @@ import { Figures } from '../replication/figures.tsx';
 import { BackupCommands } from './commands.tsx';
 import { FirstBackup } from './first-backup.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
-import { backupStatusLabel, reachText, WINDOW_WARNINGS, windowsText } from './words.ts';
+import { backupStatusLabel, recoveryStartText, WINDOW_WARNINGS, windowsText } from './words.ts';
 
 const TASKS: Readonly<Record<BackupTask, string>> = {
   full: 'Taking a full backup',
@@ -195,12 +195,12 @@ function windowRows({ from, from_any_node, from_current_keys, nodes }: RecoveryW
     </div>
   ));
   const ofNodes = [
-    { term: 'After an election', value: reachText(from_any_node) },
+    { term: 'After an election', value: recoveryStartText(from_any_node) },
     { term: 'Standby nodes', value: <div>{access}</div> },
   ];
   const ofKeys = {
     term: 'On a new server, with the current key shares',
-    value: reachText(from_current_keys),
+    value: recoveryStartText(from_current_keys),
   };
   return [...(nodes.length > 0 ? ofNodes : []), ...(from_current_keys === from ? [] : [ofKeys])];
 }

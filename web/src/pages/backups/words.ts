@@ -30,7 +30,7 @@ export function backupStatusLabel(rows: readonly BackupRow[], now: number): Stat
 }
 
 /** Formats one of the start times of a recovery window. */
-export function reachText(from: string): string {
+export function recoveryStartText(from: string): string {
   if (from === '') return 'Nothing can be recovered';
   return from === 'unknown' ? from : `From ${utcText(from)}`;
 }

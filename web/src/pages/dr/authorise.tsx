@@ -121,7 +121,7 @@ function KeyHolders({ attempt, error, again }: ReturnType<typeof useAttempt>) {
             Its link no longer works, and the keys entered so far are discarded. Start a new request.
           </Notice>
         )}
-        <Ask attempt={attempt} again={again} />
+        <StartAttemptForm attempt={attempt} again={again} />
       </>
     );
   return (
@@ -143,10 +143,10 @@ function KeyHolders({ attempt, error, again }: ReturnType<typeof useAttempt>) {
   );
 }
 
-function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
+function StartAttemptForm({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
   const { started, nonce, progress, required } = attempt;
   const { seal } = useCluster();
-  const ask = async (): Promise<void> => {
+  const startAttempt = async (): Promise<void> => {
     if (started) await call(sysGenerateOperationTokenAttempt, 'delete', { nonce }, { token: null });
     const otp = newOtp(attempt.otpLength, (bytes) => crypto.getRandomValues(bytes));
     const { data } = await call(sysGenerateOperationTokenAttempt, 'update', { otp }, { token: null });
@@ -159,7 +159,7 @@ function Ask({ attempt, again }: { readonly attempt: Attempt; readonly again: ()
     <Form
       submit={started ? 'Cancel that request and start a new one' : 'Ask the key holders'}
       danger={started}
-      act={ask}
+      act={startAttempt}
     >
       {started ? (
         <Notice tone="warning" title={`Another request has ${progress} of ${required} keys.`}>

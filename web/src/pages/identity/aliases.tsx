@@ -8,7 +8,7 @@ import { SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Table } from '../../components/page.tsx';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
-import { parseMounts, typeWords } from '../secrets/mounts.ts';
+import { mountTypeLabel, parseMounts } from '../secrets/mounts.ts';
 import { type Alias, aliasOf, type Kind, objectOf } from './kinds.ts';
 
 export function Aliases({
@@ -125,7 +125,7 @@ function NewAlias({
           { value: '', label: 'Choose one' },
           ...mounts.map((mount) => ({
             value: mount.accessor,
-            label: `${mount.path.replace(/\/$/, '')} (${typeWords(mount)})`,
+            label: `${mount.path.replace(/\/$/, '')} (${mountTypeLabel(mount)})`,
           })),
         ]}
       />

@@ -5,7 +5,7 @@ import { reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 import { collectionsOf, entranceOf } from '../secrets/collections.ts';
 import { type GrantedPath, grantedPaths, isFolder, kvRoute, literalPart } from '../secrets/granted-paths.ts';
-import { isBuiltIn, type Mount, typeWords } from '../secrets/mounts.ts';
+import { isBuiltIn, type Mount, mountTypeLabel } from '../secrets/mounts.ts';
 
 export type GrantedItem = {
   readonly mount: Mount;
@@ -44,7 +44,7 @@ export function engineItems(acl: Json, mount: Mount): readonly GrantedItem[] {
     !isBuiltIn(mount.type) && reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined;
   return to === undefined
     ? []
-    : [{ mount, name: '', kind: typeWords(mount), access: ['Limited access'], to }];
+    : [{ mount, name: '', kind: mountTypeLabel(mount), access: ['Limited access'], to }];
 }
 
 export function kvItem(mount: Mount, { path, access }: GrantedPath): GrantedItem {

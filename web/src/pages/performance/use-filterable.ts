@@ -2,7 +2,7 @@
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { useNamespaces } from '../../api/use-namespaces.ts';
 import { useRead } from '../../api/use-read.ts';
-import { isBuiltIn, parseMounts, typeWords } from '../secrets/mounts.ts';
+import { isBuiltIn, mountTypeLabel, parseMounts } from '../secrets/mounts.ts';
 
 export function useFilterable() {
   const { answer, error, loading } = useRead(sysInternalUiMounts);
@@ -14,7 +14,7 @@ export function useFilterable() {
       ...parseMounts(answer?.data['auth']).map((mount) => ({ ...mount, path: `auth/${mount.path}` })),
     ]
       .filter(({ local, type }) => !local && !isBuiltIn(type))
-      .map((mount) => [mount.path, typeWords(mount)]),
+      .map((mount) => [mount.path, mountTypeLabel(mount)]),
   );
   for (const path of namespaces) types.set(path, 'Namespace');
   return { types, namespaces, error, namespacesError, loading: loading || isListing };

@@ -58,7 +58,7 @@ export function PathCheck({ policy, semantics }: { readonly policy: string; read
         </div>
         <ErrorNotice error={failure} title="The policy cannot be checked" />
         <div role="status" className="policy-answer">
-          {checked?.policy === policy && <Answer {...checked} onCheck={check} />}
+          {checked?.policy === policy && <PathCheckResult {...checked} onCheck={check} />}
           {checked !== undefined && checked.policy !== policy && (
             <p className="muted">The policy has changed. Check again.</p>
           )}
@@ -68,7 +68,12 @@ export function PathCheck({ policy, semantics }: { readonly policy: string; read
   );
 }
 
-function Answer({ policy, path, found, onCheck }: Checked & { readonly onCheck: (path: string) => void }) {
+function PathCheckResult({
+  policy,
+  path,
+  found,
+  onCheck,
+}: Checked & { readonly onCheck: (path: string) => void }) {
   const { capabilities, rule, suggested_path: suggested, templated_rules: templated } = found;
   const line = rule === null ? undefined : ruleLine(policy, rule);
   const granted = (

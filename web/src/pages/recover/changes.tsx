@@ -12,7 +12,9 @@ import { countedText } from '../../components/time.ts';
 import { Preview } from './preview.tsx';
 import { useChanges } from './use-changes.ts';
 
-const WORDS: Readonly<Record<RecoveryChange['change'], { readonly text: string; readonly tone: Tone }>> = {
+const CHANGE_LABELS: Readonly<
+  Record<RecoveryChange['change'], { readonly text: string; readonly tone: Tone }>
+> = {
   created: { text: 'Created', tone: 'neutral' },
   changed: { text: 'Changed', tone: 'warning' },
   deleted: { text: 'Deleted', tone: 'danger' },
@@ -50,7 +52,9 @@ export function Changes({
         <Filtered
           label="Changes"
           items={changes.map((one) => ({ ...one, deleted: deletedText(one) }))}
-          text={({ path, kind, change, deleted }) => `${path} ${kind} ${WORDS[change].text} ${deleted}`}
+          text={({ path, kind, change, deleted }) =>
+            `${path} ${kind} ${CHANGE_LABELS[change].text} ${deleted}`
+          }
         >
           {(shown) => (
             <Table label="Changes" columns={['Path', 'Kind', 'Since then', 'Deleted', 'Actions']}>
@@ -61,7 +65,7 @@ export function Changes({
                   </td>
                   <td>{kind}</td>
                   <td>
-                    <Tag tone={WORDS[change].tone}>{WORDS[change].text}</Tag>
+                    <Tag tone={CHANGE_LABELS[change].tone}>{CHANGE_LABELS[change].text}</Tag>
                   </td>
                   <td>{deleted}</td>
                   <td>

@@ -11,9 +11,9 @@ import { numberText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { LeftOutItems, Regains, Unlisted } from './caveats.tsx';
 
-type Words = { readonly planned: string; readonly done: string; readonly tone: Tone };
+type ResultLabel = { readonly planned: string; readonly done: string; readonly tone: Tone };
 
-const WORDS: Readonly<Record<RecoveryItem['result'], Words>> = {
+const RESULT_LABELS: Readonly<Record<RecoveryItem['result'], ResultLabel>> = {
   create: { planned: 'Will be created', done: 'Created', tone: 'success' },
   update: { planned: 'Will be updated', done: 'Updated', tone: 'warning' },
   same: { planned: 'Unchanged', done: 'Unchanged', tone: 'neutral' },
@@ -44,7 +44,7 @@ export function Outcome({ run }: { readonly run: Recovery }) {
           label="Items"
           scope="items-"
           items={run.items}
-          text={({ path, result }) => `${path} ${WORDS[result].done}`}
+          text={({ path, result }) => `${path} ${RESULT_LABELS[result].done}`}
         >
           {(shown) => (
             <Table label="Items" columns={['Path', 'Kind', 'Result']}>
@@ -56,7 +56,9 @@ export function Outcome({ run }: { readonly run: Recovery }) {
                   </td>
                   <td>{kind}</td>
                   <td>
-                    <Tag tone={WORDS[result].tone}>{WORDS[result][run.dry_run ? 'planned' : 'done']}</Tag>
+                    <Tag tone={RESULT_LABELS[result].tone}>
+                      {RESULT_LABELS[result][run.dry_run ? 'planned' : 'done']}
+                    </Tag>
                     {reason && <span className="help block">{reason}</span>}
                   </td>
                 </tr>

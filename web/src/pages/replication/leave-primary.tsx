@@ -41,7 +41,7 @@ export function DemoteAction({
   const successor = useSuccessor();
   const { whyNot } = useCommandAvailability('demote');
   const here = useThisCluster().label;
-  const { token, options, blocked, field } = useAskedToken(askToken);
+  const { token, options, blocked, field } = useTokenField(askToken);
   if (dr === undefined) return null;
   const words = demotionTexts(dr, here, !askToken, successor && clusterLabel(successor));
   return (
@@ -82,7 +82,7 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
   const { dr } = useCluster();
   const { whyNot, needsForce } = useCommandAvailability('disable-primary');
   const here = useThisCluster().label;
-  const { options, blocked, field } = useAskedToken(askToken);
+  const { options, blocked, field } = useTokenField(askToken);
   if (dr === undefined) return null;
   const words = disablingTexts(dr, here);
   return (
@@ -115,7 +115,7 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
   );
 }
 
-function useAskedToken(ask: boolean) {
+function useTokenField(ask: boolean) {
   const [token, setToken] = useOperationToken();
   const field = ask && (
     <TokenField

@@ -96,7 +96,7 @@ function OneSet({
   const request = `sys/replication/${type}/put-back/${id}`;
   const whyNot = useDenialReason([request]);
   const { picked, setPicked, settle, notices } = useBulkAction(data, again);
-  const keeper = keeperOf(useCluster(), type, kept_by);
+  const keeper = strandedPageOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];
   const chosen = writes.filter(({ path, state }) => picked.has(path) && state !== 'same');
   const inConflict = new Set(
@@ -183,7 +183,7 @@ function OneSet({
 }
 
 /** Where the secondary `id` shows the stranded sets that it keeps. */
-function keeperOf({ dr, performance }: Cluster, type: ReplicationType, id: string) {
+function strandedPageOf({ dr, performance }: Cluster, type: ReplicationType, id: string) {
   if (type === 'dr')
     return {
       address: dr?.secondaries.find((row) => row.id === id)?.apiAddress,

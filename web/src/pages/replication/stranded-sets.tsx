@@ -61,7 +61,7 @@ export function StrandedSets(access: StrandedAccess) {
   if (loading) return <Loading what="Loading the stranded sets" />;
   if (error !== undefined) return <ErrorNotice error={error} title="The stranded sets cannot be read" />;
   if (asked === null) return <List type={access.type} sets={sets} />;
-  if (shown === undefined) return <Gone />;
+  if (shown === undefined) return <SetNotFound />;
   return <OneSet key={shown.id} set={shown} access={access} onDropped={again} />;
 }
 
@@ -131,7 +131,7 @@ function Whole({ set }: { readonly set: StrandedSet }) {
   return set.complete ? <Tag tone="success">Complete</Tag> : <Tag tone="warning">Partial</Tag>;
 }
 
-function Gone() {
+function SetNotFound() {
   const [path] = useLocation();
   return (
     <Empty title="There is no such stranded set" action={<ButtonLink to={path}>All sets</ButtonLink>}>

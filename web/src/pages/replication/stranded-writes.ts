@@ -29,7 +29,7 @@ export function writesOf(changes: readonly StrandedChange[], mounts: Mounts): re
   return [...groups.values()].map((group) => {
     const main = group.find(({ isBookkeeping }) => !isBookkeeping) ?? group[0];
     const { index, time, key, deleted } = main;
-    return { index, time, key, deleted, what: pathWords(main), ...secretWrite(group, mounts) };
+    return { index, time, key, deleted, what: pathLabel(main), ...secretWrite(group, mounts) };
   });
 }
 
@@ -69,7 +69,7 @@ function secretWrite(group: Group, mounts: Mounts): Partial<Pick<StrandedWrite, 
   return { what: `Metadata of ${name}` };
 }
 
-function pathWords({ path, name }: StrandedChange): string | undefined {
+function pathLabel({ path, name }: StrandedChange): string | undefined {
   return path === '' ? undefined : name === '' ? path : `${path} (${name})`;
 }
 

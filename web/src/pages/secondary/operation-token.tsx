@@ -20,7 +20,7 @@ import { FailedRounds, KeyRefusal } from '../../components/key-refusal.tsx';
 import { Card, ErrorNotice, Loading, Notice, Progress, Rows } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { useSending } from '../../components/use-sending.ts';
-import { ask, type Loss } from '../../leaving/guards.ts';
+import { confirmLeaving, type Loss } from '../../leaving/guards.ts';
 import { useDraft } from '../../leaving/use-draft.ts';
 import { copiedStore, dropSecrets, holdsOnlyCopy, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { useSecret, useStore } from '../../session/use-store.ts';
@@ -341,7 +341,9 @@ function ClearButton() {
   const uncopied = holdsOnlyCopy(useStore(secretsStore), useStore(copiedStore));
   return (
     <div className="form-actions">
-      <Button onClick={() => (uncopied ? ask(UNCOPIED, dropAttempt) : dropAttempt())}>Clear Token</Button>
+      <Button onClick={() => (uncopied ? confirmLeaving(UNCOPIED, dropAttempt) : dropAttempt())}>
+        Clear Token
+      </Button>
     </div>
   );
 }

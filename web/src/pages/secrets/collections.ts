@@ -3,7 +3,7 @@
 import { HASHES } from '@holdfast/api/endpoints/sys-tools';
 import type { Json } from '../../api/call.ts';
 import { grantedNames, isPattern, type Use, usesOf, viewing } from '../../api/granted-names.ts';
-import { ANY_REST, ANY_SEGMENT, type Area, grantsBelow, listing, reaches } from '../../api/reach.ts';
+import { ANY_SEGMENT, ANY_SUFFIX, type Area, grantsBelow, listing, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 import {
   authMountRoute,
@@ -174,7 +174,7 @@ export function pkiUses(
   const folder = `${mount}issuer/`;
   const issuers = [...grantsBelow(acl, folder)]
     .map(({ path }) => path.slice(folder.length).replace(/\/.*/s, ''))
-    .map((issuer) => (issuer === ANY_SEGMENT || issuer === ANY_REST ? 'default' : issuer))
+    .map((issuer) => (issuer === ANY_SEGMENT || issuer === ANY_SUFFIX ? 'default' : issuer))
     .filter((issuer) => issuer !== '' && !isPattern(issuer));
   return [
     writing(label, `${mount}${action}/`),

@@ -11,7 +11,7 @@ import { type History, parseHistory, type VersionState, versionState } from './h
 import type { Mount } from './mounts.ts';
 import { SecretLayout } from './secret-layout.tsx';
 
-function isGone(state: VersionState | undefined): boolean {
+function isDeletedOrDestroyed(state: VersionState | undefined): boolean {
   return state === 'deleted' || state === 'destroyed';
 }
 
@@ -47,10 +47,10 @@ function Pick({
     const version = history.versions.find((entry) => entry.number === number);
     return version === undefined ? undefined : versionState(version, history, now);
   };
-  const readable = history.versions.filter(({ number }) => !isGone(stateOf(number)));
+  const readable = history.versions.filter(({ number }) => !isDeletedOrDestroyed(stateOf(number)));
   const to = search.get('to') ?? String((readable[0] ?? history.versions[0])?.number ?? '');
   const from = search.get('from') ?? String(readable.find(({ number }) => number < Number(to))?.number ?? to);
-  const gone = [from, to].map(Number).find((number) => isGone(stateOf(number)));
+  const gone = [from, to].map(Number).find((number) => isDeletedOrDestroyed(stateOf(number)));
   const options = history.versions.map((version) => {
     const state = versionState(version, history, now);
     const more = state === 'old' ? '' : ` (${state})`;

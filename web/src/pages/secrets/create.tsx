@@ -1,7 +1,7 @@
 /** Writing a secret to a path where none is. */
 import { useState } from 'react';
 import { isDenied } from '../../api/denied.ts';
-import { ANY_REST } from '../../api/reach.ts';
+import { ANY_SUFFIX } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
@@ -32,7 +32,7 @@ export default function CreateSecret() {
   // No warning while the path may still grow into one that is granted.
   const lack =
     mount && creatableFolder(acl, mount, path) === undefined
-      ? lackText(acl, mount, isFolder(path) ? path + ANY_REST : path, 'create')
+      ? lackText(acl, mount, isFolder(path) ? path + ANY_SUFFIX : path, 'create')
       : undefined;
   const checkFree = async (engine: Mount, refusal: string | undefined): Promise<void> => {
     const stored = await storedV1(engine, path).catch((failure: unknown) => {

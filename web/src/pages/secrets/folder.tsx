@@ -25,7 +25,7 @@ import {
   mayOpen,
   version1Rules,
 } from './granted-paths.ts';
-import { type Mount, typeWords } from './mounts.ts';
+import { type Mount, mountTypeLabel } from './mounts.ts';
 import { checkPath, joinPath, leafOf } from './path.ts';
 import { SettingsLink } from './settings-link.tsx';
 import { useMount } from './use-mount.ts';
@@ -40,7 +40,7 @@ export default function Folder() {
       <PageHeader
         title={folder === '' ? path : `${leafOf(folder)}/`}
         crumbs={folder === '' ? [{ to: '/secrets', label: 'Secrets' }] : kvCrumbs(path, folder)}
-        tags={mount !== undefined && folder === '' && <Tag tone="info">{typeWords(mount)}</Tag>}
+        tags={mount !== undefined && folder === '' && <Tag tone="info">{mountTypeLabel(mount)}</Tag>}
         actions={
           <>
             <ButtonLink to={searchRoute({ below: path + folder })}>Search subfolders</ButtonLink>

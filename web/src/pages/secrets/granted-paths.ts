@@ -2,7 +2,7 @@
 import type { Json } from '../../api/call.ts';
 import { lackingText } from '../../api/denied.ts';
 import { isPattern, patternText } from '../../api/granted-names.ts';
-import { ANY_REST, ANY_SEGMENT, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
+import { ANY_SEGMENT, ANY_SUFFIX, CHANGING, capabilitiesOn, grantsBelow, reaches } from '../../api/reach.ts';
 import type { Match } from '../../api/use-search.ts';
 import { folderRoute, secretRoute } from '../../route-paths.ts';
 import type { Mount } from './mounts.ts';
@@ -49,7 +49,7 @@ export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly Grante
   const usable = [...found.keys()];
   for (const { path, capabilities } of grantsBelow(acl, metadata + folder)) {
     const name = withoutWildLeaf(path.slice(metadata.length));
-    const listed = isFolder(name) || name.endsWith(ANY_REST) ? name : `${name}/`;
+    const listed = isFolder(name) || name.endsWith(ANY_SUFFIX) ? name : `${name}/`;
     if (found.has(name) || usable.some((other) => other.startsWith(listed))) continue;
     if (capabilities.includes('list')) found.set(listed, 'List');
     else if (capabilities.includes('read') && !path.endsWith('/')) found.set(name, 'Read metadata');
@@ -60,12 +60,15 @@ export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly Grante
 /** The token's access to one folder, secret or pattern, after more specific rules. */
 export function grantedAt(acl: Json, mount: Kv, path: string): GrantedPath | undefined {
   const { data, metadata } = kvPrefixes(mount);
-  const access = accessOf(capabilitiesOn(acl, data + path + (isFolder(path) ? ANY_REST : '')));
+  const access = accessOf(capabilitiesOn(acl, data + path + (isFolder(path) ? ANY_SUFFIX : '')));
   if (access !== undefined) return { path, access };
   const isListed =
     (isFolder(path) || isPattern(path)) && reaches(acl, { path: metadata + path, can: 'list' });
   if (isListed) return { path, access: 'List' };
-  const isDescribed = reaches(acl, { path: metadata + path + (isFolder(path) ? ANY_REST : ''), can: 'read' });
+  const isDescribed = reaches(acl, {
+    path: metadata + path + (isFolder(path) ? ANY_SUFFIX : ''),
+    can: 'read',
+  });
   return isDescribed ? { path, access: 'Read metadata' } : undefined;
 }
 
@@ -153,7 +156,7 @@ export function isFolder(path: string): boolean {
 }
 
 function withoutWildLeaf(path: string): string {
-  return [ANY_REST, ANY_SEGMENT].includes(leafOf(path)) ? path.slice(0, -1) : path;
+  return [ANY_SUFFIX, ANY_SEGMENT].includes(leafOf(path)) ? path.slice(0, -1) : path;
 }
 
 function accessOf(capabilities: readonly string[]): GrantedPath['access'] | undefined {

@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { Filtered } from '../../components/filtered.tsx';
 import { Table, Tag } from '../../components/page.tsx';
 import { MountIcon } from './mount-icon.tsx';
-import { isBuiltIn, type Mount, typeWords } from './mounts.ts';
+import { isBuiltIn, type Mount, mountTypeLabel } from './mounts.ts';
 
 export function MountTable({
   label,
@@ -27,7 +27,7 @@ export function MountTable({
     <Filtered
       label={label}
       items={sorted}
-      text={(mount) => `${mount.path} ${typeWords(mount)} ${mount.description}`}
+      text={(mount) => `${mount.path} ${mountTypeLabel(mount)} ${mount.description}`}
     >
       {(shown) => (
         <Table label={label} columns={['Path', 'Type', 'Description', 'Settings']}>
@@ -64,7 +64,7 @@ function MountRow({
         </span>
       </td>
       <td>
-        <Tag tone={isBuiltIn(mount.type) ? 'neutral' : 'info'}>{typeWords(mount)}</Tag>{' '}
+        <Tag tone={isBuiltIn(mount.type) ? 'neutral' : 'info'}>{mountTypeLabel(mount)}</Tag>{' '}
         {mount.local && !isBuiltIn(mount.type) && <Tag>Local</Tag>}
       </td>
       <td>{mount.description || <span className="muted">–</span>}</td>

@@ -15,7 +15,7 @@ import { useDeclared } from '../../use-declared.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { PluginHelp } from '../plugins/help.tsx';
 import { mountFacts } from './mount-facts.tsx';
-import { type Mount, typeWords } from './mounts.ts';
+import { type Mount, mountTypeLabel } from './mounts.ts';
 import { PLUGIN_TUNED, TUNED, tuned, tuneHelp } from './settings.ts';
 import { SettingsCard } from './settings-card.tsx';
 import { useMount } from './use-mount.ts';
@@ -29,7 +29,7 @@ export default function MountSettings() {
       <PageHeader
         title={path}
         crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        tags={mount !== undefined && <Tag tone="info">{typeWords(mount)}</Tag>}
+        tags={mount !== undefined && <Tag tone="info">{mountTypeLabel(mount)}</Tag>}
         actions={contents !== undefined && <ButtonLink to={contents(path)}>Browse</ButtonLink>}
       >
         {mount?.description}

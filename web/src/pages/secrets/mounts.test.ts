@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isBuiltIn, parseMounts, typeWords } from './mounts.ts';
+import { isBuiltIn, mountTypeLabel, parseMounts } from './mounts.ts';
 
 test('mounts are sorted by path, and kv reports its version', () => {
   const mounts = parseMounts({
@@ -9,7 +9,7 @@ test('mounts are sorted by path, and kv reports its version', () => {
     'a/b/': { type: 'kv', options: { version: '2' }, local: true, accessor: 'kv_1' },
   });
   assert.deepEqual(
-    mounts.map((mount) => [mount.path, typeWords(mount), mount.local, isBuiltIn(mount.type)]),
+    mounts.map((mount) => [mount.path, mountTypeLabel(mount), mount.local, isBuiltIn(mount.type)]),
     [
       ['a/b/', 'KV version 2', true, false],
       ['kv/', 'KV version 1', false, false],
@@ -20,5 +20,5 @@ test('mounts are sorted by path, and kv reports its version', () => {
 });
 
 test('a mount with a former type name gets the pages of its engine', () => {
-  assert.deepEqual(parseMounts({ 'old/': { type: 'generic' } }).map(typeWords), ['KV version 1']);
+  assert.deepEqual(parseMounts({ 'old/': { type: 'generic' } }).map(mountTypeLabel), ['KV version 1']);
 });

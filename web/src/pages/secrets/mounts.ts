@@ -53,7 +53,7 @@ export function isBuiltIn(type: string): boolean {
 }
 
 /** What a type is called on the screen. */
-export function typeWords({ type, version, plugin }: Mount): string {
+export function mountTypeLabel({ type, version, plugin }: Mount): string {
   if (plugin !== undefined) return `${plugin.name} (plugin)`;
   const { label } = mountType(type);
   return type === 'kv' ? `${label} version ${version}` : label;

@@ -62,7 +62,7 @@ const QUOTED = /[ \t]*("[^"\\]*(?:\\.[^"\\]*)*"|'[^']*')/sy;
 /** `openssl rand -base64 64` prints two lines, and the padding makes the second look like KEY=value. */
 const WRAPPED_BASE64 =
   /(?<==[A-Za-z\d+/]{64,76}\r?\n)(?<!=[A-Fa-f\d]{64,76}\r?\n)(?=.*[a-z])(?:[A-Za-z\d+/]{4})*[A-Za-z\d+/]{2}[A-Za-z\d+/=]=$/my;
-const REST = /[^\r\n]*/y;
+const REST_OF_LINE = /[^\r\n]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
   r: '\r',
@@ -99,7 +99,7 @@ function parseEnv(text: string): PastedKeys {
         `Line ${line} is not KEY=value. Put a value of several lines in quotes, and # before a comment.`,
       );
     const [, quoted] = take(QUOTED);
-    const [rest = ''] = take(REST);
+    const [rest = ''] = take(REST_OF_LINE);
     const read = quoted === undefined ? unquotedValue(rest, line) : quotedValue(quoted, rest, line);
     const first = found.get(key);
     if (first !== undefined && first.value !== read.value)

@@ -31,10 +31,10 @@ export function missingCredential(endpoint: Endpoint, values: Credentials): stri
   const missing = Object.keys(sent).filter((name) => !isOptional(endpoint, name) && sent[name] === '');
   return missing.length === 0
     ? undefined
-    : `Enter ${missing.map((name) => WORDS[name] ?? fieldLabel(name)).join(' and ')}.`;
+    : `Enter ${missing.map((name) => FIELD_LABELS[name] ?? fieldLabel(name)).join(' and ')}.`;
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+const FIELD_LABELS: Readonly<Record<string, string>> = {
   username: 'username',
   password: 'password',
   role_id: 'role ID',

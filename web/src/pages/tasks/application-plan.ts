@@ -13,7 +13,7 @@ import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { call } from '../../api/call.ts';
 import { authMountRoute, entryRoute, folderRoute, policyRoute, secretRoute } from '../../route-paths.ts';
 import { dataPath, type Folder, folderPolicy } from './application-policy.ts';
-import { checkFolder, checkMount, checkName, durationWords, usualPath } from './input.ts';
+import { checkFolder, checkMount, checkName, durationLabel, usualPath } from './input.ts';
 import { type Action, inMount, type Mounts, mountAt, mounting, type Plan, presenceOf } from './plan.ts';
 import type { Start } from './task-page.tsx';
 import type { TaskSetup } from './use-task.ts';
@@ -86,7 +86,7 @@ function planOf(values: ApplicationValues, target: Folder): Plan<Login> {
     {
       path: `${method.mount}role/${name}`,
       title: 'Role',
-      detail: `Its tokens have the policies ${name} and default, and last ${durationWords(ttl)} between renewals.`,
+      detail: `Its tokens have the policies ${name} and default, and last ${durationLabel(ttl)} between renewals.`,
       to: entryRoute(auth, 'role', name),
       existing: {
         find: inMount('auth', auth, () => presenceOf(call(approleRole, 'read', role, method))),

@@ -6,10 +6,10 @@ import { Calls, useTarget } from '../../components/calls.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
 import { readCalls } from '../secrets/calls.ts';
-import { typeWords } from '../secrets/mounts.ts';
+import { mountTypeLabel } from '../secrets/mounts.ts';
 import { type ApplicationValues, applicationTask, folderOf, type Login } from './application-plan.ts';
 import { type Folder, folderPolicy } from './application-policy.ts';
-import { ACCESS, durationOptions, durationWords, freePath } from './input.ts';
+import { ACCESS, durationLabel, durationOptions, freePath } from './input.ts';
 import { PolicyBox } from './policy-box.tsx';
 import { type Start, TaskForm, TaskPage, TaskResult } from './task-page.tsx';
 import { useTask } from './use-task.ts';
@@ -43,7 +43,7 @@ function Steps(start: Start) {
   }
   const existing = mounts.secret
     .filter(({ type }) => type === 'kv')
-    .map((mount) => ({ value: mount.path.slice(0, -1), label: `${mount.path} (${typeWords(mount)})` }));
+    .map((mount) => ({ value: mount.path.slice(0, -1), label: `${mount.path} (${mountTypeLabel(mount)})` }));
   const isNew = wantsNew || !existing.some(({ value }) => value === values.mount);
   const mount = field('mount');
   return (
@@ -116,7 +116,7 @@ function Credentials({
     <>
       <p>
         The test login succeeded. The secret ID is shown only now, and{' '}
-        {secretIdTtl === '0' ? 'does not expire' : `expires after ${durationWords(secretIdTtl)}`}.
+        {secretIdTtl === '0' ? 'does not expire' : `expires after ${durationLabel(secretIdTtl)}`}.
       </p>
       <SecretValue label="Role ID" value={login.role_id} copyLabel="Copy role ID" startShown />
       <SecretValue label="Secret ID" value={login.secret_id} copyLabel="Copy secret ID" />

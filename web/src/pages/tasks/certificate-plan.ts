@@ -6,7 +6,7 @@ import type { Target } from '../../components/call-text.ts';
 import { mountRoute, pkiRoute } from '../../route-paths.ts';
 import { pki } from '../pki/endpoints.ts';
 import { PROPOSED } from '../pki/operations.ts';
-import { checkMount, checkName, durationWords, freePath } from './input.ts';
+import { checkMount, checkName, durationLabel, freePath } from './input.ts';
 import { inMount, mounting, type Plan, type Presence, presenceOf } from './plan.ts';
 import type { Start } from './task-page.tsx';
 import type { TaskSetup } from './use-task.ts';
@@ -75,7 +75,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<ApiResponse>
     {
       path: `sys/mounts/${path}/tune`,
       title: 'Maximum TTL',
-      detail: `Raised to ${durationWords(caTtl)}, because it limits the lifetime of the CA.`,
+      detail: `Raised to ${durationLabel(caTtl)}, because it limits the lifetime of the CA.`,
       to: mountRoute(mount),
       existing: {
         find: beforeIssuer(() =>
@@ -108,7 +108,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<ApiResponse>
     {
       path: `${mount}root/generate/internal`,
       title: 'Root CA',
-      detail: `${ca}, valid for ${durationWords(caTtl)}. Its key never leaves the server.`,
+      detail: `${ca}, valid for ${durationLabel(caTtl)}. Its key never leaves the server.`,
       to: pkiRoute(mount, 'issuer', 'default'),
       existing: { find: inMount('secret', path, findIssuer) },
       run: () =>
@@ -123,7 +123,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<ApiResponse>
     {
       path: `${mount}roles/${role}`,
       title: 'Role',
-      detail: `Issues certificates for ${domain} and its subdomains, valid for up to ${durationWords(ttl)}.`,
+      detail: `Issues certificates for ${domain} and its subdomains, valid for up to ${durationLabel(ttl)}.`,
       to: pkiRoute(mount, 'role', role),
       existing: {
         find: inMount('secret', path, () =>

@@ -6,7 +6,7 @@ import { databaseRoute, leasesRoute, segmentInUrl } from '../../route-paths.ts';
 import { allowedRolesOf, withRole } from '../database/allowed-roles.ts';
 import { familyOf } from '../database/families.ts';
 import { type Address, checkHost, databaseType, isLoopback, TLS_CHOICES } from './database-connection.ts';
-import { checkMount, checkName, durationWords, usualPath } from './input.ts';
+import { checkMount, checkName, durationLabel, usualPath } from './input.ts';
 import { inMount, mounting, type Plan, presenceOf } from './plan.ts';
 import type { Start } from './task-page.tsx';
 import type { TaskSetup } from './use-task.ts';
@@ -107,7 +107,7 @@ function planOf(values: DatabaseValues): Plan<ApiResponse> {
     {
       path: `${mount}roles/${role}`,
       title: 'Role',
-      detail: `Creates users that expire after ${durationWords(ttl)}, or ${durationWords(MAX_TTL)} with renewals.`,
+      detail: `Creates users that expire after ${durationLabel(ttl)}, or ${durationLabel(MAX_TTL)} with renewals.`,
       to: `${databaseRoute(mount, 'roles')}/show/${segmentInUrl(role)}`,
       existing: {
         find: inMount('secret', path, () =>

@@ -68,7 +68,7 @@ export const DURATIONS = {
   '0': 'No expiry',
 } as const;
 
-export function durationWords(value: string): string {
+export function durationLabel(value: string): string {
   return new Map<string, string>(Object.entries(DURATIONS)).get(value) ?? value;
 }
 

@@ -5,11 +5,11 @@
 import { encodePath, type HttpRequest } from '../../api/endpoint-request.ts';
 import { splitWords } from './words.ts';
 
-export type Verb = keyof typeof METHODS;
+export type ConsoleOperation = keyof typeof METHODS;
 
 export type ApiCommand = {
   readonly kind: 'request';
-  readonly verb: Verb;
+  readonly verb: ConsoleOperation;
   /** Of a kv command: the segment that KV version 2 has between the mount and the rest of the path. */
   readonly kvPart: 'data' | 'metadata' | undefined;
   /** Not encoded, and without slashes around it. */
@@ -26,7 +26,7 @@ export type Command = ApiCommand | { readonly kind: 'help' } | { readonly kind: 
 type Pair = readonly [key: string, value: string];
 
 type Syntax = {
-  readonly verb: Verb;
+  readonly verb: ConsoleOperation;
   readonly kvPart?: ApiCommand['kvPart'];
   readonly flags: readonly string[];
 };

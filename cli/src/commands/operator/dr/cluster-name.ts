@@ -11,7 +11,7 @@ import { LINE } from './secret-flag.ts';
  * Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. Throws
  * Unanswered after `firstKeyMs`.
  */
-export async function askName(
+export async function promptForClusterName(
   { host, nonInteractive }: BaseCall,
   { cluster }: Plan,
   firstKeyMs?: number,

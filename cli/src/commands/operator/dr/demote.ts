@@ -8,7 +8,7 @@ import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askName, checkName } from './cluster-name.ts';
+import { checkName, promptForClusterName } from './cluster-name.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
 import { requestDr } from './responses.ts';
 import { WORKFLOW_FLAGS } from './workflow.ts';
@@ -69,7 +69,7 @@ Usage: {program} operator dr demote [options]
     const remains = successor ? ` ${clusterWithAddress(successor)} remains the primary.` : '';
     terminal.warn(`${wrap(`Plan: ${name} stops serving clients, and keeps its writes.${remains}`)}\n`);
     if (!flags.yes && flags.cluster === '') {
-      const answer = await askName(call, plan);
+      const answer = await promptForClusterName(call, plan);
       if (answer === '')
         throw new Failure(1, `Nothing has changed. In a script, confirm with -cluster=${name} or -yes.`);
       checkName(plan, answer);

@@ -94,7 +94,7 @@ export function clusterOf({
 }
 
 /** Like `orFail`, but the error of a dead or sealed server also says which cluster serves. */
-export async function orSayWhoServes<T>(
+export async function orFailWithServingCluster<T>(
   call: BaseCall,
   client: Client,
   what: string,

@@ -3,7 +3,7 @@ import type { Readiness } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
 import { type Command, command } from '../../../command.ts';
 import { printData } from '../../../output/print.ts';
-import { orSayWhoServes } from './known-clusters.ts';
+import { orFailWithServingCluster } from './known-clusters.ts';
 import { checksText, requestDr } from './responses.ts';
 
 export const drReadiness = command({
@@ -25,7 +25,7 @@ Usage: {program} operator dr readiness [options]
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
-    const readiness = await orSayWhoServes(
+    const readiness = await orFailWithServingCluster(
       call,
       client,
       'Error reading the readiness',

@@ -11,7 +11,7 @@ import { ApiError, TransportError } from '../../../client/errors.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { Unanswered } from '../../../host.ts';
 import { firstKeyMsOf } from '../../../input/confirmation.ts';
-import { askName, checkName, isNameOf } from './cluster-name.ts';
+import { checkName, isNameOf, promptForClusterName } from './cluster-name.ts';
 import { ATTEMPT, generateOperationToken } from './generate-token.ts';
 import { requestDr } from './responses.ts';
 import { type DrTokenCall, isBatchToken } from './secret-flag.ts';
@@ -78,7 +78,7 @@ export class RoleChangeToken {
     const { yes, cluster } = this.#call.flags;
     // A rejoin promotes no cluster and discards no write.
     if (plan === undefined || isConfirmed || yes || this.#workflow === 'follow') return token;
-    const answer = cluster || (await this.#askName(plan));
+    const answer = cluster || (await this.#promptForClusterName(plan));
     if (answer === undefined) return this.#generate();
     if (answer === '') {
       const flags = cluster === undefined ? '-yes' : `-cluster=${plan.cluster.cluster_name} or -yes`;
@@ -99,9 +99,9 @@ export class RoleChangeToken {
   }
 
   /** Undefined after silence at a terminal: a script of 0.3.0 waits there for the prompt for key shares. */
-  async #askName(plan: Plan): Promise<string | undefined> {
+  async #promptForClusterName(plan: Plan): Promise<string | undefined> {
     try {
-      return await askName(this.#call, plan, await firstKeyMsOf(this.#call.host));
+      return await promptForClusterName(this.#call, plan, await firstKeyMsOf(this.#call.host));
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
       this.#call.terminal.warn('Nobody answered, so your token is not used. Continuing with key shares.');

@@ -4,7 +4,7 @@ import { walEntries } from '@holdfast/api/counted';
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
 import { checksOf } from '@holdfast/api/summary/facts';
-import { askedNeedsShares } from '@holdfast/api/summary/node-problems';
+import { queriedNodeNeedsShares } from '@holdfast/api/summary/node-problems';
 import { summarize } from '@holdfast/api/summary/summarize';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceStatus } from '@holdfast/api/warm-standby';
@@ -99,7 +99,8 @@ async function readStatus(call: StatusCall, client: Client): Promise<Secret | un
     const text = summaryText(found, call.program, lengthOf(call));
     if (call.flags.brief) throw new Failure(2, `${text}\n\n${briefError(client, error)}`);
     const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
-    const advice = isSealedError(error) && askedNeedsShares(facts) ? `\n\n${unsealAdvice(call.program)}` : '';
+    const advice =
+      isSealedError(error) && queriedNodeNeedsShares(facts) ? `\n\n${unsealAdvice(call.program)}` : '';
     const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
     throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${advice}${hint}${note}\n\n${text}`);
   }

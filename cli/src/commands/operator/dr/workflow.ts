@@ -15,8 +15,13 @@ import { type FlagValues, flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { askName, checkName } from './cluster-name.ts';
-import { findWhoServes, orSayWhoServes, servingText, writersSeenFromHere } from './known-clusters.ts';
+import { checkName, promptForClusterName } from './cluster-name.ts';
+import {
+  findWhoServes,
+  orFailWithServingCluster,
+  servingText,
+  writersSeenFromHere,
+} from './known-clusters.ts';
 import { afterHooks, printReport } from './report.ts';
 import { checksText, hangingIndent, requestDr } from './responses.ts';
 import { RoleChangeToken } from './role-change-token.ts';
@@ -97,7 +102,7 @@ async function planAndRun(
     const writers = workflow === 'failover' ? otherPrimaries(reader) : [];
     return withWriters(await requestDr<Plan>(reader, workflow), await writers);
   });
-  const plan = await orSayWhoServes(call, token.reader, `Error planning the ${workflow}`, planning);
+  const plan = await orFailWithServingCluster(call, token.reader, `Error planning the ${workflow}`, planning);
   const quiet = token.reader;
   checkName(plan, call.flags.cluster || plan.cluster.cluster_id);
   const refused =
@@ -116,7 +121,7 @@ async function planAndRun(
       call,
       await orFail('Error reading the report', requestDr<Report>(quiet, 'reports/latest')),
     );
-  if (isInteractive(call)) checkName(plan, await askName(call, plan));
+  if (isInteractive(call)) checkName(plan, await promptForClusterName(call, plan));
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 

@@ -251,7 +251,7 @@ export class OwnAccess implements Guard {
 
   /** A new entity has no policies, groups or MFA secrets. */
   async #admitsNewEntity(): Promise<boolean> {
-    if ((await this.#askedMethods()).length > 0) return false;
+    if ((await this.#requiredMfaMethods()).length > 0) return false;
     return this.#admitsIdentityPolicies(textsOf(this.#token.get('identity_policies')), []);
   }
 
@@ -274,14 +274,15 @@ export class OwnAccess implements Guard {
   async #admitsSecret(name: string, { content, wasImported }: Planned): Promise<boolean> {
     const [entity = '', method = ''] = name.split('/');
     if (!this.#entities.has(entity) || (wasImported && content !== undefined)) return true;
-    return !(await this.#askedMethods()).flat().includes(method);
+    return !(await this.#requiredMfaMethods()).flat().includes(method);
   }
 
   /** The caller passes an enforcement with these methods already, has an imported secret, or can enroll at its next login. */
   async #isEnrolled(enforcement: TreeMap): Promise<boolean> {
     const { target, origin } = this.#run;
     const methods = textsOf(enforcement.get('mfa_method_ids'));
-    if ((await this.#askedMethods()).some((asked) => asked.every((id) => methods.includes(id)))) return true;
+    if ((await this.#requiredMfaMethods()).some((asked) => asked.every((id) => methods.includes(id))))
+      return true;
     const { entries } = await new Journal(target, [origin, 'identity/', 'mfa/secret/', '']).load();
     for (const id of methods) {
       if (
@@ -297,7 +298,7 @@ export class OwnAccess implements Guard {
   }
 
   /** For each enforcement that covers the caller here, the methods of which it must pass one. */
-  async #askedMethods(): Promise<readonly (readonly string[])[]> {
+  async #requiredMfaMethods(): Promise<readonly (readonly string[])[]> {
     return (await this.#enforcements())
       .filter((one) => this.#isCoveredBy(one))
       .map((one) => textsOf(one.get('mfa_method_ids')));

@@ -16,7 +16,7 @@ import {
   revocableToken,
   tokenIdOfAccessor,
 } from '../../../model/tokens/lookup.ts';
-import { isInReach } from '../../../model/tokens/owner.ts';
+import { isAccessibleNamespace } from '../../../model/tokens/owner.ts';
 import { revokeOrphan, revokeTree } from '../../../model/tokens/revoke.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isServiceText, tokenIdOf } from '../../../model/tokens/token-text.ts';
@@ -78,7 +78,7 @@ async function hiddenToken(call: Context, id: string | undefined): Promise<Token
   const { tx } = call;
   const entry = id === undefined ? undefined : await revocableToken(tx, depsOf(call), id);
   if (entry === undefined) return undefined;
-  if (await isInReach(tx, entry.namespace)) return entry;
+  if (await isAccessibleNamespace(tx, entry.namespace)) return entry;
   throw permissionDenied();
 }
 

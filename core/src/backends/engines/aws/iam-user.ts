@@ -14,7 +14,14 @@ import {
 } from '../../../model/logical/external-call.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import type { GrantedTtl } from '../../../model/tokens/ttl.ts';
-import { awsStatus, createKey, explained, listAll, refusedAs, unlessGone } from '../../accounts/aws-iam.ts';
+import {
+  awsStatus,
+  createKey,
+  explained,
+  ignoreNoSuchEntity,
+  listAll,
+  refusedAs,
+} from '../../accounts/aws-iam.ts';
 import { failure } from '../../accounts/failure.ts';
 import { refuseDeleted } from '../../accounts/found-users.ts';
 import { despiteLag, mayLag } from '../../accounts/lag.ts';
@@ -173,11 +180,11 @@ async function attachPoliciesAndKey(iam: AwsClient, { role, user }: UserRequest)
 async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   for (const [list, field, name, remove] of ATTACHMENTS) {
     for (const item of await listAll(iam, list, { UserName }, field))
-      await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(unlessGone);
+      await iam(remove, { UserName, [name]: textAt(item) || textAt(item, name) }).catch(ignoreNoSuchEntity);
   }
   await iam('DeleteUser', { UserName }).catch((error: unknown) =>
     // IAM knew the user a moment ago, so the lost attempt has deleted it.
-    awsFailedAs(error, 'lost') ? unlessGone(error) : Promise.reject(error),
+    awsFailedAs(error, 'lost') ? ignoreNoSuchEntity(error) : Promise.reject(error),
   );
 }
 
@@ -186,7 +193,8 @@ async function revokeUser(user: User, external: ExternalContext, account?: Accou
   if (!user.isUnique && state === undefined) return;
   const iam = iamOf(external, account ?? (await external.read(getAccount)));
   const isDeleted = state === undefined && user.epoch === currentEpoch(external);
-  if (isDeleted || !mayLag(external.env, user.createTime)) await deleteUser(iam, user.name).catch(unlessGone);
+  if (isDeleted || !mayLag(external.env, user.createTime))
+    await deleteUser(iam, user.name).catch(ignoreNoSuchEntity);
   else {
     // A stale list leaves something attached to the user, which IAM reports as a conflict.
     const isLag = (error: unknown) =>

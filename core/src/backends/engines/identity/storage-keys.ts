@@ -2,8 +2,8 @@
 
 import {
   ALIASES,
+  DELETED_GROUPS,
   ENTITIES,
-  GONE_GROUPS,
   GROUP_ALIASES,
   GROUP_MEMBERS,
   GROUP_PARENTS,
@@ -56,7 +56,7 @@ export const identityKeys: KeyTable = keyTable([
   { keys: `${ROOT}entity-group/`, class: 'index', path: 'group' },
   { keys: OPEN_GROUPS, class: 'index', path: 'group' },
   { keys: GROUP_SOURCES, class: 'index', path: 'group' },
-  { keys: GONE_GROUPS, class: 'index', path: 'group' },
+  { keys: DELETED_GROUPS, class: 'index', path: 'group' },
 
   { keys: METHODS, class: 'setting', putBack: 'kernel' },
   { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },

@@ -49,7 +49,7 @@ type LostSecret = {
   readonly document: Bytes | undefined;
 };
 
-const GONE =
+const DELETED_REASON =
   'the lost write changed only the metadata or older versions of a secret that this cluster has removed';
 
 const DAMAGED = 'this cluster has lost a part of the secret to damage';
@@ -276,7 +276,7 @@ async function overwrite(at: PutBackContext, { name, action, history, document }
   const now = at.env.clock.now();
   const isOfHistory = document === undefined && action !== 'delete';
   if (history !== undefined && isOfHistory && (await loadHistory(at, name)) === undefined)
-    throw badRequest(GONE);
+    throw badRequest(DELETED_REASON);
   const here = await (history === undefined ? historyToChange(at, name) : endVersions(at, name, history));
   if (action === 'delete') return storeHistory(at, name, withDeleted(here, [here.currentVersion], now));
   if (document === undefined)

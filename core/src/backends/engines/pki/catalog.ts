@@ -165,12 +165,12 @@ export function freeName(
 }
 
 /** Throws for an entry that the catalog named, and that another request must have deleted since. */
-function gone(): never {
+function throwIssuersChanged(): never {
   throw new Refusal(503, 'the issuers of this mount have just changed; try again');
 }
 
 export async function issuerCertificate(view: ReadTx, { id }: Issuer): Promise<Certificate> {
-  return (await view.parsed(`issuer/${id}`, parseIssuer)) ?? gone();
+  return (await view.parsed(`issuer/${id}`, parseIssuer)) ?? throwIssuersChanged();
 }
 
 const parseIssuer = Object.assign((bytes: Bytes) => readCertificate(bytes), { keysIn: () => 1 });
@@ -183,7 +183,7 @@ function parseKey(bytes: Bytes): KeyPair {
 const parsePair = Object.assign(parseKey, { keysIn: () => 2 });
 
 export async function pairOf(view: ReadTx, { id }: NamedKey): Promise<KeyPair> {
-  return (await view.parsed(`key/${id}`, parsePair)) ?? gone();
+  return (await view.parsed(`key/${id}`, parsePair)) ?? throwIssuersChanged();
 }
 
 export async function signOf({ view, env }: PkiReadStorage, key: NamedKey): Promise<Sign> {

@@ -28,7 +28,8 @@ import { outdateListsEverywhere } from './crl-store.ts';
 import { recordIssuerRevocation } from './revocation.ts';
 
 const ENTRY = { path: 'issuers', collectionOf: (key: string) => (key === CATALOG ? key : undefined) };
-const GONE = 'this cluster has deleted it, and the stranded set contains only a change of its settings';
+const DELETED_REASON =
+  'this cluster has deleted it, and the stranded set contains only a change of its settings';
 
 const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(stored);
 
@@ -120,7 +121,7 @@ export async function storeKey(
       .filter(isHeld)
       .find(({ id, keyHash }) => keyHash === lost.keyHash && id !== lost.id);
     if (twin !== undefined) throw badRequest(`this cluster has imported the same key as ${twin.id}`);
-    if (pair === undefined && here === undefined) throw badRequest(GONE);
+    if (pair === undefined && here === undefined) throw badRequest(DELETED_REASON);
   }
   if (pair !== undefined) at.view.put(`key/${lost.id}`, pair);
   const key = here !== undefined && isHeld(here) ? { ...here, name: lost.name } : lost;
@@ -161,7 +162,7 @@ export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer
 async function addLostIssuer(at: PutBackContext, { id, name }: Issuer): Promise<Issuer> {
   const der = at.related.get(`issuer/${id}`);
   const certificate = der && readCertificate(der);
-  if (certificate === undefined) throw badRequest(GONE);
+  if (certificate === undefined) throw badRequest(DELETED_REASON);
   const { entry, isNew } = await addIssuer(at, certificate, name, '', id);
   if (!isNew) throw badRequest(`this cluster has imported the same certificate as the issuer ${entry.id}`);
   return entry;

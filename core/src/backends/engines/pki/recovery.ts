@@ -12,13 +12,13 @@ import {
   ifKnown,
   keptRemarks,
   lastStored,
-  mustBeInPlace,
   putBackContextFor,
   type Recoverable,
   type RecoverKey,
   type Recovery,
   type RecoveryContext,
   recoverableDocuments,
+  requireSameName,
   type WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
@@ -63,7 +63,7 @@ const ISSUER: Recoverable = {
     const past = findIssuer(then, from);
     if (past === undefined) return undefined;
     const here = findIssuer(now, past.id);
-    if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each certificate once');
+    if (here !== undefined) requireSameName(from, to, 'a mount holds each certificate once');
     const lacksRevocations =
       at.mount.uuid !== at.past.mount.uuid && (await getRecovered(at.view))?.lacksRevocations === true;
     const merged = await withNewer(at);
@@ -98,7 +98,7 @@ const KEY: Recoverable = {
     const past = findKey(await getCatalog(at.past.view), from);
     if (past === undefined) return undefined;
     const here = findKey(await getCatalog(at.view), past.id);
-    if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each key once');
+    if (here !== undefined) requireSameName(from, to, 'a mount holds each key once');
     const apply = () => recoverKey(at, past, from === to ? past.name : to);
     return {
       here: here && jsonEntry(here),

@@ -5,13 +5,13 @@ import { paceOf } from '../../../base/pace.ts';
 import {
   keptRemarks,
   lastStored,
-  mustBeInPlace,
   putBackContextFor,
   type Recoverable,
   type RecoverKey,
   type Recovery,
   type RecoveryContext,
   recoverableDocuments,
+  requireSameName,
 } from '../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import {
@@ -41,7 +41,7 @@ const ISSUER: Recoverable = {
     const past = (from === DEFAULT_REF && to === from && present === undefined && lastDefault) || requested;
     const { id } = past;
     const here = findIssuer(now, id);
-    if (here !== undefined) mustBeInPlace(from, to, 'a mount holds each key once');
+    if (here !== undefined) requireSameName(from, to, 'a mount holds each key once');
     const lost = {
       ...past,
       name: from === to ? past.name : to,

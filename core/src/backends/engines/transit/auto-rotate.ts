@@ -12,7 +12,7 @@ import { nextVersion, putNext } from './rotate.ts';
 const KEYS_PER_STEP_MAX = 256;
 
 /** The queue for rotations: they run one at a time, and never wait behind a request of their mount. */
-const TURN = 'rotation of transit keys';
+const ROTATION_QUEUE = 'rotation of transit keys';
 
 /** Whether the latest version of `key` has to be replaced. */
 async function isDue(view: Parameters<typeof getKey>[0], key: Key, now: number): Promise<boolean> {
@@ -49,7 +49,7 @@ async function rotateIfDue({ instance, env, signal }: JobContext, name: string):
   });
   if (found === undefined) return;
   try {
-    const version = await nextVersion({ env, signal, queueKey: TURN }, found);
+    const version = await nextVersion({ env, signal, queueKey: ROTATION_QUEUE }, found);
     await store.transact(async (tx) => {
       const view = await instance.view(tx);
       const key = await getKey(view, name);

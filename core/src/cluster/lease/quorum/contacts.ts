@@ -20,7 +20,7 @@ export class Contacts {
   /** This node's latest heartbeat. */
   echo: Echo | undefined;
   readonly #deps: ContactsDeps;
-  readonly #heard = new Map<string, { readonly echo: Echo; readonly at: number }>();
+  readonly #lastEchoes = new Map<string, { readonly echo: Echo; readonly at: number }>();
   readonly #waiting = new Set<() => void>();
 
   constructor(deps: ContactsDeps) {
@@ -31,7 +31,7 @@ export class Contacts {
   broadcast(request: LeaseRequest, answered: (node: string, answer: LeaseReply | undefined) => void): void {
     const { network, answer } = this.#deps;
     answered(network.self, answer(request));
-    for (const node of network.configuration().others) this.#ask(node, request, answered);
+    for (const node of network.configuration().others) this.#sendRequest(node, request, answered);
   }
 
   /** Exchanges heartbeats with the nodes whose last one is at least `ageMs` old. */
@@ -39,20 +39,20 @@ export class Contacts {
     const { env, network } = this.#deps;
     const since = env.clock.monotonic() - ageMs;
     for (const node of network.configuration().others)
-      if ((this.#heard.get(node)?.at ?? since) <= since) this.#ask(node, { kind: 'status' });
+      if ((this.#lastEchoes.get(node)?.at ?? since) <= since) this.#sendRequest(node, { kind: 'status' });
   }
 
   note(node: string, echo: Echo | undefined): void {
-    if (echo !== undefined) this.#heard.set(node, { echo, at: this.#deps.env.clock.monotonic() });
+    if (echo !== undefined) this.#lastEchoes.set(node, { echo, at: this.#deps.env.clock.monotonic() });
   }
 
   members(activeId: string | undefined): readonly Member[] {
     const { env, network } = this.#deps;
     const now = env.clock.monotonic();
     const { others } = network.configuration();
-    for (const [node, { at }] of this.#heard)
-      if (now - at >= LISTED_MS || !others.includes(node)) this.#heard.delete(node);
-    return [...(this.echo === undefined ? [] : [{ echo: this.echo, at: now }]), ...this.#heard.values()]
+    for (const [node, { at }] of this.#lastEchoes)
+      if (now - at >= LISTED_MS || !others.includes(node)) this.#lastEchoes.delete(node);
+    return [...(this.echo === undefined ? [] : [{ echo: this.echo, at: now }]), ...this.#lastEchoes.values()]
       .map(({ echo, at }) => ({ ...echo, active: echo.id === activeId, lastEchoAgoMs: Math.round(now - at) }))
       .sort((one, other) => (one.id < other.id ? -1 : 1));
   }
@@ -74,7 +74,7 @@ export class Contacts {
     for (const check of this.#waiting) check();
   }
 
-  #ask(
+  #sendRequest(
     node: string,
     request: LeaseRequest,
     answered?: (node: string, answer: LeaseReply | undefined) => void,

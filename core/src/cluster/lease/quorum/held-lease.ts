@@ -95,10 +95,10 @@ export class HeldLease implements Lease {
     // The last promises to the previous holder expire within a moment.
     const roundMs = (waited: number) => Math.min(Math.max(LEASE_TRY_MS_MIN / 2, waited), LEASE_RENEW_MS);
     for (let waited = 0; waited < earlierMs + ms && !this.#isOver(); waited += roundMs(waited)) {
-      this.#askForPromises();
+      this.#requestPromises();
       if (!(await contacts.until(() => this.#isValid(), roundMs(waited)))) continue;
       // This round names the holder.
-      this.#askForPromises();
+      this.#requestPromises();
       return true;
     }
     return false;
@@ -114,7 +114,7 @@ export class HeldLease implements Lease {
     const asked = this.#now();
     const isRenewed = () => this.#isValid() && (this.#until > before || before >= asked + ms * USED_PART);
     for (let waited = 0; waited < RENEWAL_PERIODS_MAX * ms && !this.#isOver(); waited += LEASE_RENEW_MS) {
-      this.#askForPromises();
+      this.#requestPromises();
       await contacts.until(() => isRenewed() || this.#isOver(), LEASE_RENEW_MS);
       this.#missedRounds = isRenewed() ? 0 : this.#missedRounds + 1;
       if (this.#missedRounds === 0) return true;
@@ -152,7 +152,7 @@ export class HeldLease implements Lease {
     this.#isReviewing = true;
     const ended = (succeeded: boolean) => {
       this.#isReviewing = false;
-      if (succeeded && !this.#isOver()) this.#askForPromises();
+      if (succeeded && !this.#isOver()) this.#requestPromises();
     };
     (this.#amendment === undefined ? this.#reviewNewProcesses() : this.#amend(this.#amendment)).then(
       () => ended(true),
@@ -160,7 +160,7 @@ export class HeldLease implements Lease {
     );
   }
 
-  #askForPromises(): void {
+  #requestPromises(): void {
     const { contacts, ms } = this.#parts;
     const asked = this.#now();
     const holder = this.#until > NEVER && this.isDefended ? this.#bid.info : undefined;

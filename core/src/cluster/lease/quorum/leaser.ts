@@ -46,8 +46,8 @@ export class QuorumLeaser implements Leaser {
     const contacts = new Contacts({
       env,
       network,
-      answer: (request) => this.#answer(request),
-      heard: (answer) => this.#heard(answer),
+      answer: (request) => this.#handleRequest(request),
+      heard: (answer) => this.#handleReply(answer),
     });
     this.#env = env;
     this.#parts = {
@@ -138,7 +138,7 @@ export class QuorumLeaser implements Leaser {
   answer(from: string, question: LeaseMessage): LeaseReply {
     const { contacts } = this.#parts;
     contacts.note(from, question.echo);
-    const answer = this.#answer(question);
+    const answer = this.#handleRequest(question);
     contacts.recheck();
     return answer;
   }
@@ -152,7 +152,7 @@ export class QuorumLeaser implements Leaser {
     this.#lease?.abandon();
   }
 
-  #answer(request: LeaseRequest): LeaseReply {
+  #handleRequest(request: LeaseRequest): LeaseReply {
     const { promiser, contacts } = this.#parts;
     const lease = this.#lease;
     promiser.take(request);
@@ -165,7 +165,7 @@ export class QuorumLeaser implements Leaser {
     };
   }
 
-  #heard({ newest, isVacant, promise }: LeaseReply): void {
+  #handleReply({ newest, isVacant, promise }: LeaseReply): void {
     const { promiser } = this.#parts;
     promiser.learn(newest);
     if (isVacant) promiser.take({ kind: 'release', term: newest, isSole: true });

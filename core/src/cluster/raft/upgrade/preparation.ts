@@ -41,7 +41,7 @@ export class Preparation {
   hasBegun = false;
   readonly #deps: PreparationDeps;
   readonly #signal: Signal;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #problem: FailureLog;
   #copy: LiveCopy | undefined;
   readonly #backoff = new Backoff(RETRY_MS_MIN, RETRY_MS_MAX);
@@ -58,7 +58,7 @@ export class Preparation {
   advance(): Promise<void> {
     const { env, source } = this.#deps;
     this.hasBegun = true;
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       if (this.#isFinishing || env.clock.monotonic() < this.#retryAt) return;
       try {
         const { keys } = await currentRows(env, source);
@@ -83,7 +83,7 @@ export class Preparation {
   /** Rejects unless the copy equals the rows. Call it only while nobody writes. */
   confirm(keys: RowKeys): Promise<void> {
     if (this.report.state !== 'ready') return Promise.reject(new Fault(this.report.detail));
-    return this.#turn.run(async () => void (await this.#mustFollow(keys)));
+    return this.#mutex.run(async () => void (await this.#mustFollow(keys)));
   }
 
   /**
@@ -93,7 +93,7 @@ export class Preparation {
    */
   finish(keys: RowKeys, hasSource: () => boolean): Promise<number | undefined> {
     this.#isFinishing = true;
-    return this.#turn.run(async () => {
+    return this.#mutex.run(async () => {
       try {
         if (!(await this.#follows(keys))) await this.#build(keys);
         await this.#copy?.copyOwn();
@@ -112,7 +112,7 @@ export class Preparation {
   }
 
   close(): Promise<void> {
-    return this.#turn.run(async () => this.#copy?.close());
+    return this.#mutex.run(async () => this.#copy?.close());
   }
 
   async #follows(keys: RowKeys): Promise<boolean> {

@@ -35,11 +35,17 @@ export class OutputKeys {
   }
 
   encrypt(key: string, plaintext: Bytes): Bytes {
-    return sealEnvelope(this.#handle(), this.#keyring.active, this.#place(key), plaintext, this.#env.entropy);
+    return sealEnvelope(
+      this.#handle(),
+      this.#keyring.active,
+      this.#envelopeContext(key),
+      plaintext,
+      this.#env.entropy,
+    );
   }
 
   decrypt(key: string, stored: Bytes): Bytes {
-    const plaintext = openEnvelope(this.#handle(), this.#place(key), stored);
+    const plaintext = openEnvelope(this.#handle(), this.#envelopeContext(key), stored);
     if (plaintext === undefined) throw new Fault('the scratch storage of the conversion is damaged');
     return plaintext;
   }
@@ -70,7 +76,7 @@ export class OutputKeys {
     return handle;
   }
 
-  #place(key: string): EnvelopeContext {
+  #envelopeContext(key: string): EnvelopeContext {
     return { use: USE_ENTRY, barrierId: this.#keyring.id, name: slabUtf8(key) };
   }
 }

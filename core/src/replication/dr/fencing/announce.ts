@@ -60,7 +60,11 @@ export function announcementOf(deps: AnnounceDeps): Announcement {
 }
 
 /** Announces to a former primary that has called its own old address and reached this cluster. */
-export async function answerCall(deps: AnnounceDeps, connection: Connection, signal: Signal): Promise<void> {
+export async function announceToCaller(
+  deps: AnnounceDeps,
+  connection: Connection,
+  signal: Signal,
+): Promise<void> {
   const { env, link } = deps;
   const { remoteAddress } = connection;
   try {

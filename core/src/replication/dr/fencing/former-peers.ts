@@ -14,10 +14,10 @@ import type { DrParts } from '../parts.ts';
 import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { Link, PrimaryRow } from '../rows.ts';
-import { type AnnounceDeps, announcementOf, answerCall } from './announce.ts';
+import { type AnnounceDeps, announcementOf, announceToCaller } from './announce.ts';
 import { linkToOriginal, threatOfOriginal } from './copy.ts';
 import type { ClusterFencer } from './fencer.ts';
-import { answerSibling, askSiblings, threatOfSibling } from './siblings.ts';
+import { handleSiblingCall, querySiblings, threatOfSibling } from './siblings.ts';
 
 export class FormerPeers {
   readonly #parts: DrParts;
@@ -55,7 +55,7 @@ export class FormerPeers {
     const { ledger } = deps.barrier;
     const row = store.row();
     if (row.mode !== 'primary' || row.fence !== undefined || row.formerly?.successorsAt === undefined) return;
-    await askSiblings(
+    await querySiblings(
       this.#over(row.formerly),
       row.formerly.successorsAt,
       async (welcome) => {
@@ -97,19 +97,19 @@ export class FormerPeers {
       material: { ...clientMaterialOf(former.link), retired },
       accept: (connection) =>
         this.#scope.run(
-          (signal) => this.#answer(former, connection, signal).finally(() => connection.close()),
+          (signal) => this.#handleCall(former, connection, signal).finally(() => connection.close()),
           this.#logs('debug', 'could not answer a call for the successor'),
         ),
     };
   }
 
   /** The caller is the former primary, or another of its secondaries. */
-  #answer(former: AnnounceDeps, connection: Connection, signal: Signal): Promise<void> {
+  #handleCall(former: AnnounceDeps, connection: Connection, signal: Signal): Promise<void> {
     const { deps, self, store, observer } = this.#parts;
     const { env, barrier } = deps;
     const { identity } = former;
     const link = linkWithPin(former.link, peerPin(env, connection));
-    if (link !== undefined) return answerCall({ ...former, link }, connection, signal);
+    if (link !== undefined) return announceToCaller({ ...former, link }, connection, signal);
     const welcome = (hello: Hello) =>
       store.role() === 'primary' && !this.#fencer.isFenced()
         ? welcomeTo(hello, {
@@ -119,7 +119,7 @@ export class FormerPeers {
             software: identity.software,
           })
         : undefined;
-    return answerSibling(former, connection, welcome, (channel, frame) =>
+    return handleSiblingCall(former, connection, welcome, (channel, frame) =>
       observer.handleRpc(channel, frame, signal),
     );
   }

@@ -37,7 +37,7 @@ export type SiblingDeps = {
  * Calls all `addresses` in parallel, for at most STARTUP_CHECK_MS_MAX. `heard` receives the welcome of each one that is a
  * primary.
  */
-export async function askSiblings(
+export async function querySiblings(
   deps: SiblingDeps,
   addresses: readonly string[],
   heard: (welcome: Welcome) => Promise<void>,
@@ -79,7 +79,7 @@ async function callSibling(deps: SiblingDeps, address: string, signal: Signal): 
 }
 
 /** Answers a sibling's call with `welcome`, if it proves its lineage. */
-export async function answerSibling(
+export async function handleSiblingCall(
   { env, barrier, identity }: SiblingDeps,
   connection: Connection,
   welcome: (hello: Hello) => Welcome | undefined,

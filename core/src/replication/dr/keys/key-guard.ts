@@ -92,7 +92,7 @@ export class KeyGuard {
   readonly #spent = new Set<string>();
   /** Transactions that store the result of a change in an external system, which a refusal would lose (R59). */
   readonly #admitted = new WeakSet<Tx>();
-  #made = 0;
+  #noteSequence = 0;
   #sweeping = false;
 
   constructor(deps: KeyGuardDeps) {
@@ -343,7 +343,7 @@ export class KeyGuard {
       });
     if (this.#open.size >= NOTES_MAX) return this.#note(tx, OVERFLOW_ID, { names: [KEY_TEXT.further] });
     // The head grows with each note, so no ID from an earlier process is reused.
-    return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#made++}`, note);
+    return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#noteSequence++}`, note);
   }
 
   /** A rotation of the root key also writes the sealed root key, but for the same shares. */

@@ -4,7 +4,7 @@ import type { ShareConflict } from './share-conflict.ts';
 
 const LOST_REKEY = 'holdfast operator dr lost-rekey';
 const NAMES_SHOWN_MAX = 8;
-const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
+const REMEDY = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
 const STATUS = '"holdfast operator dr status"';
 
 function listed(names: readonly string[]): string {
@@ -25,11 +25,11 @@ export const KEY_TEXT = {
   storedUnconfirmed: (names: readonly string[], wanted: number) =>
     `durability remote:${wanted} was not reached for the key material of ${listed(names)}. This cluster has stored it, and does not use it until the secondaries have it`,
   notForUse: (names: readonly string[], wanted: number) =>
-    `the key material of ${listed(names)} has not reached durability remote:${wanted}: a failover could lose it, so it is not used yet. ${WAY_OUT}`,
+    `the key material of ${listed(names)} has not reached durability remote:${wanted}: a failover could lose it, so it is not used yet. ${REMEDY}`,
   rekeyRefused: (secondaries: readonly string[]) =>
-    `synchronous mode allows no rekey while a secondary is unreachable: ${listed(secondaries)}. The current shares stay valid. Revoke a secondary that is permanently lost. ${WAY_OUT}`,
+    `synchronous mode allows no rekey while a secondary is unreachable: ${listed(secondaries)}. The current shares stay valid. Revoke a secondary that is permanently lost. ${REMEDY}`,
   rotationRefused: (secondaries: readonly string[]) =>
-    `synchronous mode allows no root key rotation while a secondary is unreachable: ${listed(secondaries)}. Revoke a secondary that is lost or no longer trusted. ${WAY_OUT}`,
+    `synchronous mode allows no root key rotation while a secondary is unreachable: ${listed(secondaries)}. Revoke a secondary that is lost or no longer trusted. ${REMEDY}`,
   sealHoldsUp: (secondaries: readonly string[]) =>
     `synchronous mode allows no new root key while the seal of a secondary fails: ${listed(secondaries)}. It could confirm no further write. Repair its key service first`,
   carryNeedsUpgrade:

@@ -53,7 +53,7 @@ export class Handshake {
     const admission = decideAdmission(hello, facts);
     if (admission.kind === 'threat') return this.#fence(hello, admission.threat, facts);
     if (admission.kind === 'refuse') return this.#refuse(hello, admission, facts);
-    if (copy) return this.#answerCopy(hello);
+    if (copy) return this.#respondToRestoredCopy(hello);
     return this.#admit({ secondary: admission.row, hello, proven });
   }
 
@@ -123,7 +123,7 @@ export class Handshake {
   }
 
   /** The welcome tells a copy that its original still runs. */
-  async #answerCopy(hello: Hello): Promise<undefined> {
+  async #respondToRestoredCopy(hello: Hello): Promise<undefined> {
     this.#log.write('warn', 'a server restored from a snapshot of this cluster asked whether it still runs', {
       address: this.#incoming.channel.connection.remoteAddress,
     });

@@ -155,11 +155,11 @@ export class DrPrimaryRole {
     const { copyOf, formerSecondaries = [] } = this.#row;
     if (this.#cause === 'promote') {
       // The secondaries that it had as a primary before may know of a newer epoch.
-      this.#hold(this.#askSecondaries(formerSecondaries));
+      this.#hold(this.#querySecondaries(formerSecondaries));
     } else if (this.#cause === 'unseal' || (this.#cause === 'takeover' && copyOf !== undefined)) {
       // A restored copy that has not served yet checks on whichever of its nodes becomes active.
       const secondaries = await this.#parts.deps.barrier.read(listSecondaries);
-      this.#hold(this.#askEveryone(secondaries).then(() => this.#beginWritingAsCopy()));
+      this.#hold(this.#queryAllPeers(secondaries).then(() => this.#beginWritingAsCopy()));
     }
   }
 
@@ -179,16 +179,16 @@ export class DrPrimaryRole {
     log.write('warn', 'this process was paused; asking the secondaries whether another cluster was promoted');
     const secondaries = await deps.barrier.read(listSecondaries);
     if (this.#scope.signal.aborted) return;
-    const asked = this.#askEveryone(secondaries);
+    const asked = this.#queryAllPeers(secondaries);
     this.#server.port.hangUp();
     await asked;
   }
 
-  async #askEveryone(secondaries: readonly KnownSecondary[]): Promise<void> {
-    await Promise.all([this.#askSecondaries(secondaries), this.#formerPeers.askSiblings()]);
+  async #queryAllPeers(secondaries: readonly KnownSecondary[]): Promise<void> {
+    await Promise.all([this.#querySecondaries(secondaries), this.#formerPeers.askSiblings()]);
   }
 
-  async #askSecondaries(secondaries: readonly KnownSecondary[]): Promise<void> {
+  async #querySecondaries(secondaries: readonly KnownSecondary[]): Promise<void> {
     const row = this.#parts.state.row();
     if (row.mode !== 'primary' || row.fence !== undefined) return;
     await this.#check.beginRound(secondaries, row.copied === true);

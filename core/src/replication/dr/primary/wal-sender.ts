@@ -35,7 +35,7 @@ import {
   BULK_KINDS,
   type Frame,
   type FrameKind,
-  HEAL_VERSION,
+  REPAIR_FETCH_VERSION,
   STRANDED_VERSION,
 } from '../protocol/frames.ts';
 import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
@@ -172,7 +172,7 @@ export class WalSender implements Sender<SessionView> {
   /** Repairs damaged entries with the secondary's copies, and returns how many. One that does not respond is disconnected. */
   async repair(): Promise<number> {
     const { env, ledger, hello } = this.#deps;
-    if (hello.version < HEAL_VERSION) return 0;
+    if (hello.version < REPAIR_FETCH_VERSION) return 0;
     const deadline = createScope(this.session.signal);
     env.timers.sleep(REPAIR_MS_MAX, deadline.signal).then(
       () => this.session.close(),

@@ -28,7 +28,7 @@ export const FILE_COPY_VERSION = 4;
 /** The first version in which an ack may cover WAL entries that are durable but not yet applied. */
 export const UNAPPLIED_ACK_VERSION = 4;
 /** The first version in which a secondary serves a fetch-request. */
-export const HEAL_VERSION = 5;
+export const REPAIR_FETCH_VERSION = 5;
 
 const FRAMES = [
   ...HANDSHAKE_FRAMES,

@@ -1,7 +1,7 @@
 /** Messages about the write lease and synchronous mode. */
 import { goDuration } from '../../../base/time.ts';
 
-const WAY_OUT = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
+const REMEDY = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
 const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it';
 
 export const SAFETY_TEXT = {
@@ -10,8 +10,8 @@ export const SAFETY_TEXT = {
   heldForExport:
     'this cluster is exporting its data to Vault or OpenBao, and takes no writes meanwhile. The request did nothing',
   leaseLapsed: (granted: number, required: number) =>
-    `the write lease of this primary has lapsed: ${granted} of ${required} required secondaries renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
-  witnessedLeaseLapsed: `the write lease of this primary has lapsed: neither the secondaries nor the witness renew it. Nothing was written. Check whether a secondary was promoted. ${WAY_OUT}`,
+    `the write lease of this primary has lapsed: ${granted} of ${required} required secondaries renew it. Nothing was written. Check whether a secondary was promoted. ${REMEDY}`,
+  witnessedLeaseLapsed: `the write lease of this primary has lapsed: neither the secondaries nor the witness renew it. Nothing was written. Check whether a secondary was promoted. ${REMEDY}`,
   probation:
     'the write lease of this primary has lapsed, and the witness is renewing it, which takes one "ttl". The request did nothing: try again',
   beyondLoss: `neither the designated secondary nor the witness confirmed the write. ${IN_DOUBT}`,
@@ -21,12 +21,12 @@ export const SAFETY_TEXT = {
   interrupted:
     'this primary lost its secondaries during the request. It has stored what it meant to do, and may have done it: send the request again',
   tooFew: (following: number, wanted: number) =>
-    `too few secondaries for durability remote:${wanted}: ${following} of ${wanted} follow this primary. Nothing was written. ${WAY_OUT}`,
+    `too few secondaries for durability remote:${wanted}: ${following} of ${wanted} follow this primary. Nothing was written. ${REMEDY}`,
   notReplicated: (wanted: number) =>
     `this mount has durability remote:${wanted}, and this cluster is not a DR primary. Nothing was written. Enable replication, or tune the mount with durability=local`,
   unconfirmed: (holding: number, wanted: number, ms: number) =>
     `durability remote:${wanted} was not reached: ${holding} of ${wanted} secondaries confirmed the write within ${goDuration(ms)}. ${IN_DOUBT}`,
-  blocked: (why: string) => `${why} ${WAY_OUT}.`,
+  blocked: (why: string) => `${why} ${REMEDY}.`,
   nothingToSuspend: 'this cluster has neither a write lease nor synchronous mode to suspend',
   suspendedByPromotion:
     'Synchronous mode is suspended until enough secondaries follow this cluster. Until then its writes are durable here alone.',

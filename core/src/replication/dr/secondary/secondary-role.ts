@@ -14,7 +14,7 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { withRenewalOf } from '../../link/primary-link.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
-import { askSiblings, promotionOf } from '../fencing/siblings.ts';
+import { promotionOf, querySiblings } from '../fencing/siblings.ts';
 import { hasReachedEpoch } from '../fencing/threat.ts';
 import { checkSharesOver } from '../keys/lost-rekey.ts';
 import type { DrParts } from '../parts.ts';
@@ -109,7 +109,7 @@ export class DrSecondaryRole {
     if (row.mode !== 'secondary' || row.link === undefined) return;
     const asked = addresses ?? row.link.successorsAt;
     if (asked === undefined) return;
-    await askSiblings(
+    await querySiblings(
       { env, network, barrier, identity: self.identity(row.setId), link: row.link },
       asked,
       async (welcome) => {

@@ -45,7 +45,7 @@ export class PrimarySide implements LeaseWitness {
   readonly #arming = new Arming();
   readonly #commits: CommitCheck;
   /** By cluster ID: the send time of the last heartbeat to which it responded. */
-  readonly #answers = new Map<string, Moment>();
+  readonly #acknowledgedHeartbeats = new Map<string, Moment>();
   /** The commands that keep the pair disarmed. */
   readonly #holds = new Set<{ readonly reason: string }>();
   #backlog: Backlog | undefined;
@@ -57,7 +57,7 @@ export class PrimarySide implements LeaseWitness {
   /** The designated secondary has found the position in the witness. */
   #isConfirmed = false;
   /** The content that the record needed at the last review. */
-  #wanted = '';
+  #desiredContent = '';
   /** A request has waited at the loss gate for this WAL index. */
   #awaited = -1;
   /** All are monotonic. */
@@ -152,7 +152,7 @@ export class PrimarySide implements LeaseWitness {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
       failover: { ...terms, isAsking: true, permit },
       answered: (isStored) => {
-        this.#answers.set(clusterId, sent);
+        this.#acknowledgedHeartbeats.set(clusterId, sent);
         if (isStored) beat?.answered?.();
       },
     };
@@ -218,7 +218,7 @@ export class PrimarySide implements LeaseWitness {
 
   /** Whether that cluster has answered a heartbeat which was sent after the monotonic time `since`. */
   hasAnswered(clusterId: string, since: number): boolean {
-    return (this.#answers.get(clusterId)?.monotonic ?? since) > since;
+    return (this.#acknowledgedHeartbeats.get(clusterId)?.monotonic ?? since) > since;
   }
 
   sessionOf(clusterId: string): SessionView | undefined {
@@ -318,8 +318,8 @@ export class PrimarySide implements LeaseWitness {
       ? reported === armedStamps[0] && !this.#lacksOtherGrant()
       : armedStamps.includes(reported) || (this.#isConfirmed && armedStamps.length > 0);
     const wanted = `${this.#arming.intent} ${this.#silentGrantors().length > 0}`;
-    if (wanted !== this.#wanted) this.#pollAt = 0;
-    this.#wanted = wanted;
+    if (wanted !== this.#desiredContent) this.#pollAt = 0;
+    this.#desiredContent = wanted;
     return obstacle;
   }
 
@@ -356,7 +356,7 @@ export class PrimarySide implements LeaseWitness {
 
   #isSilent(clusterId: string): boolean {
     const { deps, settings } = this.#parts;
-    return ageMs(deps.env.clock, this.#answers.get(clusterId)) >= silenceMsMax(settings());
+    return ageMs(deps.env.clock, this.#acknowledgedHeartbeats.get(clusterId)) >= silenceMsMax(settings());
   }
 
   #silentGrantors(): readonly string[] {

@@ -143,7 +143,11 @@ export class Renewer {
       const { client, deps, settings, signal } = this.#deps;
       const from = await client.read(signal);
       if (from.kind === 'unreachable') throw badRequest(from.error);
-      if (from.kind === 'ok' && from.record.settings.mode === 'on' && this.#standing(from) === 'superseded')
+      if (
+        from.kind === 'ok' &&
+        from.record.settings.mode === 'on' &&
+        this.#renewalStatus(from) === 'superseded'
+      )
         throw badRequest(REASON.superseded);
       await confirm();
       const id = uuid(deps.env.entropy);
@@ -174,7 +178,7 @@ export class Renewer {
     }
     if (from.kind !== 'ok') return from.error;
     this.#record = from.record;
-    const standing = this.#standing(from);
+    const standing = this.#renewalStatus(from);
     if (standing === 'superseded' && settings().mode === 'on') await fence(from.record.epoch);
     if (standing !== 'renewable') return REASON[standing];
     if (settings().primaryClusterId !== clusterId() && from.record.holder !== clusterId()) return REASON.copy;
@@ -184,7 +188,7 @@ export class Renewer {
     return error ?? (this.#deps.guard.mayWrite() ? undefined : REASON.probation);
   }
 
-  #standing({ record }: FoundRecord): RenewalStatus {
+  #renewalStatus({ record }: FoundRecord): RenewalStatus {
     const { deps, guard, clusterId } = this.#deps;
     return renewalStatusOf(record, {
       clusterId: clusterId(),

@@ -83,7 +83,7 @@ export class BulkLane<F extends AnyFrame> {
     const encoded = this.#channel.encode(whole);
     return this.#order.run(async () => {
       for (let offset = 0; offset < encoded.length; ) {
-        const room = await this.#awaitRoom(encoded.length - offset);
+        const room = await this.#awaitCredit(encoded.length - offset);
         const bytes = encoded.subarray(offset, offset + room);
         offset += room;
         const isLast = offset >= encoded.length;
@@ -120,19 +120,19 @@ export class BulkLane<F extends AnyFrame> {
     return { capacity, isSaturated: this.#isSaturated() };
   }
 
-  async #awaitRoom(wanted: number): Promise<number> {
+  async #awaitCredit(wanted: number): Promise<number> {
     const least = Math.min(wanted, CREDIT_BYTES);
-    if (this.#room() < least) {
+    if (this.#availableCredit() < least) {
       const [before, now] = [this.#waited, this.#now()];
       const since = before !== undefined && now - before.until < IDLE_MS ? before.since : now;
       this.#waited = { since, until: FOREVER };
-      await this.#credits.until(() => this.#room() >= least, FOREVER, this.#signal);
+      await this.#credits.until(() => this.#availableCredit() >= least, FOREVER, this.#signal);
       this.#waited = { since, until: this.#now() };
     }
-    return Math.max(Math.min(this.#room(), Math.floor(this.#window() / PARTS_IN_WINDOW)), least);
+    return Math.max(Math.min(this.#availableCredit(), Math.floor(this.#window() / PARTS_IN_WINDOW)), least);
   }
 
-  #room(): number {
+  #availableCredit(): number {
     return this.#window() - (this.#channel.totals.sent - this.#credited);
   }
 

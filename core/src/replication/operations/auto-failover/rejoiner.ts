@@ -114,7 +114,7 @@ export class Rejoiner {
     if (lostRekey !== undefined) return lostRekey;
     const response = await (former
       ? requestReadmission(dr, former, this.#peers.known(), signal)
-      : this.#askSuccessor(credentials, signal));
+      : this.#requestReadmission(credentials, signal));
     if ('refused' in response)
       return stopped(`${clusterNameOf(response.primary)} ${response.refused}. ${BY_HAND}`);
     const { link, failover } = response;
@@ -143,7 +143,7 @@ export class Rejoiner {
     }
   }
 
-  async #askSuccessor(link: Link, signal: Signal): Promise<Readmission> {
+  async #requestReadmission(link: Link, signal: Signal): Promise<Readmission> {
     const response = await callPrimary(this.#dr.deps, link, { kind: 'rejoin' }, signal);
     return { ...response, link, primary: primaryIn(link) };
   }

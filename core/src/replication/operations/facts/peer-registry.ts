@@ -27,7 +27,7 @@ export class PeerRegistry {
   /** The JSON in storage; 'saving' while a write is in flight, so that a slow disk queues no more. */
   #stored: { readonly json: string | undefined } | 'saving' = { json: undefined };
   /** The stream and the sibling addresses for which the primary was last asked. */
-  #askedFor: string | undefined;
+  #lastQueryKey: string | undefined;
 
   constructor(dr: SnapshotSource) {
     this.#dr = dr;
@@ -67,7 +67,7 @@ export class PeerRegistry {
       run: async (signal) => {
         this.#list = this.#merged();
         await this.#save(JSON.stringify(this.#list));
-        await this.#askPrimary(signal);
+        await this.#queryPrimary(signal);
       },
     });
   }
@@ -101,15 +101,15 @@ export class PeerRegistry {
   }
 
   /** A secondary asks for the other secondaries once for each stream, and again when their addresses change. */
-  async #askPrimary(signal: Signal): Promise<void> {
+  async #queryPrimary(signal: Signal): Promise<void> {
     const { deps, state } = this.#dr;
     const row = state.row();
     const view = state.view();
     if (row.mode !== 'secondary' || row.link?.successorsAt === undefined || view.state !== 'stream-wals')
       return;
     const subject = `${view.streamStarted} ${row.link.successorsAt}`;
-    if (subject === this.#askedFor) return;
-    this.#askedFor = subject;
+    if (subject === this.#lastQueryKey) return;
+    this.#lastQueryKey = subject;
     // A primary of an earlier release does not respond.
     const response = await callPrimary(deps, row.link, { kind: 'introduce' }, signal).catch(() => undefined);
     if (response !== undefined && this.#list !== undefined)

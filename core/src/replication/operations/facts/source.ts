@@ -11,9 +11,9 @@ import { durationText, timeOrNull } from '../../skeleton/words.ts';
 
 const command = (words: string) => `"holdfast operator dr source ${words}"`;
 
-type Words = Pick<SourceStatus, 'summary' | 'remedy'>;
+type StatusText = Pick<SourceStatus, 'summary' | 'remedy'>;
 
-export function sourceWords(source: SourceView): Words {
+export function sourceStatusText(source: SourceView): StatusText {
   const { state, error, applied, settings } = source;
   const stopped = (why: string | undefined, remedy: string) => ({
     summary: `${applied === undefined ? 'The initial sync waits' : 'Updates have stopped'}: ${why}.`,
@@ -54,14 +54,14 @@ export function sourceWords(source: SourceView): Words {
 /** Summarizes the state, including what a promotion would not serve. */
 export function sourceSummary(source: SourceView): string {
   const closed = source.applied?.closed;
-  return sourceWords(source).summary + (closed ? ` ${SOURCE_TEXT.closed(closed)}` : '');
+  return sourceStatusText(source).summary + (closed ? ` ${SOURCE_TEXT.closed(closed)}` : '');
 }
 
 export function sourceStatus(source: SourceView): SourceStatus {
   const { settings, applied, keysNeeded: keys } = source;
   return {
     state: source.state,
-    ...sourceWords(source),
+    ...sourceStatusText(source),
     summary: sourceSummary(source),
     activity: source.activity,
     addresses: settings.addresses,

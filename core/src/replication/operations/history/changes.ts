@@ -1,5 +1,5 @@
 /** Derives the events between two observations. So no command has to report a change of role or link. Pure. */
-import { sourceWords } from '../facts/source.ts';
+import { sourceStatusText } from '../facts/source.ts';
 import type { Change } from './events.ts';
 import type { Observation } from './observation.ts';
 
@@ -45,7 +45,7 @@ function ofRole(before: Observation, { role, epoch, serving = 'another cluster' 
 function ofSource({ source: before }: Observation, { source }: Observation): readonly Change[] {
   if (source === undefined || source.state === before?.state || source.state === 'starting') return [];
   if (source.cutOver?.stoppedSince !== undefined) return [];
-  if (source.state !== 'following') return [['source-stopped', 'warn', sourceWords(source).summary]];
+  if (source.state !== 'following') return [['source-stopped', 'warn', sourceStatusText(source).summary]];
   const hadStopped = before?.applied !== undefined && before.state !== 'starting';
   return hadStopped ? [['source-resumed', 'info', 'Updates from the source have resumed.']] : [];
 }

@@ -2,7 +2,7 @@
 import type { CheckState, Readiness } from '@holdfast/api/failover';
 import type { ClusterHistory } from './history.ts';
 
-const WORDS = { go: ['pass', 'info'], warn: ['warn', 'warn'], stop: ['fail', 'error'] } as const;
+const LABEL_AND_LEVEL = { go: ['pass', 'info'], warn: ['warn', 'warn'], stop: ['fail', 'error'] } as const;
 
 /** One sample of readiness; undefined without replication. */
 export type ReadinessSample = Pick<Readiness<string>, 'state' | 'summary' | 'checks'> | undefined;
@@ -16,7 +16,7 @@ export function readinessAnnouncer(history: ClusterHistory): (sample: ReadinessS
     const checks = [...new Set(failing)].sort().join();
     last = sample && { state: sample.state, checks };
     if (sample === undefined || (before?.state === sample.state && before.checks === checks)) return;
-    const [state, level] = WORDS[sample.state];
+    const [state, level] = LABEL_AND_LEVEL[sample.state];
     history.announce({ kind: 'readiness-changed', level, text: sample.summary, details: { state, checks } });
   };
 }

@@ -3,7 +3,7 @@ import type { Check } from '@holdfast/api/failover';
 import type { CredentialLifetime, SourceView } from '../../dr/source/follower.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
-import { sourceWords } from '../facts/source.ts';
+import { sourceStatusText } from '../facts/source.ts';
 import { go, stop, warn } from './check.ts';
 
 /** The lag that is tolerated beyond two intervals, as in the alert rule. */
@@ -12,9 +12,9 @@ const CREDENTIAL_MS_MIN = 7 * 86_400_000;
 
 export function sourceChecks(source: SourceView, now: number): readonly Check[] {
   const { state, credential } = source;
-  const { summary, remedy } = sourceWords(source);
+  const { summary, remedy } = sourceStatusText(source);
   // Which shares are valid matters most when the source has been lost since its rekey.
-  const keys = source.keysNeeded && sourceWords({ ...source, state: 'needs-keys' });
+  const keys = source.keysNeeded && sourceStatusText({ ...source, state: 'needs-keys' });
   return [
     state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),
     ...(credential === undefined || state === 'denied' ? [] : [credentialCheck(credential, now)]),

@@ -27,7 +27,7 @@ import { reasonOf, walEntries } from '../../skeleton/words.ts';
 import { saveLastFailover } from '../auto-failover/records.ts';
 import { primaryIn } from '../facts/peers.ts';
 import { drSnapshotOf, type SnapshotSource } from '../facts/snapshot.ts';
-import { sourceWords } from '../facts/source.ts';
+import { sourceStatusText } from '../facts/source.ts';
 import { clusterNameOf } from '../facts/words.ts';
 import { failuresIn, preventsServing } from '../readiness/check.ts';
 import { enroll } from './join.ts';
@@ -216,7 +216,7 @@ async function lastSnapshotStep(context: StepContext, { run }: Progress): StepRe
     return { isSnapshotNew: run.done['last-snapshot'] === undefined };
   const { source } = dr.state.view();
   if (source?.activity === 'waiting' && source.state !== 'following')
-    throw new Fault(`no last snapshot was applied. ${sourceWords(source).summary}`);
+    throw new Fault(`no last snapshot was applied. ${sourceStatusText(source).summary}`);
   return { run: { ...run, waiting: 'the last snapshot is being converted' } };
 }
 
@@ -249,7 +249,7 @@ function cutOverAdvice(source: SourceView): string {
   if (cutOver?.stoppedSince !== undefined)
     return 'no node of the source answers, but it may be electing another active node';
   if (state !== 'following') {
-    const { summary, remedy } = sourceWords(source);
+    const { summary, remedy } = sourceStatusText(source);
     return reasonOf(`keep the source running. ${summary} ${remedy}`);
   }
   if (applied?.unenforced)

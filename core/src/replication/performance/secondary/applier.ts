@@ -174,9 +174,9 @@ export class Applier {
     mustBeSetEntries(writes);
     if (writes.length === 0) return;
     const bytes = bytesOf(writes);
-    if (!this.#hasRoom(writes.length, bytes)) await this.flush();
+    if (!this.#hasCapacity(writes.length, bytes)) await this.flush();
     // One WAL entry of the largest size does not fit a commit.
-    if (!this.#hasRoom(writes.length, bytes) && !this.#isStaging) await this.stage();
+    if (!this.#hasCapacity(writes.length, bytes) && !this.#isStaging) await this.stage();
     this.#writes.push(...writes);
     this.#bytes += bytes;
   }
@@ -279,7 +279,7 @@ export class Applier {
     this.#next.progress = { ...this.#next.progress, ...progress };
   }
 
-  #hasRoom(writes: number, bytes: number): boolean {
+  #hasCapacity(writes: number, bytes: number): boolean {
     return this.#writes.length + writes <= WRITES_MAX && this.#bytes + bytes <= BYTES_MAX;
   }
 

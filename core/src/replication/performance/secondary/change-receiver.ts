@@ -123,7 +123,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   readonly #calls: Calls;
   /** By Unix time in ms. */
   readonly #announced = new AnnouncedHeads<number>();
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   #stage: Stage = { kind: 'waiting' };
   #isRotating = false;
   /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
@@ -159,7 +159,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   async run(): Promise<void> {
     const { applier } = this.#parts;
     const take = (frame: Frame) =>
-      this.#turn.run(async () => {
+      this.#mutex.run(async () => {
         if (applier.isApplying) await applier.finishApplying();
         await this.take(frame);
         if (!this.#session.connection.hasFrame()) await this.#flush();
@@ -262,7 +262,8 @@ export class ChangeReceiver extends PerformanceReceiver {
     const id = this.#divergedRootKey();
     if (stored === undefined || id === undefined) return stored ?? EMPTY;
     const rootKey =
-      barrier.heldRootKey(id) ?? (await requestRootKey(deps.env.crypto, packageKey(), id, this.#ask));
+      barrier.heldRootKey(id) ??
+      (await requestRootKey(deps.env.crypto, packageKey(), id, this.#sendRootKeyRequest));
     try {
       return barrier.resealKeyrings(stored, rootKey);
     } finally {
@@ -270,7 +271,8 @@ export class ChangeReceiver extends PerformanceReceiver {
     }
   }
 
-  readonly #ask: SendRootKeyRequest = (request) => this.#session.request(request, 'root-key-answer');
+  readonly #sendRootKeyRequest: SendRootKeyRequest = (request) =>
+    this.#session.request(request, 'root-key-answer');
 
   protected override async take(frame: Frame): Promise<void> {
     const { applier, barrier } = this.#parts;
@@ -331,7 +333,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       barrier,
       seal: synced === undefined ? deps.seal : undefined,
       packageKey: packageKey(),
-      ask: this.#ask,
+      ask: this.#sendRootKeyRequest,
       waitsFor: (id) => {
         this.awaitedRootKey = id;
       },
@@ -435,7 +437,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   /** The reader keeps staging while this reads the staged writes, and waits for another root key or for the seal. */
   async #commitStaged(offer: Offer): Promise<void> {
     const { applier } = this.#parts;
-    await this.#turn.run(async () => {
+    await this.#mutex.run(async () => {
       await this.#flush();
       this.#enter({ kind: 'committing', offer: this.#offered() });
     });
@@ -447,9 +449,9 @@ export class ChangeReceiver extends PerformanceReceiver {
       await applier.commitStaged(next);
     };
     await withRootKeyOf(this.#rootKeyFollower, await applier.stagedKeyEntries(), this.signal, (next) =>
-      this.#turn.run(() => commit(next)),
+      this.#mutex.run(() => commit(next)),
     );
-    await this.#turn.run(() => applier.finishApplying());
+    await this.#mutex.run(() => applier.finishApplying());
   }
 
   #compareAgain(): Promise<void> {
@@ -492,7 +494,7 @@ export class ChangeReceiver extends PerformanceReceiver {
         if (error instanceof DamagedData) return undefined;
         throw error;
       });
-      if (mine === undefined) await this.#turn.run(() => applier.dropStaged());
+      if (mine === undefined) await this.#mutex.run(() => applier.dropStaged());
       else if (mine.root === check.root) await this.#commitStaged(offer);
       else await this.#copyDifferences(offer, copy);
       await this.#compareAgain();

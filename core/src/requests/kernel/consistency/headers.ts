@@ -35,7 +35,7 @@ export const MISSING_STATE = 'required index state not present';
 /** How long a secondary waits for a state, ms. Clients retry after a 412. */
 const WAIT_MS_MAX = 1000;
 /** A state that is on its way has usually arrived by then, ms. */
-const ASK_PRIMARY_AFTER_MS = 200;
+const QUERY_PRIMARY_AFTER_MS = 200;
 const POLL_MS = 10;
 /** Go's client sends at most three. */
 const STATES_MAX = 16;
@@ -151,7 +151,7 @@ async function awaitIndex(core: Core, required: bigint): Promise<void> {
       metrics.increment('vault.replication.performance.missing_state');
       throw new Refusal(412, MISSING_STATE);
     }
-    if (primary === 'not-asked' && waitedMs >= ASK_PRIMARY_AFTER_MS) {
+    if (primary === 'not-asked' && waitedMs >= QUERY_PRIMARY_AFTER_MS) {
       primary = 'asked';
       // Without a connection the wait times out.
       performance.call(POSITION_CALL, {}, WAIT_MS_MAX).then(note, () => undefined);

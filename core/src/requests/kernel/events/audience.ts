@@ -258,7 +258,7 @@ export class Audience {
 
   #wants(subscriber: Subscriber, event: Event): boolean {
     try {
-      return isWanted(subscriber, event);
+      return matchesFilter(subscriber, event);
     } catch {
       this.#end(subscriber, FILTER_FAILED);
       return false;
@@ -386,7 +386,7 @@ export function shownTo({ request }: Interest, event: Event): Event {
   return chroot === undefined ? event : { ...event, namespace: event.namespace.slice(chroot.length) };
 }
 
-function isWanted({ filter }: Interest, { type, namespace, metadata, plugin }: Event): boolean {
+function matchesFilter({ filter }: Interest, { type, namespace, metadata, plugin }: Event): boolean {
   return filter.matches({
     event_type: type,
     operation: metadata['operation'] ?? '',

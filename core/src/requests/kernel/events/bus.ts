@@ -42,10 +42,10 @@ export class EventBus {
    */
   admit(token: TokenEntry, interest: Interest): Subscription['open'] {
     const owner = ownerOf(token.namespace, token.entityId || token.parent || token.accessor);
-    if (!this.#hasRoom(owner)) throw new OverShare('subscriptions', 429, FULL.reason);
+    if (!this.#hasCapacity(owner)) throw new OverShare('subscriptions', 429, FULL.reason);
     return (sink) => {
       if (!isServing(this.#core())) return refuse(sink, NOT_SERVING);
-      if (!this.#hasRoom(owner)) return refuse(sink, FULL);
+      if (!this.#hasCapacity(owner)) return refuse(sink, FULL);
       if (!this.#dispatcher?.isOpen) this.#dispatcher = new Dispatcher(this.#core());
       return this.#dispatcher.add({ ...interest, owner, sink });
     };
@@ -66,7 +66,7 @@ export class EventBus {
     this.#dispatcher = undefined;
   }
 
-  #hasRoom(owner: Owner): boolean {
+  #hasCapacity(owner: Owner): boolean {
     return this.#dispatcher?.hasRoom(owner) ?? true;
   }
 }

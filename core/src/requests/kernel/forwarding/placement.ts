@@ -17,12 +17,12 @@ import { FORWARDING_TEXT as TEXT } from './texts.ts';
 const UNFILTERED_TYPES: ReadonlySet<string> = new Set(['system', 'identity', 'token']);
 
 /** On a secondary: refuses the request, or ends its transaction so that it is forwarded. */
-export function place(pass: Pass): Promise<void> | undefined {
+export function enforcePlacement(pass: Pass): Promise<void> | undefined {
   if (pass.placement === 'refuse') throw badRequest(TEXT.primaryOnly);
-  return pass.placement === 'forward' ? placeBySubject(pass) : undefined;
+  return pass.placement === 'forward' ? forwardUnlessSubjectIsLocal(pass) : undefined;
 }
 
-async function placeBySubject(pass: Pass): Promise<void> {
+async function forwardUnlessSubjectIsLocal(pass: Pass): Promise<void> {
   const subject = await pass.target.route.subject?.(contextOf(pass));
   if (!subject?.isLocal) throw new SharedWrite();
   pass.placement = 'local';

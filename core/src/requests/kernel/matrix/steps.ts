@@ -45,7 +45,7 @@ import { awaitKeys } from '../durability/await-keys.ts';
 import { awaitSecondaries } from '../durability/await-secondaries.ts';
 import { confirmConsistent } from '../forwarding/freshness.ts';
 import { adoptCaller, writeIdentity } from '../forwarding/from-secondary.ts';
-import { admitForwarded, confirmReplicated, place } from '../forwarding/placement.ts';
+import { admitForwarded, confirmReplicated, enforcePlacement } from '../forwarding/placement.ts';
 import { describe, takeResponse } from '../forwarding/to-primary.ts';
 import { reserveAhead, reserveLeases } from '../quotas/lease-steps.ts';
 import { envelope, wrappedEnvelope } from '../response/envelope.ts';
@@ -263,7 +263,7 @@ export function handlerOf({ target, request }: Pass): Handler<Endpoint> {
   return handler;
 }
 
-async function ask(pass: Pass): Promise<void> {
+async function prepareExternalCall(pass: Pass): Promise<void> {
   pass.callInput = await handlerOf(pass).externalSteps?.prepare(contextOf(pass));
 }
 
@@ -526,10 +526,10 @@ export const STEPS = {
   spendAhead,
   auditRequest,
   refuseLocked,
-  place,
+  place: enforcePlacement,
   admitForwarded,
   describe,
-  ask,
+  ask: prepareExternalCall,
   intend,
   takeCall,
   reserveAhead,

@@ -88,7 +88,7 @@ export class LeaseQuotas {
     const claims = () => owners.flatMap((owner) => claimsOn(this.#of(owner), leases));
     const isReserved = await this.#whenCounted(owners, claims, (exact) => {
       this.release(before);
-      const full = exact.find((claim) => !this.#hasRoom(claim, exact));
+      const full = exact.find((claim) => !this.#hasCapacity(claim, exact));
       if (full !== undefined) throw this.#exceeded(full, path);
       for (const lease of leases) if (!lease.isUncounted) this.#reserved.set(lease.id, lease);
       return true;
@@ -170,7 +170,7 @@ export class LeaseQuotas {
     );
   }
 
-  #hasRoom({ owned, quota }: Claim, claims: readonly Claim[]): boolean {
+  #hasCapacity({ owned, quota }: Claim, claims: readonly Claim[]): boolean {
     const room =
       quota.maxLeases - owned.tally.count(quota) - claims.filter((one) => one.quota === quota).length;
     if (room >= this.#reserved.size) return true;

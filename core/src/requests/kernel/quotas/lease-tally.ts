@@ -50,8 +50,8 @@ export class LeaseTally {
   /** Leases that count as having no role until theirs is read. */
   readonly #unread = new Set<string>();
   #rules = NO_RULES;
-  #wanted = NO_RULES;
-  /** The ranges in which `#wanted` differs from `#rules`. */
+  #targetRules = NO_RULES;
+  /** The ranges in which `#targetRules` differs from `#rules`. */
   #queued: readonly string[] = [];
   #transition: Transition | undefined;
   /** While a page is read: whether each lease that has changed meanwhile exists. */
@@ -72,17 +72,17 @@ export class LeaseTally {
 
   /** The rules that were stored last. */
   get rules(): Rules {
-    return this.#wanted;
+    return this.#targetRules;
   }
 
   /** Whether `catchUp` has work to do. */
   get isBehind(): boolean {
-    return this.#unread.size > 0 || this.#transition !== undefined || this.#rules !== this.#wanted;
+    return this.#unread.size > 0 || this.#transition !== undefined || this.#rules !== this.#targetRules;
   }
 
   follow(quotas: readonly LeaseQuota[]): void {
-    this.#wanted = new QuotaIndex(quotas);
-    this.#queued = differences(this.#rules, this.#wanted);
+    this.#targetRules = new QuotaIndex(quotas);
+    this.#queued = differences(this.#rules, this.#targetRules);
   }
 
   /** The number of leases under a quota. Valid only while `isExact`. */
@@ -118,7 +118,7 @@ export class LeaseTally {
   #begin(): void {
     if (this.#queued.length > 0)
       this.#transition = { from: this.#rules, ranges: this.#queued, after: undefined };
-    this.#rules = this.#wanted;
+    this.#rules = this.#targetRules;
     this.#queued = [];
   }
 

@@ -41,7 +41,7 @@ async function read(call: Call): Promise<Response> {
   return { data: shown({ ...named(call), version }) };
 }
 
-async function wanted(call: Call): Promise<CatalogEntry> {
+async function requestedEntry(call: Call): Promise<CatalogEntry> {
   const version = parsePluginVersion(call.fields.version);
   if (version === '') throw badRequest('missing plugin version');
   return entryToPin(call.tx, { ...named(call), version });
@@ -49,10 +49,10 @@ async function wanted(call: Call): Promise<CatalogEntry> {
 
 /** A pin applies at once, so a version that displaces others must start. A refused setup may only lack the options of a mount. */
 const update = withSystemExternalCall({
-  prepare: async (call: Call) => ({ core: call.core, entry: await wanted(call) }),
+  prepare: async (call: Call) => ({ core: call.core, entry: await requestedEntry(call) }),
   call: tryPlugin,
   async handle(call, result) {
-    const entry = await wanted(call);
+    const entry = await requestedEntry(call);
     const displaces = (await catalogEntries(call.tx, entry)).length > 1;
     if (displaces && result.kind !== entry.kind && result.kind !== 'refused') {
       const reason = result instanceof PluginFailure ? result.message : `its type is "${result.kind}"`;

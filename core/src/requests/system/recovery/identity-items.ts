@@ -34,11 +34,11 @@ import { refuseEarlyReturn } from '../../../model/identity/membership-cleanup.ts
 import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { secretKey } from '../../../model/identity/mfa/secrets.ts';
 import {
-  mustBeInPlace,
   type Recoverable,
   type RecoveryContext,
   type RecoveryPlan,
   type Remark,
+  requireSameName,
 } from '../../../model/logical/recovery.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { mountByAccessorInCluster } from '../../../model/mounts/table.ts';
@@ -72,7 +72,7 @@ function byIdOrName<T extends Entity | Group>(
     folder: `${kind}/${lookup === byId ? 'id' : 'name'}/`,
     needsLater: true,
     async plan(at, from, to) {
-      mustBeInPlace(from, to, 'it returns with its ID');
+      requireSameName(from, to, 'it returns with its ID');
       const pace = paceOf(at.env);
       const past = await lookup(at.past.view, from, pace);
       if (past === undefined) return undefined;

@@ -309,7 +309,7 @@ export class LaterWrites {
       const family = familyOf(followed?.keys, below);
       if (!followed || !family || !ACCESS_CLASSES.includes(family.class) || followed.undone.has(below))
         continue;
-      this.#mustHaveRoom();
+      this.#checkSizeLimit();
       followed.undone.add(below);
       this.#bytes += WRITE_BYTES;
     }
@@ -319,7 +319,7 @@ export class LaterWrites {
     const { followed, below } = this.#locate(key);
     if (followed === undefined || !familyOf(followed.keys, below)?.revokes) return undefined;
     return (value, index) => {
-      this.#mustHaveRoom();
+      this.#checkSizeLimit();
       const known = followed.stranded.get(below) ?? [];
       known.push({ index, value });
       followed.stranded.set(below, known);
@@ -327,14 +327,14 @@ export class LaterWrites {
     };
   }
 
-  #mustHaveRoom(): void {
+  #checkSizeLimit(): void {
     if (this.#bytes > BYTES_MAX)
       throw new Refusal(413, 'too much was written to the mount since the snapshot: load a later one');
   }
 
   async #take({ index, ops }: LogRecord): Promise<void> {
     await this.#comparison.pace();
-    this.#mustHaveRoom();
+    this.#checkSizeLimit();
     for (const { key, value } of ops) {
       if (value !== undefined) this.passcodes.takerOf(key)?.(await this.#plaintext(key, value), index);
       if (value !== undefined && partOfKey(key) !== undefined)

@@ -92,7 +92,7 @@ export class Permits {
 
   async allow(permits: readonly Permit[]): Promise<boolean> {
     for (const permit of permits) {
-      const isAllowed = await this.#ask(permit, (acl, path) =>
+      const isAllowed = await this.#checkAcl(permit, (acl, path) =>
         permit.needs.every((operation) =>
           operation === 'sudo'
             ? acl.permissions(path)?.capabilities.has(operation)
@@ -139,7 +139,7 @@ export class Permits {
 
   /** Whether the caller may learn that the path exists or existed. */
   maySee(permit: PolicyPath): Promise<boolean> {
-    return this.#ask(permit, (acl, path) =>
+    return this.#checkAcl(permit, (acl, path) =>
       (['read', 'recover'] as const).some((one) => acl.permissions(path)?.capabilities.has(one)),
     );
   }
@@ -174,7 +174,7 @@ export class Permits {
     return known;
   }
 
-  async #ask(at: PolicyPath, question: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {
+  async #checkAcl(at: PolicyPath, question: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {
     if (!(await this.#isServed(at.namespace))) return false;
     const acl = await this.below(namespacePath(at.namespace));
     return acl.root || question(acl, await this.#handled(at));

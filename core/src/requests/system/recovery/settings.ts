@@ -7,11 +7,11 @@ import { type Collection, type PutBack, RelatedRows } from '../../../model/logic
 import {
   keptRemarks,
   lastStored,
-  mustBeInPlace,
   putBackContextFor,
   type Recoverable,
   type RecoveryContext,
   type RecoveryPlan,
+  requireSameName,
 } from '../../../model/logical/recovery.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -46,7 +46,7 @@ export function settingRecovery(
     folder,
     ...(family.needsLaterWrites && { needsLater: true }),
     plan(at, from, to) {
-      mustBeInPlace(from, to, 'it is a setting');
+      requireSameName(from, to, 'it is a setting');
       return 'rule' in writer
         ? planEntry(core, at, family, writer.rule, key)
         : planPart(at, writer.collection, key, writer.id);

@@ -6,10 +6,10 @@ import { paceOf } from '../../../base/pace.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import {
   keptRemarks,
-  mustBeInPlace,
   type Recoverable,
   type Recovery,
   recoverableDocuments,
+  requireSameName,
 } from '../../../model/logical/recovery.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
@@ -73,7 +73,7 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
     // Version and options stay, so no plugin needs to be started.
     trialResult: {},
     async plan({ tx, past }, from, to) {
-      mustBeInPlace(from, to, 'it is a setting');
+      requireSameName(from, to, 'it is a setting');
       const here = from.endsWith('/tune')
         ? await mountAt(tx, table, from.slice(0, -'tune'.length))
         : undefined;

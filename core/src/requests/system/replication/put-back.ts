@@ -35,7 +35,7 @@ type Comparison = { readonly core: Core; readonly set: StrandedSet; readonly adm
 const NOTHING = 'the set holds nothing for this path that can be put back';
 const ON_PRIMARY =
   'only the performance primary puts shared writes back: repeat this request there while this secondary is connected';
-const GONE = 'What these writes changed no longer exists on this cluster.';
+const TARGET_DELETED_TEXT = 'What these writes changed no longer exists on this cluster.';
 const LOCAL_DATA =
   'Each cluster has retained the local mounts, leases and tokens of lost namespaces and mounts, and serves them again with what was put back. Read sys/replication/performance/retained on each cluster for what still waits';
 const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
@@ -150,7 +150,8 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
   );
   const shown = all.filter((write) => write !== undefined);
   for (const [at, { how, path }] of writes.entries())
-    if (all[at] === undefined) left.count({ kind: how.kind, reason: how.otherwise ?? GONE }, path);
+    if (all[at] === undefined)
+      left.count({ kind: how.kind, reason: how.otherwise ?? TARGET_DELETED_TEXT }, path);
   return {
     data: {
       id: stranded.set.id,

@@ -14,7 +14,7 @@ import { type Json, NO_CONTENT, type Response } from '../../../model/logical/req
 import { listQuarantined, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { namesOf } from './stranded/names.ts';
-import { storedPlaces } from './stranded/stored-places.ts';
+import { secretLocator } from './stranded/stored-places.ts';
 
 const CHANGES_MAX = 10_000;
 
@@ -67,7 +67,7 @@ async function showSet(core: Core, id: string, from: number, limit: number): Pro
   const whole = await setId(core, id);
   const changes = await core.replication.strandedChanges(whole, from, limit);
   if (changes === undefined) throw notFound();
-  const placeOf = await storedPlaces(core, changes);
+  const placeOf = await secretLocator(core, changes);
   const nameOf = await namesOf(core, whole, { changes, isFirst: from === 0, isLast: changes.length < limit });
   return {
     data: {

@@ -109,7 +109,7 @@ export class Committer {
       taken += 1;
       try {
         // Not `runPaced`: a small transaction never yields, and is added without an await.
-        const steps = this.#place(waiting, draft);
+        const steps = this.#addToDraft(waiting, draft);
         let step = steps.next();
         for (; !step.done; step = steps.next()) await pace();
         placed.push({ waiting, result: step.value });
@@ -138,7 +138,7 @@ export class Committer {
   }
 
   /** Adds one transaction to the draft. Any error except DamagedPage is thrown before the draft changes. */
-  *#place({ transaction, epoch, passesFreeze }: Waiting, draft: Draft): Steps<CommitResult> {
+  *#addToDraft({ transaction, epoch, passesFreeze }: Waiting, draft: Draft): Steps<CommitResult> {
     const machine = this.#machine;
     const writes = [...transaction.writes];
     const own: typeof writes = [];

@@ -19,7 +19,7 @@ type Rows = Map<Key, Bytes | undefined>;
 export class BufferedTable {
   readonly table: Table;
   readonly #syncWal: () => Promise<void>;
-  readonly #turns = new Mutex();
+  readonly #mutex = new Mutex();
   #newer = new BufferedRows();
   #newerBytes = 0;
   /** Rows that are being written to the table. They stay here after a failure. */
@@ -72,7 +72,7 @@ export class BufferedTable {
 
   /** Resolves when the table has every row that was set before the call. */
   drain(): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#mutex.run(async () => {
       await this.#writeOlder();
       [this.#older, this.#newer] = [this.#newer, new BufferedRows()];
       [this.#olderBytes, this.#newerBytes] = [this.#newerBytes, 0];

@@ -76,7 +76,7 @@ export class FolderEngine implements StorageEngine {
       list: () => [...this.#stores.keys()],
       isOpen: (generation) => this.#stores.has(generation),
       hasFreeSpace: async (bytes) => (await [...this.#stores.values()][0]?.hasFreeSpace(bytes)) ?? true,
-      checkRoom: (generation, bytes, need) => this.#checkRoom(generation, bytes, need),
+      checkRoom: (generation, bytes, need) => this.#checkFreeSpace(generation, bytes, need),
       sync: (generation) => this.storeOf(generation).sync(),
       openReceived: async (generation) => {
         this.#stores.set(generation, await GenerationStore.around(this.#home, generation));
@@ -265,7 +265,7 @@ export class FolderEngine implements StorageEngine {
     this.#stopped = undefined;
   }
 
-  async #checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void> {
+  async #checkFreeSpace(generation: number, bytes: number, need: SpacePriority): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
       await this.storeOf(generation).checkRoom(bytes, need);

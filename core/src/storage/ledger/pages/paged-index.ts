@@ -40,7 +40,7 @@ export class PagedIndex {
   onDamage: (() => void) | undefined;
   /** Throttles the work of `inBackground`. */
   readonly spread: Spread = new Spread();
-  readonly #turns = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #folder: GenerationFolder;
   readonly #env: Pick<LedgerEnv, 'crypto' | 'clock' | 'timers'>;
   readonly #sha256 = (message: Bytes): Bytes => this.#env.crypto.sha256(message);
@@ -107,7 +107,7 @@ export class PagedIndex {
 
   /** Like `exclusively`, for work that no caller waits for. */
   inBackground<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turns.run(() => work().finally(() => this.#removeUnused()));
+    return this.#mutex.run(() => work().finally(() => this.#removeUnused()));
   }
 
   /** Opens the last checkpoint, and gives the writes since. Undefined when the WAL lacks some; Fault when a file is damaged. */
@@ -272,7 +272,7 @@ export class PagedIndex {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#marks?.supersede();
-    await this.spread.hurry(this.#turns.idle());
+    await this.spread.hurry(this.#mutex.idle());
     await this.#closeFiles();
   }
 

@@ -201,14 +201,14 @@ export class Pages implements StoredLeaves {
   #kept(slot: number): Bytes | undefined {
     const length = this.#entryBytes(slot);
     if (length === 0) return EMPTY;
-    const at = this.#placeOf(slot);
+    const at = this.#offsetOf(slot);
     return Atomics.load(this.resident, slot) === 1 ? this.resident.subarray(at, at + length) : undefined;
   }
 
   /** Two threads that do this at once write the same bytes. */
   #keep(slot: number, stored: Bytes): Bytes {
     const entries = this.#checked(slot, stored);
-    const at = this.#placeOf(slot);
+    const at = this.#offsetOf(slot);
     if (at + entries.length <= this.resident.length) {
       this.resident.set(entries, at);
       Atomics.store(this.resident, slot, 1);
@@ -227,7 +227,7 @@ export class Pages implements StoredLeaves {
     return this.count(this.depth, slot) * ENTRY_BYTES;
   }
 
-  #placeOf(slot: number): number {
+  #offsetOf(slot: number): number {
     return this.directory.slots + (this.directory.starts[slot] as number) * ENTRY_BYTES;
   }
 

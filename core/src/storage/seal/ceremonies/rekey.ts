@@ -59,7 +59,7 @@ type Attempt = {
   pending: { readonly made: NewShares; nonce: string } | undefined;
 };
 
-const UNKNOWN_REACH =
+const REPLICATION_UNKNOWN_WARNING =
   'It is not known whether the DR secondaries have this rekey: keep the old shares until they have.';
 const INVALID = {
   barrier: 'invalid rekey seal configuration: ',
@@ -313,7 +313,10 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     // A warning means that the root key was not replaced.
     const ofRootKey = warnings.length > 0 ? warnings : await keepActivations();
     // The shares are in effect now, and their holders must get them whatever fails here.
-    return [...((await deps.rekeyGuard?.confirm().catch(() => [UNKNOWN_REACH])) ?? []), ...ofRootKey];
+    return [
+      ...((await deps.rekeyGuard?.confirm().catch(() => [REPLICATION_UNKNOWN_WARNING])) ?? []),
+      ...ofRootKey,
+    ];
   }
 
   async function verification(): Promise<RekeyVerification> {

@@ -22,7 +22,7 @@ import { ApiError, decodedErrors, TransportError } from '../../../../client/erro
 import type { BaseCall } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { findWhoServes } from '../known-clusters.ts';
-import { healthOf, mayCarryToken } from '../other-nodes.ts';
+import { healthOf, maySendToken } from '../other-nodes.ts';
 import { toPlain } from '../responses.ts';
 
 type Options = Omit<SurveyOptions, 'token'> & { readonly generated: Generated | undefined };
@@ -84,7 +84,7 @@ function visitorOf(client: Client, options: Options): Visitor {
     });
   return {
     async health(address) {
-      if (!mayCarryToken(client, address, options.addresses)) return { problem: UNVERIFIED };
+      if (!maySendToken(client, address, options.addresses)) return { problem: UNVERIFIED };
       return healthOf(at(address, '', HEALTH_MS_MAX), address).catch((error: unknown) => ({
         problem: problemOf(error),
       }));

@@ -3,7 +3,7 @@ import { command } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { requireAnswer, yesFlag } from '../../../../input/confirmation.ts';
+import { requireConfirmationFromStdin, yesFlag } from '../../../../input/confirmation.ts';
 import { printWarnings } from '../../../../output/print.ts';
 import { awaitSettledWithShares, printOutcome } from './progress.ts';
 import { addressesIn, credentialOf, SETTINGS_FLAGS, settingsOf } from './settings.ts';
@@ -44,7 +44,7 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
     const client = await call.connect();
     const fields = { addresses, exclude: given.exclude, ...settingsOf(call), ...(await credentialOf(call)) };
     if (!given.yes && !call.nonInteractive && host.stdin.isTerminal)
-      await requireAnswer(call, client, {
+      await requireConfirmationFromStdin(call, client, {
         effect: `This replaces all data, tokens and key shares of the cluster with those of ${addresses.join(', ')}.`,
         declined: 'Not enabled; nothing was changed.',
       });

@@ -11,7 +11,7 @@ import type { BaseCall } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
 import { cachedSites, cacheSites } from '../known-clusters.ts';
-import { anonymousAt, healthOf, mayCarryToken } from '../other-nodes.ts';
+import { anonymousAt, healthOf, maySendToken } from '../other-nodes.ts';
 import { toPlain } from '../responses.ts';
 
 const HEALTH_MS_MAX = 2500;
@@ -60,7 +60,7 @@ export async function readDeployment(
           ? readerOf(
               client.with({
                 address: parseAddress(address),
-                token: withToken && mayCarryToken(client, address) ? token : '',
+                token: withToken && maySendToken(client, address) ? token : '',
                 headers: [],
                 followRedirects: false,
               }),

@@ -8,11 +8,11 @@ import { createScope } from '../../../../base/scope.ts';
 import {
   keptRemarks,
   lastStored,
-  mustBeInPlace,
   planByRule,
   type Recoverable,
   type RecoverKey,
   recoverableDocuments,
+  requireSameName,
 } from '../../../../model/logical/recovery.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
 import { bothPairs, generatePairs, getNamedKey, KEYS, type NamedKey, putNamedKey } from './named-key.ts';
@@ -34,7 +34,7 @@ const KEY: Recoverable = {
   kind: 'key',
   folder: 'oidc/key/',
   async plan({ tx, env, past }, from, to) {
-    mustBeInPlace(from, to, 'its key pairs do not return');
+    requireSameName(from, to, 'its key pairs do not return');
     const [stored, here] = [await past.view.get(KEYS + from), await getNamedKey(tx, to)];
     if (stored === undefined) return undefined;
     if (here?.pairs === undefined) {
@@ -59,7 +59,7 @@ const CLIENT: Recoverable = {
   folder: 'oidc/client/',
   needsLater: true,
   async plan(at, from, to) {
-    mustBeInPlace(from, to, 'it returns with its ID and secret');
+    requireSameName(from, to, 'it returns with its ID and secret');
     const key = clients.prefix + from;
     const past = await at.past.view.get(key);
     if (past === undefined) return undefined;

@@ -5,7 +5,7 @@ import { hasElapsed } from '../../../../base/steady-clock.ts';
 import type { Store } from '../../../../storage/barrier/store.ts';
 import { getNamedKey, listNamedKeys, type NamedKey, newPair, putNamedKey, rotated } from './named-key.ts';
 
-const TURN = 'rotation of the keys of identity tokens';
+const ROTATION_QUEUE = 'rotation of the keys of identity tokens';
 
 /** Rotates every named key that is due. */
 export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Promise<void> {
@@ -14,7 +14,7 @@ export async function rotateDueKeys(store: Store, env: Env, signal: Signal): Pro
     const key = await store.read((tx) => getNamedKey(tx, name));
     if (key?.pairs === undefined || !isDue(key, env.clock.now())) continue;
     // Key generation is slow, so it runs outside the transaction.
-    const next = await newPair({ env, signal, queueKey: TURN }, key.algorithm);
+    const next = await newPair({ env, signal, queueKey: ROTATION_QUEUE }, key.algorithm);
     await store.transact(async (tx) => {
       const now = env.clock.now();
       const current = await getNamedKey(tx, name);

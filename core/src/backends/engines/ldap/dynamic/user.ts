@@ -44,7 +44,7 @@ export async function undo(session: DirectorySession, root: Root, changes: reado
   for (const change of changes) {
     await session.change(change).catch(async (error: unknown) => {
       if (!failedAs(error, 'refused')) throw error;
-      if (!(await isGone(session, root, change, error.code)))
+      if (!(await isTargetMissing(session, root, change, error.code)))
         refusals.push(`${change.kind} ${change.dn}: ${error.message}`);
     });
   }
@@ -55,7 +55,7 @@ export async function undo(session: DirectorySession, root: Root, changes: reado
  * Whether a failed change's target no longer exists. Active Directory is "unwilling" to remove a member that a group does not
  * have, so the group must be queried.
  */
-async function isGone(
+async function isTargetMissing(
   session: DirectorySession,
   root: Root,
   change: Change,

@@ -87,7 +87,7 @@ export function isReady(
  * Gives an account a password that nobody has seen, unless it has one or is lent. `loanId` ends that loan, but only once its
  * password has stopped working.
  */
-export function makeReady(external: ExternalContext, place: string, loanId?: string): Promise<void> {
+export function prepareForCheckOut(external: ExternalContext, place: string, loanId?: string): Promise<void> {
   const isDue = (account: Account | undefined): account is Account =>
     account !== undefined &&
     (account.kind === 'lent' ? account.loan.id === loanId : !isReady(external, account));
@@ -124,7 +124,7 @@ export const lendingDuty: Duty = {
     const account = await external.read((view) => getAccount(view, place));
     const loan = account?.kind === 'lent' ? account.loan : undefined;
     if (loan !== undefined && external.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
-    if (!keepsPassword(external, account)) await makeReady(external, place, loan?.id);
+    if (!keepsPassword(external, account)) await prepareForCheckOut(external, place, loan?.id);
     else if (account.epoch !== currentEpoch(external)) await enterEpoch(external, place);
     return undefined;
   },

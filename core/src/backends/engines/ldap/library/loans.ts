@@ -33,7 +33,7 @@ import {
   getAccount,
   isReady,
   type Loan,
-  makeReady,
+  prepareForCheckOut,
   storeAccount,
 } from './accounts.ts';
 import { getSet, type LibrarySet } from './sets.ts';
@@ -126,7 +126,7 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
 async function prepareAny(places: readonly string[], external: ExternalContext): Promise<true> {
   for (const [at, place] of places.entries()) {
     try {
-      await makeReady(external, place);
+      await prepareForCheckOut(external, place);
       break;
     } catch (error) {
       if (at === places.length - 1 || !failedAs(error, 'refused'))
@@ -180,7 +180,7 @@ function checkingIn(isForced: boolean) {
     prepare: (call: CheckIn) => loansToEnd(call, isForced),
     async call({ loans, warnings }, external) {
       for (const { name, place, id } of loans)
-        await makeReady(external, place, id).catch(refuseWith(`failed to check in "${name}"`));
+        await prepareForCheckOut(external, place, id).catch(refuseWith(`failed to check in "${name}"`));
       return { data: { check_ins: loans.map(({ name }) => name) }, warnings };
     },
     handle: async (_call, response) => response,
@@ -214,7 +214,7 @@ function shownAccount(account: Account): Json {
 /** A lease that outlives its check-in ends no later loan. After a demotion the new primary ends the loan, at its maximum TTL. */
 export async function endLoan(external: ExternalContext, { place, id }: Borrowed): Promise<void> {
   if ((await loanAt(external.read, place))?.id === id && (await writesMount(external)))
-    await makeReady(external, place, id);
+    await prepareForCheckOut(external, place, id);
 }
 
 export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: Borrowed) {

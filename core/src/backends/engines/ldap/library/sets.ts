@@ -19,7 +19,7 @@ import { refuseWith } from '../../../directory/session.ts';
 import { needRoot } from '../config.ts';
 import { accountId, checkAccountName, manage, refuseManaged } from '../managed.ts';
 import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
-import { accountKeyOf, getAccount, makeReady, storeAccount } from './accounts.ts';
+import { accountKeyOf, getAccount, prepareForCheckOut, storeAccount } from './accounts.ts';
 
 export type LibrarySet = {
   readonly name: string;
@@ -133,7 +133,7 @@ async function write({ root, old, set, added, state }: SetChange, external: Exte
   }
   await replace(old, set);
   for (const [at, account] of added.entries()) {
-    await makeReady(external, accountKeyOf(env, set.name, account)).catch(async (error: unknown) => {
+    await prepareForCheckOut(external, accountKeyOf(env, set.name, account)).catch(async (error: unknown) => {
       // Once a password has changed, the set stays and the job rotates the rest.
       const isUndone = at === 0 && failedAs(error, 'refused', 'denied', 'unreached');
       if (isUndone) await replace(set, old);

@@ -5,7 +5,7 @@ import type { Json, Response } from '../../../../model/logical/request.ts';
 import type { Directory } from './config.ts';
 import { spendExternalKey } from './external-accounts.ts';
 import { checkSignature, clientKey, readJws, textAt } from './jws.ts';
-import { accountUrl, asAccount, checkStanding, type Message } from './message.ts';
+import { accountUrl, asAccount, checkAccountStatus, type Message } from './message.ts';
 import { problem } from './problem.ts';
 import { type Account, accountWithKey, deleteAccount, putAccount } from './records.ts';
 
@@ -41,7 +41,7 @@ export function newAccount(message: Message): Promise<Response> {
   return external.write(async (view) => {
     const known = await accountWithKey(view, { directory: directory.path, thumbprint });
     if (known !== undefined) {
-      checkStanding(directory, known);
+      checkAccountStatus(directory, known);
       return accountResponse(directory, known);
     }
     if (payload?.['onlyReturnExisting'] === true)

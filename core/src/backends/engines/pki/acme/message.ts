@@ -57,7 +57,7 @@ async function knownAccount(view: ReadTx, directory: Directory, id: string): Pro
   return account;
 }
 
-export function checkStanding({ config }: Directory, account: Account): void {
+export function checkAccountStatus({ config }: Directory, account: Account): void {
   if (account.status !== 'valid') throw problem('unauthorized', `account in status: ${account.status}`);
   if (config.eab_policy === 'always-required' && account.externalId === undefined)
     throw problem('externalAccountRequired', 'this account has no external account binding');
@@ -73,7 +73,7 @@ export function asAccount<T>(
     const account = await knownAccount(view, directory, accountId);
     if (account.thumbprint !== key.thumbprint)
       throw problem('unauthorized', 'the account has another key now');
-    checkStanding(directory, account);
+    checkAccountStatus(directory, account);
     return work(view, account);
   });
 }

@@ -11,7 +11,7 @@ import type { Json, Response } from '../../../../model/logical/request.ts';
 import { type Core, systemRoutes } from '../../../kernel/core.ts';
 import { setId } from '../stranded.ts';
 import { namesOf } from './names.ts';
-import { storedPlaces } from './stored-places.ts';
+import { secretLocator } from './stored-places.ts';
 
 const RECORDS_MAX = 1000;
 
@@ -22,7 +22,7 @@ async function exportSet(core: Core, id: string, from: number, limit: number): P
   const whole = await setId(core, id);
   // Read the keys first: their mounts decide which values may be decrypted.
   const keys = await core.replication.exportStranded(whole, { from, limit }, () => false);
-  const placeOf = await storedPlaces(core, keys.records ?? []);
+  const placeOf = await secretLocator(core, keys.records ?? []);
   const { records, next } = await core.replication.exportStranded(
     whole,
     { from, limit },

@@ -12,7 +12,7 @@ type Keyed = { readonly key: string };
  * Returns a function that locates the keys of `changes` by the current mounts. It returns undefined for a key that no client
  * writes.
  */
-export async function storedPlaces(
+export async function secretLocator(
   core: Core,
   changes: readonly Keyed[],
 ): Promise<(key: string) => SecretLocation | undefined> {

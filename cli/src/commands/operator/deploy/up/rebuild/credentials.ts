@@ -26,7 +26,7 @@ export async function collectKeyShares(run: Run): Promise<void> {
     .filter((name) => !name.startsWith('.'))
     .map((name) => readOptional(folder, `${directory}/${name}`)?.trim() ?? '')
     .filter((text) => text !== '' && text.length <= SHARE_LENGTH_MAX);
-  if (shares.length < description.keyThreshold && mayAsk(run)) {
+  if (shares.length < description.keyThreshold && canPrompt(run)) {
     const ask = () =>
       askKeyShare(call.host, `Key share ${shares.length + 1} (will be hidden; none to continue): `);
     for (let share = await ask(); share !== ''; share = await ask()) shares.push(share);
@@ -90,7 +90,7 @@ async function administratorsLogin(primary: Cluster, hadToken: boolean): Promise
     if (token) return token;
   }
   const prompt = { text: `Password of "${first}" (will be hidden): `, to: 'stderr', optional: true } as const;
-  const token = mayAsk(run) && (await attempt(first, await askHidden(call.host, prompt)));
+  const token = canPrompt(run) && (await attempt(first, await askHidden(call.host, prompt)));
   if (token) return token;
   const refused = [
     ...(hadToken ? ['the token in VAULT_TOKEN'] : []),
@@ -106,6 +106,6 @@ async function administratorsLogin(primary: Cluster, hadToken: boolean): Promise
   );
 }
 
-function mayAsk({ options }: Run): boolean {
+function canPrompt({ options }: Run): boolean {
   return options.call.host.stdin.isTerminal && !options.isNonInteractive;
 }
