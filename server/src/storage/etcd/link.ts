@@ -25,7 +25,7 @@ const LEARNER_MS = 2000;
 const LATE_MS = 2000;
 
 export type Endpoint = {
-  /** Identifies the endpoint in the list, in `callAt` and in messages. */
+  /** Identifies the endpoint in the list and in messages. */
   readonly name: string;
   /** On this machine: preferred while it is healthy. */
   readonly local?: boolean;

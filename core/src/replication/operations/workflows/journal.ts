@@ -16,7 +16,7 @@ import { lastPromotion } from '../facts/former-primary.ts';
 import { primaryIn, selfOf } from '../facts/peers.ts';
 
 const JOURNAL_KEY = 'own/replication/dr/journal';
-/** The stored name of `Run.workflow`. */
+/** The stored name of `WorkflowRun.workflow`. */
 const STORED_WORKFLOW_FIELD = 'verb';
 const STORED_NAMES = new Map([['workflow', STORED_WORKFLOW_FIELD]]);
 const FIELD_NAMES = new Map([[STORED_WORKFLOW_FIELD, 'workflow']]);
