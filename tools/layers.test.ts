@@ -50,7 +50,9 @@ test('an upward type import, a bypassed interface, a cycle within a layer and an
     }),
     ['performance/x/b.ts: imports dr/rows.ts past dr/protection.ts'],
   );
-  assert.deepEqual(check({ 'other/a.ts': '' }), ['other/a.ts: its folder is no layer in tools/layers.ts']);
+  assert.deepEqual(check({ 'other/a.ts': '' }), [
+    'other/a.ts: a new folder of core needs a row in tools/layers.ts',
+  ]);
 });
 
 test('link and sync do not mention the concepts of DR', () => {

@@ -61,7 +61,7 @@ export const MODULE_STATE_ALLOWED: Readonly<Record<string, string>> = {
   'core/src/base/slab.ts left': 'the same allocator',
   'core/src/requests/kernel/validation/unsupported.ts REFUSED':
     'a constant table of the endpoint declarations, built lazily',
-  'core/src/base/x509/signature.ts written': 'a constant table, built lazily',
+  'core/src/base/x509/signature.ts algorithmsByName': 'a constant table, built lazily',
 };
 
 /** A mutable container as the value, or as one of its fields. What a function creates belongs to its caller. */

@@ -1,8 +1,8 @@
 /** Logging in as a machine, with a role id and a secret id. */
 import { pastedText } from '@holdfast/api/text';
 import { RequestError } from '../../failure.ts';
-import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
+import { logIn, valueOrPrompt } from './send-login.ts';
 
 export const approleMethod: LoginMethod = {
   help: `

@@ -4,8 +4,8 @@ import { DEFAULT_STS_REGION, type Digests, signedLogin } from '@holdfast/api/aws
 import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { RequestError } from '../../failure.ts';
-import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod, LoginRequest } from './methods.ts';
+import { logIn, valueOrPrompt } from './send-login.ts';
 
 export const NODE_DIGESTS: Digests = {
   sha256: async (text) => createHash('sha256').update(text).digest(),

@@ -1,6 +1,7 @@
 /** Logging in with a TLS client certificate. */
-import { logIn } from './common.ts';
+
 import type { LoginMethod } from './methods.ts';
+import { logIn } from './send-login.ts';
 
 export const certMethod: LoginMethod = {
   help: `

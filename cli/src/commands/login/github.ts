@@ -1,8 +1,8 @@
 /** Logging in with a personal access token of GitHub. */
 import { pastedText } from '@holdfast/api/text';
 import { variable } from '../../environment.ts';
-import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
+import { logIn, valueOrPrompt } from './send-login.ts';
 
 export const githubMethod: LoginMethod = {
   help: `

@@ -1,8 +1,8 @@
 /** Logging in with a JWT from an external issuer, or from a pod's service account. */
 import { pastedText } from '@holdfast/api/text';
 import { readTextFile } from '../../input/text-file.ts';
-import { logIn, valueOrPrompt } from './common.ts';
 import type { LoginMethod } from './methods.ts';
+import { logIn, valueOrPrompt } from './send-login.ts';
 
 /** Where Kubernetes mounts the token of a pod's service account. */
 const POD_TOKEN = '/var/run/secrets/kubernetes.io/serviceaccount/token';
