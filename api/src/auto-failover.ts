@@ -34,9 +34,12 @@ export type AutoFailoverStatus = {
 
 export type WitnessStatus = {
   readonly type: string;
-  /** Without credentials. */
+  /** The witness's location, without credentials. */
   readonly location: string;
-  /** From this cluster. `unknown` until the first call has ended. A missing or invalid record counts as `unreachable`. */
+  /**
+   * Whether this cluster can reach the witness. `unknown` until the first call has ended. A missing or invalid record counts as
+   * `unreachable`.
+   */
   readonly state: 'reachable' | 'unreachable' | 'unknown';
   /** '' while it is reachable. */
   readonly error: string;

@@ -7,7 +7,7 @@ export type BackendKind = 'secret' | 'auth';
 
 export type BackendType = {
   readonly kind: BackendKind;
-  /** As `secrets enable` and `auth enable` take it. */
+  /** The type name that `secrets enable` and `auth enable` accept. */
   readonly name: string;
   readonly title: string;
   /** The type whose endpoints it shares. */
@@ -16,7 +16,7 @@ export type BackendType = {
   readonly isSingleton?: true;
 };
 
-/** In order of kind and name. */
+/** The built-in backend types, sorted by kind and name. */
 export const BACKEND_TYPES: readonly BackendType[] = [
   { kind: 'secret', name: 'aws', title: 'AWS' },
   { kind: 'secret', name: 'cubbyhole', title: 'Cubbyhole', isSingleton: true },

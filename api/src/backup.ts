@@ -27,7 +27,7 @@ export type NodeAccess = {
   readonly access: 'ok' | 'missing' | 'unreadable' | 'unknown';
 };
 
-/** What follows the address of a node, in the CLI and the Web UI. */
+/** The text shown after a node's address for each access state, in the CLI and the Web UI. */
 export const NODE_ACCESS_TEXT: Readonly<Record<NodeAccess['access'], string>> = {
   ok: 'finds the files',
   missing: 'does not find the files',

@@ -1,7 +1,7 @@
-/** What the conversion of a Vault or OpenBao storage has found. It holds paths and reasons, and no stored value. */
+/** The report of a conversion of Vault or OpenBao storage. It holds paths and reasons, and no stored value. */
 
 export type ConvertedMount = {
-  /** From the root namespace, with a trailing slash. */
+  /** The path from the root namespace, with a trailing slash. */
   readonly path: string;
   readonly type: string;
   /** Numbers of items. */
@@ -23,7 +23,7 @@ export type ConversionReport = {
   /** Items of all mounts. */
   readonly converted: number;
   readonly mounts: readonly ConvertedMount[];
-  /** What stops the restore until it is excluded. */
+  /** Findings that block the restore until they are excluded. */
   readonly blockers: readonly ConversionFinding[];
   /** Differences that do not stop it. */
   readonly notes: readonly ConversionFinding[];

@@ -253,7 +253,7 @@ export type ProtectionStatus = {
   readonly reason: string;
 };
 
-/** What a promotion of this cluster would do now. */
+/** The predicted outcome of promoting this cluster now. */
 export type PromotionOutlook = {
   readonly possible: 'yes' | 'force' | 'no';
   readonly reason: string | null;

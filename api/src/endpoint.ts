@@ -85,13 +85,13 @@ export type Field = {
   readonly overridden?: true;
   /** A list of objects that each give these fields in place of the request. A policy's constraints hold for them too. */
   readonly batch?: readonly string[];
-  /** For a list: each item requests more access, so an empty list passes every `allowed_parameters`. */
+  /** Marks a list in which each item requests more access, so an empty list passes every `allowed_parameters`. */
   readonly onlyAdds?: true;
   /** The object field in which a request may give this one too. A policy's constraints hold there as well. */
   readonly alsoIn?: string;
-  /** For public keys and certificates: a value that contains a private key is rejected before it can be stored. */
+  /** Marks a field for public keys or certificates: a value that contains a private key is rejected before it can be stored. */
   readonly public?: true;
-  /** For a list whose entries contain commas and line breaks, such as SQL statements: a string is one entry, and is not split. */
+  /** Marks a list whose entries contain commas and line breaks, such as SQL statements: a string is one entry, and is not split. */
   readonly whole?: true;
   /**
    * For `sys/` endpoints: a path in or above the mounts that the request changes. The request gets the durability of those
@@ -196,7 +196,7 @@ export type Endpoint = {
    * mounts have issued to it.
    */
   readonly revokes?: 'token' | 'certificate';
-  /** It extends a token or a lease. The client would learn of its loss only at the old expiry: see `lossless_renewals`. */
+  /** The operation extends a token or a lease. The client would learn of its loss only at the old expiry: see `lossless_renewals`. */
   readonly renews?: true;
 };
 

@@ -1,7 +1,7 @@
 /** The value of `-exclude`, for `operator import` and for the restore of a Vault snapshot. */
 
 export type Exclusion = {
-  /** With a trailing slash. It covers the item of that name, and all below it. */
+  /** The excluded path, with a trailing slash. It covers the item of that name, and all below it. */
   readonly folder: string;
   /** Whether `folder` counts from every namespace, and not only from the root. */
   readonly isEverywhere: boolean;

@@ -80,6 +80,6 @@ export type ReplicationLink = {
 export type ReplicationTopology = {
   readonly clusters: readonly ReplicationCluster[];
   readonly links: readonly ReplicationLink[];
-  /** Of this cluster's DR replication set. */
+  /** The automatic failover status of this cluster's DR replication set. */
   readonly auto_failover?: AutoFailoverStatus;
 };

@@ -1,4 +1,4 @@
-/** What a hook receives on a role change, and what the server reports of its hooks. Times are RFC 3339. */
+/** The payload that a hook receives on a role change, and the hook status that the server reports. Times are RFC 3339. */
 
 /** The longest `timeout` of a hook. */
 export const HOOK_TIMEOUT_MS_MAX = 300_000;
@@ -39,7 +39,7 @@ export type HookEvent = {
   readonly role: HookRole | 'test';
   readonly cluster_id: string;
   readonly cluster_name: string;
-  /** Of the node that is active during this attempt. */
+  /** The API address of the node that is active during this attempt. */
   readonly api_address: string;
   readonly cluster_addresses: readonly string[];
   /** '' when none is configured. */
@@ -60,7 +60,7 @@ export type HookDelivery = {
   readonly error: string | null;
 };
 
-/** Where `public_addr` leads now. */
+/** The result of checking which cluster `public_addr` currently reaches. */
 export type PublicAddressCheck = {
   readonly address: string;
   /** `reaches`: the primary, at its epoch. `elsewhere`: another cluster or epoch. `unknown`: no cluster responded. */

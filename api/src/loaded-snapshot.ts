@@ -28,7 +28,7 @@ export type LoadedSnapshotStatus = {
   readonly percent: number;
 };
 
-/** What a client loads: a time in ms since 1970, or the state before the deletion with this ID. */
+/** The point in time to load: a time in ms since 1970, or the state before the deletion with this ID. */
 export type LoadPoint = { readonly time: number; readonly deletion?: string | undefined };
 
 export function pointBefore({ id, existed_at }: Deletion): LoadPoint {

@@ -9,7 +9,7 @@ import { isObject } from './values.ts';
 const UNFIT = ['audit', 'commits', 'storage', 'disk', 'witness', 'secondary', 'primary'] as const;
 const SEAL_STATES = ['waiting', 'sealed-by-operator', 'migration', 'misconfigured'] as const;
 
-/** What `sys/health?faults=true` can list. Each is the code of a condition. */
+/** The faults that `sys/health?faults=true` can list. Each is the code of a condition. */
 export const NODE_FAULTS = [
   'etcd-corrupt',
   'size-limit',

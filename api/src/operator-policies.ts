@@ -1,6 +1,6 @@
 /**
- * What the operators of a deployment may do. `ON_CALL_NEEDS` is the only list of the rights that the runbook takes: the policy, its copy
- * in the manual and the doctor's check derive from it.
+ * The policies of a deployment's operators. `ON_CALL_NEEDS` is the only list of the rights that the runbook takes: the policy,
+ * its copy in the manual and the doctor's check derive from it.
  *
  * No row reads a secret, writes a policy or a login, creates a token or enrolls a new cluster.
  */

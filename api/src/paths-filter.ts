@@ -21,7 +21,7 @@ export type FilteredMount = {
   readonly entries: number | null;
 };
 
-/** What a change of a filter would do on its secondary. */
+/** The dry-run result of a paths filter change: the mounts that its secondary would gain and lose. */
 export type FilterDryRun = {
   readonly dry_run: true;
   readonly added: readonly FilteredMount[];
@@ -39,7 +39,10 @@ export const FILTER_PURGE_TEXT: Readonly<Record<FilterPurge, string>> = {
   deleted: "deleted, but it may remain in the database's files",
 };
 
-/** What a secondary loses for good when a filter takes `removed` away. Lifting the filter brings back only the primary's data. */
+/**
+ * Returns warnings about the data that a secondary permanently loses when a filter excludes `removed`. Lifting the filter brings
+ * back only the primary's data.
+ */
 export function removalWarnings(removed: readonly FilteredMount[]): readonly string[] {
   if (removed.length === 0) return [];
   return [

@@ -1,4 +1,4 @@
-/** What the status of performance replication says of promotions. Times are RFC 3339; null is unknown. */
+/** The promotion fields of the performance replication status. Times are RFC 3339; null is unknown. */
 
 /** A newer primary than the one that this cluster is or follows. */
 export type NewerPrimary = {

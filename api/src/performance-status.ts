@@ -56,12 +56,12 @@ export type FilterPurge = 'pending' | 'erased' | 'deleted';
 type Data = TreeStatus & {
   readonly merkle_root: string;
   readonly cluster_name: string;
-  /** Of performance replication, on this cluster. */
+  /** The number of stranded sets of performance replication on this cluster. */
   readonly stranded_sets: number;
 };
 
 type Member = {
-  /** Of the replication set. */
+  /** The ID of the replication set. */
   readonly cluster_id: string;
   readonly primary_cluster_addr: string;
   /** Why the link does not work. */
@@ -109,7 +109,10 @@ export type PerformanceSecondaryStatus = Member &
   Data &
   Link & {
     readonly mode: 'secondary';
-    /** Of the shared data here. While it matches the primary's under the filter, `merkle_root` is the primary's own. */
+    /**
+     * The Merkle root of this cluster's shared data. While it matches the primary's under the filter, `merkle_root` is the
+     * primary's own.
+     */
     readonly filtered_merkle_root: string;
     readonly last_remote_wal: number;
     readonly last_wal: number;

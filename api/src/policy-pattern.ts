@@ -4,7 +4,7 @@
  */
 
 export type Pattern = {
-  /** As written, without a leading slash. */
+  /** The pattern as written, without a leading slash. */
   readonly text: string;
   /** Segments before the last, `+` standing for any one. */
   readonly segments: readonly string[];

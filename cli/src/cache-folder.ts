@@ -1,4 +1,4 @@
-/** Where the CLI keeps what it has learned about clusters. It holds no secrets, and every command works without it. */
+/** The folder in which the CLI caches what it has learned about clusters. It holds no secrets, and every command works without it. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Host } from './host.ts';

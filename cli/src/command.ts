@@ -13,7 +13,7 @@ export type ExitCode = 0 | 1 | 2 | 3 | 4 | 6;
 
 export type Output = 'field' | 'format' | 'detailed';
 
-/** What every command is called with. */
+/** The context passed to every command. */
 export type BaseCall = {
   readonly host: Host;
   readonly terminal: Terminal;

@@ -1,7 +1,7 @@
 /**
- * From a command line to an exit code: finds the command, reads its flags, runs it, and turns what it throws
- * into text and code. Codes and streams are those of Vault's command line: 127 for an unknown command, 1 for
- * usage, 2 for the server; help that was asked for goes to stdout, help that was not to stderr.
+ * Runs a command line and returns the exit code: finds the command, reads its flags, runs it, and turns what it throws into text
+ * and code. Codes and streams are those of Vault's command line: 127 for an unknown command, 1 for usage, 2 for the server; help
+ * that was asked for goes to stdout, help that was not to stderr.
  */
 
 import { parseBool } from '@holdfast/api/values';

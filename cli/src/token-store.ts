@@ -1,6 +1,6 @@
 /**
- * Where `login` leaves the token for the commands that follow: `~/.vault-token`, readable by its owner only, or
- * an external token helper named in `~/.vault` (`token_helper = "/path"`), called with get, store or erase.
+ * Stores the token from `login` for later commands, in `~/.vault-token`, readable by its owner only, or an external token helper
+ * named in `~/.vault` (`token_helper = "/path"`), called with get, store or erase.
  */
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';

@@ -34,7 +34,7 @@ export type Scope = 'node' | 'site' | 'peer' | 'set' | 'stopped-cause' | 'stoppe
 export type Causes = Readonly<Record<string, Scope>>;
 
 export type Alert = {
-  /** Without the prefix `Holdfast`. */
+  /** The alert name, without the prefix `Holdfast`. */
   readonly name: string;
   readonly level: 'page' | 'warn';
   /** The `for` of its rule; '' for none. */
@@ -53,7 +53,7 @@ export type Alert = {
 
 export type Step = {
   readonly text: string;
-  /** Without the name of the program and `-address`. */
+  /** The CLI command, without the program name and `-address`. */
   readonly command?: string;
   /** The label and the path below /ui/ of the same step in the Web UI. */
   readonly page?: readonly [label: string, path: string];
@@ -66,9 +66,9 @@ export type Advice = {
   readonly kind: (typeof KINDS)[number];
   readonly text: string;
   readonly risk: string;
-  /** Only its text, for an action on a host. */
+  /** The next step. A plain string describes an action on a host. */
   readonly next: Step | string;
-  /** Without one, the entry of its first alert in docs/alerts.md is linked. */
+  /** The runbook section to link. Defaults to the entry of the condition's first alert in docs/alerts.md. */
   readonly section?: RunbookSection;
   /** The alert whose entry is linked in spite of a section. */
   readonly alert?: string;
@@ -78,7 +78,7 @@ export type Advice = {
 export type CheckPattern = { readonly name: string; readonly subject?: string; readonly state?: string };
 
 export type Condition = Advice & {
-  /** What differs in a special case. `fault` applies to a node's own report, and `check` to a readiness check. */
+  /** Overrides of the advice for special cases. `fault` applies to a node's own report, and `check` to a readiness check. */
   readonly variants?: Readonly<Record<string, Partial<Advice>>>;
   readonly causes?: Causes;
   readonly checks?: readonly CheckPattern[];

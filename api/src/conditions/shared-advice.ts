@@ -28,7 +28,7 @@ export function statusStep(text: string): Step {
   return commandStep('status -brief', text);
 }
 
-/** For a check whose remedy depends on what it has found. */
+/** Advice template for a check whose remedy depends on its finding. */
 export const REMEDY = 'On {address}: {remedy}';
 
 /** The other site has stopped, and has an alert that says why. */

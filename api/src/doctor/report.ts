@@ -29,7 +29,7 @@ export type LocatedCheck = NodeCheck & { readonly node: string };
 
 export type FileState = `sha256:${string}` | 'missing' | 'unreadable' | 'not-generated';
 
-/** What a host has of the files that `deploy generate` writes for it. */
+/** The state, on one host, of the files that `deploy generate` writes for it. */
 export type NodeFiles = {
   /** Its configuration directory. */
   readonly directory: string;
@@ -41,7 +41,7 @@ export type NodeFiles = {
     readonly copied: FileState;
     /** The copy that `install.sh` makes. */
     readonly installed?: { readonly path: string; readonly state: FileState };
-    /** Only a start reads it, and it has changed since. */
+    /** The file is read only at startup, and has changed since. */
     readonly awaits_restart: boolean;
   }[];
 };
@@ -77,7 +77,7 @@ export type NodeReport = Cluster &
     readonly public_addr: string;
     /** Whether the caller's token is of the kind that every cluster of the replication set accepts. */
     readonly token_is_portable: boolean;
-    /** Of this cluster, including this node. */
+    /** The addresses of this cluster's nodes, including this one. */
     readonly nodes: readonly NodeAddresses[];
     /** The primary of a secondary, or the enrolled secondaries of a primary. */
     readonly peers: readonly DoctorPeer[];
@@ -105,9 +105,9 @@ export type DeploymentReport = {
     readonly state: DoctorState;
     readonly summary: string;
   }[];
-  /** What has not passed, the worst first. */
+  /** The checks that did not pass, most severe first. */
   readonly findings: readonly DeploymentFinding[];
-  /** What cannot be known, although nothing is wrong. It does not count for `state`. */
+  /** Checks that could not be made, although nothing is wrong. They do not affect `state`. */
   readonly not_checked: readonly string[];
 };
 

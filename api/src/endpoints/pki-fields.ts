@@ -4,7 +4,7 @@ import type { Endpoint, Field, OperationDeclaration } from '../endpoint.ts';
 export const field = {
   text: (description: string) => ({ type: 'string', description }) as const,
   name: (description: string) => ({ type: 'string', description, name: true }) as const,
-  /** With `value` as its default. */
+  /** Declares a name field that defaults to `value`. */
   nameOr: (description: string, value: string) =>
     ({ type: 'string', description, default: value, name: true }) as const,
   list: (description: string) => ({ type: 'list', description }) as const,

@@ -93,7 +93,7 @@ export type PolicyCheck = {
   readonly constrained: boolean;
   /** The paths of the rules that were skipped, because they depend on an entity. */
   readonly templated_rules: readonly string[];
-  /** For a path in a KV version 2 engine that lacks `data/` or `metadata/`. */
+  /** The corrected path, if a path in a KV version 2 engine lacks `data/` or `metadata/`. */
   readonly suggested_path: string | null;
 };
 

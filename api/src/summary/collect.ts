@@ -40,9 +40,9 @@ export type KnownSite = Cluster & { readonly nodes?: readonly string[] };
 export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
   readonly asked: Promise<NodeHealth>;
   readonly status: ReportedStatus | undefined;
-  /** From the node that was asked. */
+  /** Reads from the node that was queried. */
   readonly read: Read;
-  /** From earlier runs, for when that node names no cluster. */
+  /** Sites known from earlier runs, used when that node names no cluster. */
   readonly known?: readonly KnownSite[];
   /** Cluster states that a browser has observed itself. */
   readonly sightings?: readonly ObservedCluster[] | undefined;
@@ -117,7 +117,7 @@ export function isStatusPath(path: string): boolean {
   return ['status', 'serving', 'topology', 'verdict'].some((name) => path === `${DR}/${name}`);
 }
 
-/** What is left to do about the stranded writes. The status also counts those that were put back. */
+/** Reads the outstanding work on stranded writes. The status also counts those that were put back. */
 export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
   type Sets = {

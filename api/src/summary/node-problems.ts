@@ -1,4 +1,4 @@
-/** What is wrong with the nodes of one site. Pure. */
+/** Finds the problems of one site's nodes. Pure. */
 import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
@@ -70,7 +70,7 @@ function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
   ].filter((one) => one !== undefined);
 }
 
-/** What the nodes find in their own metrics. The code of a fault is that of its condition. */
+/** Returns the faults that the nodes detect in their own metrics. The code of a fault is that of its condition. */
 function faultProblems(site: Site): readonly Occurrence[] {
   const isInStatus = (state: Site['state']) => site.state !== state || site.status !== undefined;
   const ignored: { readonly [code in Code]?: boolean } = {

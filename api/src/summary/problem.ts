@@ -17,13 +17,13 @@ import { addressList, addressOf, clusterLabel, type Facts, isRunning, type Site 
 export type Occurrence = {
   readonly code: Code;
   readonly variant?: string | undefined;
-  /** Where it shows. That is also where its alert fires. */
+  /** The site at which the problem appears and its alert fires. */
   readonly site?: Site | undefined;
   readonly nodes?: readonly NodeHealth[];
   /** Where the next step is taken, if not at `site`. */
   readonly target?: Site | NodeHealth | undefined;
   readonly values?: Readonly<Record<string, string | number>>;
-  /** In place of the condition's text. */
+  /** Overrides the condition's text. */
   readonly text?: string;
   /** No client is affected. */
   readonly isMinor?: boolean;
@@ -31,7 +31,7 @@ export type Occurrence = {
 
 export type NextStep = {
   readonly text: string;
-  /** Without the name of the program. Absent for an action on a host. */
+  /** The CLI command, without the program name. Absent for an action on a host. */
   readonly command?: string;
   /** The same step in the Web UI. `path` is below /ui/, and `address` is '' for the node that was asked. */
   readonly page?: { readonly label: string; readonly address: string; readonly path: string };

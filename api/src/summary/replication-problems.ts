@@ -1,4 +1,4 @@
-/** What is wrong between the clusters while one of them serves, including the work that a failover leaves. Pure. */
+/** Finds replication problems between the clusters while one of them serves, including the work that a failover leaves. Pure. */
 import { utcOf } from '../time.ts';
 import {
   addressList,

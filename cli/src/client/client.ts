@@ -62,13 +62,13 @@ export class Client {
     this.settings = settings;
   }
 
-  /** As Vault prints it. */
+  /** The server address, formatted as Vault prints it. */
   get addressText(): string {
     const { url } = this.settings.list?.current ?? this.settings.address;
     return url.origin + url.pathname.replace(/\/$/, '');
   }
 
-  /** With a trailing slash; '' for the root namespace. */
+  /** The namespace path, with a trailing slash; '' for the root namespace. */
   get namespace(): string {
     return namespacePath(this.settings.headers.find(([name]) => name === NAMESPACE_HEADER)?.[1] ?? '');
   }

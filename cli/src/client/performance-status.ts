@@ -10,7 +10,7 @@ export function performanceStatusIn(secret: Secret | undefined): PerformanceStat
   return JSON.parse(compactJson(secret?.data ?? { mode: 'disabled' }));
 }
 
-/** Without a link, only an upper bound of the lag is known. */
+/** Formats the replication lag. While disconnected, only an upper bound is known. */
 export function lagText(seconds: number | null, isConnected: boolean): string {
   if (seconds === null) return 'unknown';
   return isConnected ? `${seconds}s` : `up to ${Math.ceil(seconds)}s`;

@@ -43,7 +43,7 @@ export type HttpResponse = {
 export type TransportSettings = {
   readonly tls: TlsFiles;
   readonly maxRetries: number;
-  /** For the whole exchange with its retries, in milliseconds. */
+  /** Timeout for the whole exchange, including retries, in milliseconds. */
   readonly timeoutMs: number;
   /** VAULT_PROXY_ADDR, or else HTTP_PROXY, HTTPS_PROXY and NO_PROXY. */
   readonly proxyEnv: Variables | undefined;

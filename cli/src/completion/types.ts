@@ -2,7 +2,7 @@
 import { mountableTypes } from '@holdfast/api/backend-types';
 import { loginMethods } from '../commands/login/methods.ts';
 
-/** With `kv-v2`, which is short for a kv engine of version 2. */
+/** The secrets engine types to complete, including `kv-v2`, which is short for a kv engine of version 2. */
 export const ENGINE_TYPES: readonly string[] = [...mountableTypes('secret'), 'kv-v2'].sort();
 
 export const AUTH_TYPES: readonly string[] = mountableTypes('auth');

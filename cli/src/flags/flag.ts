@@ -10,7 +10,7 @@ export type Flag = {
   readonly env?: string;
   /** Durations in milliseconds. `false`, '', 0 and empty when absent. */
   readonly default?: boolean | string | number;
-  /** Without the flag something is less protected, so an empty value, as from an unset shell variable, is refused. */
+  /** Rejects an empty value, such as an unset shell variable. For flags whose absence weakens a protection. */
   readonly nonEmpty?: true;
   /** Works, but help does not mention it. */
   readonly hidden?: true;

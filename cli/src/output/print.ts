@@ -65,7 +65,7 @@ export function printList(terminal: Terminal, secret: Secret): ExitCode {
   return 0;
 }
 
-/** For a command that prints nothing else of the response. */
+/** Prints the warnings in a response body, for a command that prints nothing else of it. */
 export function printBodyWarnings(terminal: Terminal, { body }: { readonly body: string }): void {
   printWarnings(terminal, parseSecret(body) ?? { warnings: [] });
 }

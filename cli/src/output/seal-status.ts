@@ -28,7 +28,10 @@ export type SealStatus = {
   readonly isClosed?: true;
 };
 
-/** Also reads the leader, and for a table the replication roles, which Vault's fields do not show. Throws Failure 1. */
+/**
+ * Builds the seal status to print. Also reads the leader, and for a table the replication roles, which Vault's fields do not
+ * show. Throws Failure 1.
+ */
 export async function sealStatus(client: Client, seal: TreeMap, forTable: boolean): Promise<SealStatus> {
   const status = { seal, leader: await leader(client) };
   if (!forTable || seal.get('sealed') !== false || seal.has('storage_problem')) return status;

@@ -22,7 +22,7 @@ import { totpBackend } from './engines/totp/backend.ts';
 import { transitBackend } from './engines/transit/backend.ts';
 import { externalAuthBackend, externalEngineBackend } from './plugins/backend.ts';
 
-/** In order of kind and name. */
+/** All backends, sorted by kind and name. */
 export const BACKENDS: readonly Backend[] = [
   approleBackend,
   awsAuthBackend,

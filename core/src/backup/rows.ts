@@ -1,7 +1,4 @@
-/**
- * What a cluster stores about its backups. It is replicated to DR secondaries, so settings and restore test results survive a
- * failover.
- */
+/** A cluster's stored backup state. It is replicated to DR secondaries, so settings and restore test results survive a failover. */
 import type { RestoreTestResult } from '@holdfast/api/backup';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { getJson } from '../storage/barrier/json-entry.ts';

@@ -136,7 +136,7 @@ export class WriteLoad {
     this.#index += 1;
   }
 
-  /** From 0 (idle) to 1. */
+  /** Returns the current load, from 0 (idle) to 1. */
   current(): number {
     const now = this.#clock.monotonic();
     if (now - this.#since < WRITES_WINDOW_MS) return this.#load;

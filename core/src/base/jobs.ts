@@ -160,7 +160,7 @@ export class Jobs {
   }
 }
 
-/** Without `jobs`, no status is listed. */
+/** The environment of a job tracker. Without `jobs`, no status is listed. */
 export type TrackerEnv = Pick<Env, 'clock'> & Partial<Pick<Env, 'jobs'>>;
 export type Tracker = <Result>(work: () => Promise<Result>) => Promise<Result>;
 

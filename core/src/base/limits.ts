@@ -86,7 +86,10 @@ export const SECONDARY_ADDRESSES_MAX = 16;
 /** Most WAL entries and bytes in one shipped batch; a single larger entry is sent alone. Each side handles a frame in one step. */
 export const SHIP_RECORDS_MAX = 4096;
 export const SHIP_BYTES_MAX: number = 256 * 1024;
-/** What a DR secondary may have stored and not yet applied: writes of keys, and bytes. A promotion waits for all of it. */
+/**
+ * Limits on the backlog that a DR secondary has stored but not yet applied, in key writes and in bytes. A promotion waits for all
+ * of it.
+ */
 export const INBOX_OPS_MAX = 400_000;
 export const INBOX_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Most trie nodes in one request of a Merkle sync, and most pairs in one leaf. */

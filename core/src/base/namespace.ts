@@ -3,7 +3,7 @@ import { fromHex, text, toHex, utf8 } from './bytes.ts';
 
 export type Namespace = {
   readonly id: string;
-  /** From the root, with a trailing slash: `engineering/payments/`. It never changes. */
+  /** The path from the root, with a trailing slash: `engineering/payments/`. It never changes. */
   readonly path: string;
 };
 

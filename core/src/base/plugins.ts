@@ -120,7 +120,7 @@ export interface PluginBackend {
   cleanup(signal: Signal): Promise<void>;
 }
 
-/** In the order of the SDK's numbers. */
+/** The plugin error kinds, indexed by the SDK's numbers. */
 export const PLUGIN_ERROR_KINDS = [
   'unknown',
   'user',
@@ -142,7 +142,7 @@ export type PluginError = {
   readonly code: number;
 };
 
-/** As in the protocol, an absent field is empty, zero or false. */
+/** `T` with every field optional. As in the protocol, an absent field is empty, zero or false. */
 export type Sparse<T> = { readonly [name in keyof T]?: T[name] | undefined };
 
 /** The result of a request. It may have a response, an error, both or neither. */
@@ -195,7 +195,7 @@ export type PluginLease = Sparse<{
 
 export type PluginSecret = Sparse<{ lease: PluginLease; internal: PluginDocument; leaseId: string }>;
 
-/** In the order of the SDK's numbers. */
+/** The plugin token types, indexed by the SDK's numbers. */
 export const PLUGIN_TOKEN_TYPES = [
   'default',
   'service',
@@ -291,7 +291,7 @@ export interface PluginHost {
   event(event: PluginEvent): Promise<void>;
 }
 
-/** In the order of the SDK's numbers. */
+/** The database credential types, indexed by the SDK's numbers. */
 export const CREDENTIAL_TYPES = ['password', 'rsa_private_key', 'client_certificate'] as const;
 type CredentialType = (typeof CREDENTIAL_TYPES)[number];
 type Statements = { readonly statements: readonly string[] };

@@ -1,4 +1,4 @@
-/** What the namespace commands read from their command line. */
+/** Argument parsing for the namespace commands. */
 import { atMostOne, exactly } from '../../arguments.ts';
 import { sanitizePath } from '../../client/address.ts';
 import { Failure } from '../../failure.ts';

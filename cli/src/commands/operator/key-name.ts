@@ -1,4 +1,4 @@
-/** What prompts call a key share. */
+/** The name that prompts use for a key share. */
 import type { TreeMap } from '../../output/tree.ts';
 
 export type KeyName = { readonly title: string; readonly words: string };

@@ -1,4 +1,4 @@
-/** What an operator has to do after a restore has replaced the keys of a server. */
+/** Instructions for the operator after a restore has replaced a server's keys. */
 import type { Client } from '../../client/client.ts';
 import { textOf } from '../../output/tree.ts';
 

@@ -27,7 +27,7 @@ export type CheckContext = {
 
 export type Check = {
   readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
-  /** Without a finding all is well. */
+  /** Runs the check. It passes if it yields no finding. */
   run(context: CheckContext): AsyncGenerator<Finding>;
 };
 

@@ -1,4 +1,4 @@
-/** What `recover` says with -list, or when it lacks a path or a time: what was deleted, and the next command. */
+/** The guidance that `recover` prints with -list, or when it lacks a path or a time: what was deleted, and the next command. */
 import type { Deletion } from '@holdfast/api/recovery';
 import { shellWord } from '@holdfast/api/shell-word';
 import { utcOf } from '@holdfast/api/time';

@@ -11,7 +11,7 @@ import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { getFoundLeaseId, getUserState, noteFound, setUserState, type UserId } from './serials.ts';
 
-/** What putting back a lease means for its user. */
+/** The effect that putting back a lease has on its user. */
 export type Takeover =
   | { readonly kind: 'deleted' }
   /** The lost lease was created by another cluster's search, and the user already has a lease here. */

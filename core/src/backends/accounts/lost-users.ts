@@ -46,7 +46,7 @@ export type LostUser = {
 /** Identifies a candidate as a lost user. Returns undefined if its name only resembles a mark. */
 export type Identify<Found> = (suspect: Suspect<Found>) => Promise<LostUser | undefined>;
 
-/** What an engine contributes to the search of one connection. */
+/** The engine-specific part of searching one connection for lost users. */
 export type Finder<Found extends Listed> = {
   /** The engine's name in logs and metrics. */
   readonly engine: string;

@@ -46,7 +46,10 @@ export async function deleteEntry(view: Tx, key: string): Promise<void> {
   view.delete(RAW_ENTRIES + key);
 }
 
-/** As in Vault, a prefix need not end with a slash, and a key that equals it is listed as ''. */
+/**
+ * Lists a plugin's storage keys below `prefix`. As in Vault, a prefix need not end with a slash, and a key that equals it is
+ * listed as ''.
+ */
 export async function listEntries(
   view: ReadTx,
   prefix: string,

@@ -1,6 +1,6 @@
 /**
- * What leases and tokens keep for their plugin (docs/formats/plugins.md). It has the form in which Vault stores it, so those that
- * Vault issued need no conversion.
+ * The data that leases and tokens store for their plugin (docs/formats/plugins.md). It has the form in which Vault stores it, so
+ * those that Vault issued need no conversion.
  */
 import { isObject } from '@holdfast/api/values';
 import { DURATION_MS_MAX } from '../../base/limits.ts';

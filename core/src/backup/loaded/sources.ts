@@ -1,4 +1,4 @@
-/** Where a loaded snapshot comes from. Only files that this cluster, or its DR peer, has sealed are accepted. */
+/** The sources from which a snapshot can be loaded. Only files that this cluster, or its DR peer, has sealed are accepted. */
 
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { badRequest } from '../../base/refusal.ts';

@@ -1,6 +1,6 @@
 import type { RaftFreeSpace } from '../../model/ha/raft.ts';
 
-/** What the leader election knows of a storage that the nodes replicate among themselves. Such a storage loses no commit. */
+/** The leader election's interface to a storage that the nodes replicate among themselves. Such a storage loses no commit. */
 export interface Consensus {
   /** `performance_multiplier`. */
   readonly multiplier?: number;

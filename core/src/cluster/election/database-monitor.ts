@@ -13,7 +13,7 @@ import type { Consensus } from './consensus.ts';
 
 export const DATABASE_UNREACHABLE = 'this cluster cannot reach its database; try again later';
 
-/** It begins with Vault's text for this state, which clients match. */
+/** The error message for a node without a quorum. It begins with Vault's text for this state, which clients match. */
 export const NO_QUORUM =
   'local node not active but active cluster node not found: this node cannot reach a quorum of its Raft cluster';
 

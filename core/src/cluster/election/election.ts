@@ -1,4 +1,4 @@
-/** What a standby does: it follows the WAL of the active node and polls for the leader lease until it wins it. */
+/** The standby node's loop: it follows the WAL of the active node and polls for the leader lease until it wins it. */
 import type { Env, Signal } from '../../base/env.ts';
 import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';

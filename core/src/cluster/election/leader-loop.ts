@@ -1,8 +1,8 @@
 /**
  * The leader election of one node. This class holds its one state and makes every transition (`state.ts`).
  *
- * A standby takes over within its vault. Stepping down closes that vault and opens a new one over the same storage with
- * the root key still in memory, so nothing of a failure survives and nobody has to unseal.
+ * A standby takes over within its `Vault` instance. Stepping down closes that instance and opens a new one over the same storage
+ * with the root key still in memory, so nothing of a failure survives and nobody has to unseal.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';

@@ -1,4 +1,4 @@
-/** What a node knows about the other nodes: which exist, which one is active, and how long the cluster has been serving. */
+/** A node's view of cluster membership: which nodes exist, which one is active, and how long the cluster has been serving. */
 
 import type { Clock, Env, Log } from '../../base/env.ts';
 import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';

@@ -1,4 +1,4 @@
-/** What the leader election needs of a cluster's storage. A shared engine provides it, and so does the replica of a Raft member. */
+/** The storage interface that the leader election requires. A shared engine provides it, and so does the replica of a Raft member. */
 import type { Env, Signal } from '../../base/env.ts';
 import type { FencingToken, RowEngine } from '../../storage/engine/engine.ts';
 import { followLedger } from '../../storage/ledger/open.ts';

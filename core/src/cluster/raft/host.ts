@@ -1,4 +1,4 @@
-/** What the life cycle of a Raft node needs from its machine. `server/src/raft/host.ts` provides it. */
+/** The host interface that the life cycle of a Raft node requires. `server/src/raft/host.ts` provides it. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import type { JoinTarget, JoinTls } from '../../model/ha/join-target.ts';

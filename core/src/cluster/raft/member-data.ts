@@ -67,7 +67,7 @@ export class MemberData {
     return this.#upgrade?.status();
   }
 
-  /** What keeps a node that has a quorum from reading the data. */
+  /** Describes why a node that has a quorum cannot read the data yet. */
   progress(): string {
     const { copy, problem } = this.#replica?.status() ?? {};
     if (copy !== undefined)

@@ -1,4 +1,4 @@
-/** What a member of a Raft cluster does in the background. Each task retries until its signal is aborted. */
+/** The background tasks of a Raft member. Each task retries until its signal is aborted. */
 import type { Env, Signal } from '../../base/env.ts';
 import { FailureLog } from '../../base/failure-log.ts';
 import { trackerOf } from '../../base/jobs.ts';

@@ -1,4 +1,7 @@
-/** Wires a node with Raft storage, and gives each request to the vault of its current state. `lifecycle.ts` has the states. */
+/**
+ * Wires a node with Raft storage, and passes each request to the `Vault` instance of its current state. `lifecycle.ts` has the
+ * states.
+ */
 import type { Env } from '../../base/env.ts';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '../../base/limits.ts';
 import { Refusal } from '../../base/refusal.ts';

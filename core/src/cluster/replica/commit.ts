@@ -15,7 +15,7 @@ type Sha256 = (message: Bytes) => Bytes;
 
 const FORMAT = 4;
 
-/** What a commit tells the members to do. */
+/** The command that a commit instructs the members to apply. */
 export type Command =
   /** `settled` ends a repair at that head. */
   | { readonly kind: 'write'; readonly settled?: Head }

@@ -1,6 +1,6 @@
 /**
- * A member's data and its position in the commit log. It outlives the vaults of its node, each of which gets a state machine of
- * its own.
+ * A member's data and its position in the commit log. It outlives the `Vault` instances of its node, each of which gets a state
+ * machine of its own.
  *
  * Invariants
  *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.

@@ -13,7 +13,7 @@ export type Peer = {
   readonly status: StoreStatus | undefined;
 };
 
-/** What the other members reach over their mutually authenticated channel, also while this node is sealed. */
+/** The service that the other members call over their mutually authenticated channel, also while this node is sealed. */
 export interface ReplicaService {
   /** Undefined until the store has been compared with the log. */
   status(): StoreStatus | undefined;

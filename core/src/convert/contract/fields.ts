@@ -48,12 +48,12 @@ export function refused(reason: string): (value: unknown) => Json {
   };
 }
 
-/** From ms to a `time.Duration`. */
+/** Returns a field converter from ms to a Go `time.Duration`. */
 export function asDuration(name: string): (ms: number | undefined) => Json {
   return (ms) => ({ [name]: durationOf(ms) });
 }
 
-/** From ms since 1970 to a `time.Time`. */
+/** Returns a field converter from ms since 1970 to a Go `time.Time`. */
 export function asTime(name: string): (ms: number | undefined) => Json {
   return (ms) => ({ [name]: goTimeOf(ms) });
 }

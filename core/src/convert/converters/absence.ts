@@ -1,4 +1,4 @@
-/** What must be closed along with an item that cannot be converted, so that its absence grants nothing. */
+/** Determines what must be closed along with an item that cannot be converted, so that its absence grants nothing. */
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 

@@ -26,7 +26,7 @@ export type Effect =
       readonly text: string;
     };
 
-/** What all items of one mount share. */
+/** The context shared by all items of one mount. */
 export type MountContext = {
   readonly mount: ExportedMount;
   readonly tx: ReadTx;

@@ -18,7 +18,7 @@ export interface Output {
   drop(prefix: string): void;
 }
 
-/** For a dry run. */
+/** An output that discards everything, for a dry run. */
 export const NO_OUTPUT: Output = { write: async () => undefined, drop: () => undefined };
 
 const ENTRIES = 'entry/';

@@ -1,6 +1,6 @@
 /**
- * What an item has read, and what has changed since. An input is known only by a short hash, so any number of changes fits into one
- * bit set. A collision converts an item needlessly, and never hides a change.
+ * Tracks the inputs that an item has read, and which have changed since. An input is known only by a short hash, so any number of
+ * changes fits into one bit set. A collision converts an item needlessly, and never hides a change.
  */
 import { foldersAbove } from '../../base/folders.ts';
 

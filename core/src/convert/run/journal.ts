@@ -1,6 +1,6 @@
 /**
- * What each item read, wrote and reported when it was last converted: one encrypted row `i/<rank>` for each. A run walks the journal
- * beside the source. An item's row and its versions in the output change together, so a run may stop anywhere.
+ * The journal of what each item read, wrote and reported when it was last converted: one encrypted row `i/<rank>` for each. A run
+ * walks the journal beside the source. An item's row and its versions in the output change together, so a run may stop anywhere.
  */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';

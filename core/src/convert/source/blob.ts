@@ -1,4 +1,4 @@
-/** What a seal of Vault or OpenBao has encrypted: the message `BlobInfo` of their library go-kms-wrapping. */
+/** The ciphertext format of Vault and OpenBao seals: the message `BlobInfo` of their library go-kms-wrapping. */
 import { decode } from '@holdfast/api/protobuf';
 import { type Bytes, concat, EMPTY, tryText, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -8,7 +8,10 @@ import { ofEnterprise } from './enterprise.ts';
 import { decryptWith } from './keyring.ts';
 import { damaged } from './seal-entries.ts';
 
-/** With a `dataKey`, the key service has encrypted only that, and it is the AES-256-GCM key of the ciphertext. */
+/**
+ * A value encrypted by a seal. With a `dataKey`, the key service has encrypted only that, and it is the AES-256-GCM key of the
+ * ciphertext.
+ */
 export type Blob = ForeignCiphertext & { readonly dataKey: Bytes };
 
 const KEY_INFO = { keyId: [3, 'string'], dataKey: [5, 'bytes'] } as const;

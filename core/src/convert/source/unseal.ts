@@ -1,4 +1,4 @@
-/** From the key of a seal to the keyring, in the root namespace or a sealed one. */
+/** Decrypts the keyring, given the key of a seal, in the root namespace or a sealed one. */
 
 import type { Spool } from '../../backup/spool.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';

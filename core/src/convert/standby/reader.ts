@@ -1,4 +1,4 @@
-/** What the node hands to DR replication for a warm standby. */
+/** The source reader that the node provides to DR replication for a warm standby. */
 
 import { createScope } from '../../base/scope.ts';
 import { isUnsealed, type SourceReader } from '../../replication/dr/source/follower.ts';

@@ -14,7 +14,7 @@ const WORKFLOWS: readonly Workflow[] = ['failover', 'switchover', 'follow', 'fai
 const PLAN_MS_MAX = 4000;
 
 /**
- * What is allowed without replication. The status of such a cluster is Vault's to the letter and names no commands;
+ * The commands allowed while replication is disabled. The status of such a cluster matches Vault's exactly and names no commands;
  * a test compares this with the table of the server.
  */
 const ALLOWED_WHEN_DISABLED: readonly string[] = [

@@ -10,7 +10,7 @@ import { printSecret } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { isList, isMap, mapOf, type Tree, type TreeMap } from '../../../output/tree.ts';
 
-/** As in the names of commands and in API paths. */
+/** The replication type, as spelled in command names and API paths. */
 export type ReplicationType = 'dr' | 'performance';
 
 /** The rows of a key-value table. */

@@ -27,7 +27,10 @@ export function drTokenOf(call: DrTokenCall): Promise<string> {
   return secretOf(call, call.flags['dr-token'], 'DR operation token');
 }
 
-/** Of the tokens that a primary issues, only these authorize operations on a DR secondary. */
+/**
+ * Reports whether `token` is a batch token. Of the tokens that a primary issues, only these authorize operations on a DR
+ * secondary.
+ */
 export function isBatchToken(token: string): boolean {
   return /^(?:hv)?b\./.test(token);
 }

@@ -1,6 +1,6 @@
 /**
- * What the four DR workflows share: show the server's plan, get confirmation and tokens, and repeat the request until it completes.
- * The server holds the logic and the journal, so this command can be interrupted at any time.
+ * The common driver of the four DR workflows: show the server's plan, get confirmation and tokens, and repeat the request until
+ * it completes. The server holds the logic and the journal, so this command can be interrupted at any time.
  */
 import { isObstacle } from '@holdfast/api/conditions/released';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
@@ -177,7 +177,10 @@ async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise
   return parts.filter((part) => part !== '').join('\n\n');
 }
 
-/** For a rejoin. It is no blocker, because the cluster port or an activation token may still lead to a primary. */
+/**
+ * Reports whether a rejoin finds no primary. That is not a blocker, because the cluster port or an activation token may still
+ * lead to a primary.
+ */
 async function findsNoPrimary(call: WorkflowCall, client: Client, { needs }: Plan): Promise<boolean> {
   if (!needs.includes('primary_token')) return false;
   const who = await findWhoServes(call, client).catch(() => undefined);

@@ -1,4 +1,4 @@
-/** What key holders and other operators do with an export: submit shares, show it, cancel it. */
+/** Export commands for key holders and other operators: submit shares, show the status, cancel. */
 import type { ExportAttempt } from '@holdfast/api/export-status';
 import type { ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';

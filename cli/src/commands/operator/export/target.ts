@@ -155,7 +155,10 @@ export async function takeSnapshot({ client }: Target): Promise<string> {
   return (await buffer(bounded)).toString('base64');
 }
 
-/** With `isPartial`, a write that the target refuses becomes a loss of the export. */
+/**
+ * Applies the export report's preparations to the target. With `isPartial`, a write that the target refuses becomes a loss of the
+ * export.
+ */
 export async function prepareTarget(
   { terminal }: Session,
   { client }: Target,

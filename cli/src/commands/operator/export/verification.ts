@@ -6,7 +6,7 @@ import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { RequestError } from '../../../failure.ts';
 
-/** It names paths and fields, and no value. */
+/** The result of verifying an export. It names paths and fields, never values. */
 export type Verification = {
   readonly compared: number;
   readonly differences: readonly string[];

@@ -21,7 +21,7 @@ import { ACL, overrides, ruleOf } from './policy-rules.ts';
 import type { Guard, Planned, Servers } from './section.ts';
 import { ItemFailure, type Server } from './server.ts';
 
-/** What the root namespace of a generated deployment has before a run. */
+/** The operators' access in the root namespace of a generated deployment, before an import. */
 export type Operators = {
   /** Policy texts by name. The generated text stands in for one that the caller cannot read. */
   readonly policies: ReadonlyMap<string, string>;

@@ -1,4 +1,4 @@
-/** What the policies of one token allow together, while a run changes them. */
+/** Tracks the combined permissions of one token's policies while an import changes them. */
 import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
 import { textOf, textsOf } from '../../../output/tree.ts';
 import type { Server } from './server.ts';

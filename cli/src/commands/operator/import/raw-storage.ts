@@ -39,7 +39,10 @@ export class RawStorage {
   }
 }
 
-/** Where sys/raw has the namespace of `source`. Throws ItemFailure when it is not there, because lists would seem empty. */
+/**
+ * Returns the sys/raw prefix of the namespace of `source`. Throws ItemFailure when it is not there, because lists would seem
+ * empty.
+ */
 export async function storageOf(source: Server): Promise<string> {
   const [, parent = '', name] = /^(.*?)([^/]+)\/$/.exec(source.namespace) ?? [];
   if (name === undefined) return '';

@@ -23,7 +23,7 @@ const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
 const RAW_ADVICE = /(?:, or use|;) -source-raw.*/;
 const CLEAR_LINE = '\r\x1b[K';
 
-/** What the reports of all namespaces share. Paths start at the namespace that the run began in. */
+/** The findings shared by the reports of all namespaces. Paths start at the namespace that the run began in. */
 type Findings = {
   readonly counts: Map<string, Record<Change, number>>;
   readonly changes: { readonly path: string; readonly change: Change }[];
@@ -55,13 +55,13 @@ export class Report {
     this.#all = all;
   }
 
-  /** For the child namespace `name`, with its slash. */
+  /** Returns the report for the child namespace `name`, which includes its trailing slash. */
   below(name: string): Report {
     const options = { ...this.#options, excluded: excludedBelow(this.#options, name) };
     return new Report(this.#call, options, this.#prefix + name, this.#all);
   }
 
-  /** As the report shows it, and -exclude takes it. */
+  /** Returns `path` as the report shows it and -exclude accepts it. */
   fullPath(path: string): string {
     return this.#prefix + path;
   }

@@ -37,7 +37,7 @@ const MISSING =
 /** A 503 that waiting does not resolve. OpenBao can seal a namespace. */
 const CLOSED = /namespace has been locked|namespace is sealed/;
 
-/** What all namespaces of a server share. */
+/** The state shared by all namespaces of a server. */
 type Connection = { readonly name: string; readonly throttle: Throttle };
 
 /** One namespace of a server. */
@@ -69,7 +69,7 @@ export class Server {
     return new Server(client.with({ wrapTtl: '', transport }), { name, throttle }, '');
   }
 
-  /** From the root, with a trailing slash; '' for the root namespace. */
+  /** The namespace path from the root, with a trailing slash; '' for the root namespace. */
   get namespace(): string {
     return this.#client.namespace + (this.#prefix ?? '');
   }
@@ -189,7 +189,7 @@ export class Server {
   }
 }
 
-/** Of a namespace, by its path. */
+/** Returns the nesting depth of a namespace, given its path. */
 export function depthOf(path: Tree | undefined): number {
   return textOf(path).split('/').filter(Boolean).length;
 }

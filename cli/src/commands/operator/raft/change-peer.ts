@@ -1,4 +1,4 @@
-/** What remove-peer, promote and demote share: each sends the ID of one node. */
+/** Shared code of remove-peer, promote and demote: each sends the ID of one node. */
 
 import { Failure, orFail } from '../../../failure.ts';
 import type { DrTokenCall } from '../dr/secret-flag.ts';

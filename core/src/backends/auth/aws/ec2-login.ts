@@ -27,7 +27,7 @@ export type Ec2LoginInput = {
   readonly signed: SignedDocument;
 };
 
-/** What a token keeps for its renewals. */
+/** The EC2 login data that a token stores for its renewals. */
 export type Ec2Login = {
   readonly type: 'ec2';
   readonly roleName: string;

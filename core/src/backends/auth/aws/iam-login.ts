@@ -23,7 +23,7 @@ export type IamLoginInput = {
   readonly request: OutboundRequest;
 };
 
-/** What a token keeps for its renewals. */
+/** The IAM login data that a token stores for its renewals. */
 export type IamLogin = { readonly type: 'iam'; readonly roleName: string; readonly principal: Principal };
 
 export type IamLoginResult = IamLogin & { readonly role: Role; readonly account: Account };

@@ -19,7 +19,7 @@ export type IdentityDocument = {
   readonly pendingTime: string;
 };
 
-/** In base64. */
+/** A signed EC2 instance identity document, base64-encoded. */
 export type SignedDocument =
   | { readonly type: 'pkcs7'; readonly pkcs7: string }
   | { readonly type: 'identity'; readonly identity: string; readonly signature: string };

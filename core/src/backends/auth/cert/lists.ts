@@ -44,7 +44,7 @@ export function serialsKey(group: string, name: string): string {
   return `${SERIALS}${group}/${name}`;
 }
 
-/** Where the list `name` (in lower case) is from; undefined when there is none. */
+/** Returns the origin of the CRL `name` (in lower case), or undefined when there is none. */
 export function getOrigin(view: ReadTx, name: string): Promise<Origin | undefined> {
   return getJson<Origin>(view, LISTS + name);
 }

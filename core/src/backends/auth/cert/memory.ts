@@ -1,4 +1,4 @@
-/** What a cert mount caches between logins. */
+/** The cache that a cert mount keeps between logins. */
 import type { Slot } from '../../../base/memory.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { ValidPaths } from '../../../base/x509/chain.ts';

@@ -15,7 +15,10 @@ export function userAttribute({ userattr }: Settings): string {
   return userattr || DEFAULT_SETTINGS.userattr;
 }
 
-/** With an upndomain the template gets the user principal name, as in Vault. Refusal 400 for a template that fails. */
+/**
+ * Renders the search filter for the user `name`. With an upndomain the template gets the user principal name, as in Vault.
+ * Refusal 400 for a template that fails.
+ */
 export function userFilter(env: Env, settings: Settings, name: string): string {
   const { upndomain, userfilter } = settings;
   const variables =

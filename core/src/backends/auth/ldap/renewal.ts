@@ -8,7 +8,7 @@ import { type AuthResult, aliasOf, authenticateUser, configFor, rootForLogins, u
 import { rightsOf } from './mappings.ts';
 import type { Credentials } from './person.ts';
 
-/** What a token keeps for its renewals. */
+/** The LDAP login data that a token stores for its renewals. */
 export type LdapLogin = Credentials & { readonly alias: string };
 
 export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {

@@ -8,7 +8,7 @@ import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
-/** What the token functions need, from a handler's context. */
+/** Builds the dependencies of the token functions from a handler's context. */
 export function depsOf(context: Pick<Context, 'env' | 'cipher'>): TokenDeps {
   return { env: context.env, cipher: context.cipher, jwtTokenText };
 }

@@ -21,7 +21,10 @@ export const ON_CALL_GAUGES: RegExp = /^holdfast\.on_call_token\./;
 const AAD = utf8('token/on-call-expiry');
 const REVOKED = 0;
 
-/** Only an orphan batch token of the root namespace counts, because a DR secondary accepts no other. */
+/**
+ * Records the expiry of an on-call token. Only an orphan batch token of the root namespace counts, because a DR secondary accepts
+ * no other.
+ */
 export async function recordOnCallExpiry(tx: Tx, deps: TokenDeps, token: TokenEntry): Promise<void> {
   const { role, type, parent, namespace, expireTime = 0 } = token;
   if (!onCallRoleOf([role]) || type !== 'batch' || parent !== '' || namespace !== undefined) return;
@@ -37,7 +40,7 @@ export async function gaugeOnCallExpiry(store: Pick<Store, 'read'>, deps: TokenD
   else deps.env.metrics.gauge('holdfast.on_call_token.expiry_time', Math.floor(expireTime / 1000));
 }
 
-/** In ms since 1970; undefined if this cluster never issued an on-call token, or its role is deleted. */
+/** Returns the recorded expiry in ms since 1970; undefined if this cluster never issued an on-call token, or its role is deleted. */
 async function recordedExpiry(tx: ReadTx, { cipher }: TokenDeps): Promise<number | undefined> {
   const stored = await getJson<StoredExpiry>(tx, ON_CALL_EXPIRY_KEY);
   if (stored === undefined || (await getRole(tx, stored.role ?? ON_CALL)) === undefined) return undefined;

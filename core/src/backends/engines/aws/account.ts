@@ -39,7 +39,7 @@ export const UNCONFIGURED: Account = {
   root: NO_ROOT_KEY,
 };
 
-/** Where the server's own credentials reach IAM. */
+/** The region and endpoint at which the server's own credentials call IAM. */
 export type ServerAccess = Pick<Settings, 'region' | 'iamEndpoint'>;
 
 /** Returns how the server's credentials reach IAM, or undefined for a mount with its own key. */

@@ -13,7 +13,7 @@ export type Namer = {
   readonly roleName: string;
 };
 
-/** As Vault shows it, since clients compare the text. */
+/** The default username template, exactly as Vault shows it, since clients compare the text. */
 const DEFAULT_TEMPLATE =
   '{{ if (eq .Type "STS") }}{{ printf "vault-%s-%s"  (unix_time) (random 20) | truncate 32 }}{{ else }}{{ printf "vault-%s-%s-%s" (printf "%s-%s" (.DisplayName) (.PolicyName) | truncate 42) (unix_time) (random 20) | truncate 64 }}{{ end }}';
 

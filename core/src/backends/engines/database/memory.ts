@@ -1,4 +1,4 @@
-/** What a database mount keeps in memory. It may be lost at any role change. */
+/** The in-memory state of a database mount. It may be lost at any role change. */
 import type { Slot } from '../../../base/memory.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Where a KV v2 mount keeps its secrets:
+ * The storage layout of a KV v2 mount's secrets:
  *   metadata/<path>        history (JSON)
  *   versions/<path>/<n>    document of version n (JSON)
  *   v1/<path>              documents written before the mount had versions

@@ -26,7 +26,7 @@ export function checkNewName(call: Call & Pick<Context, 'isConversion'>, old: ob
     throw new Refusal(404, `unsupported path; a name has up to ${NAME_LENGTH_MAX} characters`);
 }
 
-/** For the existence check, which runs before the caller is authorized and so refuses nothing. */
+/** Returns an existence check for entries below `prefix`. It runs before the caller is authorized, so it refuses nothing. */
 export function existsBelow(prefix: string) {
   return async ({ view, fields }: Call & { readonly view: ReadTx }) =>
     (await view.get(prefix + fields.name.toLowerCase())) !== undefined;

@@ -1,4 +1,4 @@
-/** Where the CRLs and the OCSP responder find the revocations of an issuer. */
+/** Looks up an issuer's revocations for the CRLs and the OCSP responder. */
 
 import type { CrlEntry } from '../../../base/x509/write-crl.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';

@@ -139,7 +139,7 @@ export function isSameMaterial(a: KeyVersion, b: KeyVersion): boolean {
   );
 }
 
-/** What this cluster lacks of the lost versions, by number. */
+/** Returns the key material of lost versions that this cluster lacks, by version number. */
 export async function missingMaterial(
   view: ReadTx,
   key: Key,

@@ -1,4 +1,4 @@
-/** What the leader lease of a Raft cluster needs from its node, and its messages (docs/formats/raft-directory.md). */
+/** The dependencies and messages of a Raft cluster's leader lease (docs/formats/raft-directory.md). */
 import type { Echo, NodeInfo } from '../../../model/ha/nodes.ts';
 
 /** One value in the consensus. Both calls reject with Fault without a quorum. */

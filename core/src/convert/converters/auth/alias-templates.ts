@@ -1,6 +1,6 @@
 /**
- * What policy templates read from entity aliases. A templated rule is skipped for an alias that lacks its value, and that rule may
- * be a denial. So a setting that fills such a value is a restriction.
+ * The values that policy templates read from entity aliases. A templated rule is skipped for an alias that lacks its value, and
+ * that rule may be a denial. So a setting that fills such a value is a restriction.
  */
 import { paceOf } from '../../../base/pace.ts';
 import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';

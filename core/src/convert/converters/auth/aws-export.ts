@@ -27,8 +27,8 @@ const TIME_TEXTS = { omitted: 'the texts of the times' };
 const UNFINISHED = refused('a rotation of its access key is pending; let it finish, and export again');
 
 /**
- * Without its client configuration a mount would require no server ID, and use the target's own AWS credentials. Without its
- * identity configuration, logins would get new entities.
+ * Exports an AWS auth mount. Without its client configuration a mount would require no server ID, and use the target's own AWS
+ * credentials. Without its identity configuration, logins would get new entities.
  */
 export const awsAuthExporter: Exporter = {
   // Otherwise Vault upgrades all roles at its start.

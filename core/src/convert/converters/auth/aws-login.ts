@@ -1,4 +1,7 @@
-/** What a token of the aws auth method keeps for its renewals. One that lacks a fact is not renewed, as in Vault. */
+/**
+ * The login data that a token of the aws auth method stores for its renewals. A token that lacks any of it is not renewed, as in
+ * Vault.
+ */
 import { parseArn } from '../../../backends/auth/aws/arn.ts';
 import type { Ec2Login } from '../../../backends/auth/aws/ec2-login.ts';
 import type { IamLogin } from '../../../backends/auth/aws/iam-login.ts';

@@ -25,7 +25,10 @@ import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
 
 const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
 
-/** Without its configuration, the target refuses every login. A mapping may assign a policy that denies. */
+/**
+ * Exports an LDAP auth mount. Without its configuration, the target refuses every login. A mapping may assign a policy that
+ * denies.
+ */
 export const ldapAuthExporter: Exporter = {
   sections: () => [
     { keys: CONNECTIONS + DIRECTORY, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },

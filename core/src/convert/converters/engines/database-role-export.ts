@@ -144,7 +144,10 @@ export function sqlFor(connection: Connection | undefined, statements: Statement
   return sameJson(tidy, statements) ? statements : tidy;
 }
 
-/** Without statements, Holdfast drops the MySQL accounts on `hosts`, and Go only that on any host. */
+/**
+ * Returns the revocation statements to export. Without statements, Holdfast drops the MySQL accounts on `hosts`, and Go only that
+ * on any host.
+ */
 export function revocationOf(
   connection: Connection | undefined,
   statements: Statements,

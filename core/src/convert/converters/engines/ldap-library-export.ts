@@ -54,7 +54,10 @@ export async function exportSet(item: ExportItem): Promise<void> {
   else item.note(path, 'the target rotates the passwords of its available accounts before it lends them');
 }
 
-/** In the target, a lease that outlives its check-in would end the next loan of the account. */
+/**
+ * Returns the lease data to export for a check-out. In the target, a lease that outlives its check-in would end the next loan of
+ * the account.
+ */
 export async function leaseOfLoan(
   item: ExportItem,
   borrowed: Borrowed,

@@ -1,4 +1,4 @@
-/** What the policies of a namespace say about its identity store. They are read once for all its entities and groups. */
+/** Collects how the policies of a namespace refer to its identity store. They are read once for all its entities and groups. */
 import { namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { inAncestors } from '../../../model/namespaces/lineage.ts';

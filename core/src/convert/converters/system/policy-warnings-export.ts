@@ -1,6 +1,6 @@
 /**
- * Where the same rules may decide differently on the target. That depends on a token's other policies, on its identity or on the
- * spelling of a request, so no other text would repair it. `model/policy/differences.ts` does the same for imports.
+ * Warns where the same rules may decide differently on the target. That depends on a token's other policies, on its identity or
+ * on the spelling of a request, so no other text would repair it. `model/policy/differences.ts` does the same for imports.
  */
 import {
   FREE_TEMPLATE,

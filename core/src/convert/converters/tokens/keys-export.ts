@@ -7,7 +7,10 @@ import { fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { HMAC_KEY, WRAPPING_KEY } from './keys.ts';
 
-/** It replaces the target's own key. A root token never has the long form, so that of the target still works. */
+/**
+ * Exports the token HMAC key, which replaces the target's own key. A root token never has the long form, so that of the target
+ * still works.
+ */
 export async function exportHmacKey(item: ExportItem): Promise<void> {
   item.put(HMAC_KEY, item.value);
 }

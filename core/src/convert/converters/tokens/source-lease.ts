@@ -1,4 +1,4 @@
-/** What the leases of tokens and of secrets have in common in `sys/expire/id/`. */
+/** The fields common to token leases and secret leases in `sys/expire/id/`. */
 import type { Stored } from '../../source/stored.ts';
 
 export const LEASES = 'sys/expire/id/';

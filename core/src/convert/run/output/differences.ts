@@ -1,4 +1,4 @@
-/** What a ledger has to commit to equal the output. */
+/** Computes the writes that a ledger must commit to match the output. */
 import { sameValue } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { inBatches, type Pace } from '../../../base/pace.ts';

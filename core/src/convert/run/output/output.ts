@@ -121,7 +121,7 @@ export class Output {
     }
   }
 
-  /** In plaintext. Before the first `markApplied` it is the whole output. */
+  /** Yields the changes in plaintext. Before the first `markApplied` they are the whole output. */
   async *changes(): AsyncGenerator<Write> {
     const prefix = this.#wasApplied ? CHANGED : LAST;
     for await (const page of this.#rows.pages({ ...ofLedger(prefix), keysOnly: true })) {

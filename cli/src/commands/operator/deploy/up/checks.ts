@@ -12,7 +12,7 @@ import type { Run } from './run.ts';
 /** How long servers that were just started may take to open their listeners. */
 const START_MS_MAX = 10_000;
 
-/** What a new cluster has at each path. Those with a final slash are listed. */
+/** The built-in entries of a new cluster, by path. Paths with a final slash are listed. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'sys/mounts': ['sys/', 'identity/', 'cubbyhole/'],
   'sys/auth': ['token/'],

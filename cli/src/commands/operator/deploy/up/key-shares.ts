@@ -22,7 +22,7 @@ export async function writeKeyShares({ run, keys }: Cluster, which: 'all' | 'mis
   }
 }
 
-/** As `operator init` prints it: base64 of a message whose text is the share in hex. */
+/** Encrypts a key share in the format of `operator init`: base64 of a message whose text is the share in hex. */
 async function encrypted(share: string, key: string, at: number): Promise<string> {
   try {
     const hex = Buffer.from(share, 'base64').toString('hex');

@@ -1,4 +1,4 @@
-/** What `up` prints when it ends, and when it is run again afterwards. */
+/** The report that `up` prints when it finishes, and when it is rerun afterwards. */
 
 import { dirname, resolve } from 'node:path';
 import { ON_CALL_FAILOVER } from '@holdfast/api/operator-policies';

@@ -15,7 +15,7 @@ import { variable } from '../../../../environment.ts';
 import { RequestError } from '../../../../failure.ts';
 import type { Tree } from '../../../../output/tree.ts';
 
-/** With a body it is a POST, and a path that ends with a slash is listed. */
+/** A request to one node. With a body it is a POST, and a path that ends with a slash is listed. */
 export type NodeRequest = {
   readonly address: string;
   readonly path: string;
@@ -27,7 +27,7 @@ export type NodeRequest = {
 /** Sends a request and returns the JSON of the response. Throws RequestError. */
 export type Send = <T>(request: NodeRequest) => Promise<T>;
 
-/** What a step waits for has not happened yet. */
+/** Thrown while the condition that a step waits for does not hold yet. */
 export class Pending extends RequestError {}
 
 class Redirected extends RequestError {}

@@ -8,7 +8,10 @@ import { bodyOf, namedSection, readListed, restricting, singleSection } from '..
 /** How Vault shows a role with the deprecated `policy`. */
 const LEGACY_TYPES = 'iam_user,federation_token';
 
-/** Without its root configuration a role would use this server's own credentials. */
+/**
+ * Yields the import sections of an AWS secrets engine. Without its root configuration a role would use this server's own
+ * credentials.
+ */
 export function* aws(context: ImportContext): Iterable<Section> {
   yield restricting(singleSection(context, awsRootConfig, (shown) => rootOf(context, shown)));
   yield restricting(singleSection(context, awsLeaseConfig));

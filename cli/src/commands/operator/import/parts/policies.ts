@@ -12,7 +12,7 @@ import { ItemFailure, type Server } from '../server.ts';
 import { bodyOf, namedSection, readListed } from '../settings.ts';
 
 const FOLDER = 'policies/acl/';
-/** Nobody can write these. */
+/** Built-in policies that cannot be written. */
 const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control-group'];
 const FEATURE = 'policy-settings';
 const REVISION = ['modified', 'version'];

@@ -20,7 +20,7 @@ const CLOCK_SKEW_MS = 60_000;
  */
 const LEEWAYS: Leeways = { ...NO_LEEWAYS, notBeforeMs: Number.POSITIVE_INFINITY };
 
-/** What an ID token is validated against. */
+/** The inputs against which an ID token is validated. */
 export type IdTokenContext = {
   readonly config: Config;
   readonly discovery: Discovery;

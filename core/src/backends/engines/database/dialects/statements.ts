@@ -16,7 +16,7 @@ const PLACEHOLDER = /\{\{[\s.-]{0,16}[A-Za-z_][^{},]{0,200}\}\}/g;
 /** `{password}`, `${password}`, `{{password}`, `{{ $password }}`: each would become the password itself. */
 const MISTYPED_PASSWORD = /\{[\s$."]{0,16}password[\s"]{0,16}\}/i;
 
-/** What each kind of statement is filled with. */
+/** The placeholders available in each kind of statement. */
 export const PLACEHOLDERS = {
   creation: ['name', 'username', 'password', 'expiration'],
   renewal: ['name', 'username', 'expiration'],

@@ -57,7 +57,7 @@ export function choosesNames(env: Env, { external, details }: Connection): boole
   }
 }
 
-/** What the plugin is initialized with. A self-managed connection gets its login with each change. */
+/** Returns the configuration that initializes the plugin. A self-managed connection gets its login with each change. */
 export function configOf(env: Env, connection: Connection, { name, password }: Login): Json {
   return {
     ...settingsOf(connection),

@@ -1,4 +1,4 @@
-/** What identity tokens and the ID tokens of providers have in common. */
+/** Code shared by identity tokens and the ID tokens of OIDC providers. */
 
 import type { Env } from '../../../../base/env.ts';
 import { signedJws } from '../../../../base/jws.ts';

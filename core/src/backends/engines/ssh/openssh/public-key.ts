@@ -54,7 +54,7 @@ export function blobOf({ algorithm, parts }: PublicKey): Bytes {
   return strings([algorithm, ...parts]);
 }
 
-/** As in a .pub file. */
+/** Formats a public key as the line of a .pub file. */
 export function publicKeyLine(key: PublicKey): string {
   return `${key.algorithm} ${toBase64(blobOf(key))}\n`;
 }

@@ -1,6 +1,6 @@
 /**
- * What a user's login granted to a client. Codes and access tokens carry it, and every use checks it against the current
- * settings.
+ * The authorization that a user's login granted to a client. Codes and access tokens carry it, and every use checks it against
+ * the current settings.
  */
 
 import type { StringMap } from '../../../../../model/identity/alias.ts';

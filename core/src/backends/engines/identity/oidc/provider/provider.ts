@@ -49,7 +49,7 @@ export const providerRoute = route(
   async ({ tx, fields }) => (await providers.get(tx, fields.name)) !== undefined,
 );
 
-/** As in Vault, the issuer of identity/oidc/config does not apply to providers. */
+/** Returns the URLs of a provider. As in Vault, the issuer of identity/oidc/config does not apply to providers. */
 export async function providerUrls(
   tx: ReadTx,
   here: NodeContext,
