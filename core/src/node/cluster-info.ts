@@ -1,4 +1,4 @@
-/** What an unsealed node keeps in memory about its own cluster. */
+/** An unsealed node's in-memory information about its own cluster. */
 
 import type { Env } from '../base/env.ts';
 import { uuid } from '../base/ids.ts';

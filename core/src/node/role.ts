@@ -1,4 +1,4 @@
-/** What a serving node runs for the role of its cluster. Whatever `startRole` starts, `stopRole` stops. */
+/** The components that a serving node runs for the role of its cluster. Whatever `startRole` starts, `stopRole` stops. */
 
 import type { Outside } from '../base/outside.ts';
 import { paceOf } from '../base/pace.ts';

@@ -1,4 +1,4 @@
-/** What the seal writes at init, and how it drives the node. */
+/** The seal's callbacks: the data written at init, and how the seal drives the node. */
 
 import { createDefaultMounts } from '../model/mounts/builtin.ts';
 import { createDefaultPolicies } from '../model/policy/policies.ts';

@@ -3,7 +3,7 @@ import { type CompileRegex, parseExpression } from '../../base/expression.ts';
 
 const SELECTORS = ['event_type', 'operation', 'source_plugin_mount', 'data_path', 'namespace'] as const;
 
-/** What a filter sees of an event. A field that the event lacks is ''. */
+/** The event fields that a filter can match. A field that the event lacks is ''. */
 export type FilterFields = Readonly<Record<(typeof SELECTORS)[number], string>>;
 
 export type EventFilter = {

@@ -1,4 +1,4 @@
-/** What a node knows of the autopilot of its Raft cluster. `cluster/autopilot` implements it. */
+/** A node's interface to the autopilot of its Raft cluster. `cluster/autopilot` implements it. */
 import type { Check } from '@holdfast/api/failover';
 import type { RaftState } from '@holdfast/api/raft-state';
 import type { Env } from '../../base/env.ts';

@@ -1,4 +1,4 @@
-/** Where a node looks for the Raft cluster that it joins: a `retry_join` block, or the body of sys/storage/raft/join. */
+/** The target of a Raft join: a `retry_join` block, or the body of sys/storage/raft/join. */
 
 /** Each is '' when it is not given. */
 export type JoinTls = {

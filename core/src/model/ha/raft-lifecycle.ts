@@ -1,4 +1,4 @@
-/** What sys/storage/raft/join and bootstrap/* need from a node with Raft storage. `raft/raft-node.ts` implements it. */
+/** The interface that sys/storage/raft/join and bootstrap/* need from a node with Raft storage. `raft/raft-node.ts` implements it. */
 import type { Bytes } from '../../base/bytes.ts';
 import type { JoinTarget } from './join-target.ts';
 import type { RaftCandidate } from './raft.ts';

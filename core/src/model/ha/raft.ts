@@ -7,7 +7,7 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import type { Member } from './nodes.ts';
 
-/** What a node says about itself when it joins, and after each start. */
+/** A node's description of itself, sent when it joins and after each start. */
 export type RaftCandidate = {
   /** Its `node_id`. */
   readonly id: string;

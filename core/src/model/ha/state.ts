@@ -1,4 +1,4 @@
-/** What the kernel, sys/* and the replication link know about this node's position in its HA cluster. */
+/** This node's HA state, as seen by the kernel, sys/* and the replication link. */
 
 import { NotServing } from '../../base/refusal.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';

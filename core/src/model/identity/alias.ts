@@ -9,9 +9,9 @@ export type Alias = Migrated & {
   readonly mountAccessor: string;
   /** The name the auth method knows the user by. */
   readonly name: string;
-  /** From the auth method, renewed at each login. */
+  /** Metadata set by the auth method, refreshed at each login. */
   readonly metadata: StringMap | null;
-  /** From operators. */
+  /** Metadata set by operators. */
   readonly customMetadata: StringMap | null;
   /** Whether it belongs to a local auth mount. Older versions stored false for those too. */
   readonly local: boolean;

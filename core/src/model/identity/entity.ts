@@ -197,9 +197,9 @@ export async function deleteEntity(tx: Tx, entity: Entity, pace: Pace = UNPACED)
   for (const id of [entity.id, ...(entity.mergedEntityIds ?? [])]) await addTombstone(tx, 'entity', id);
 }
 
-/** What an entity adds to its tokens. */
+/** The identity data that an entity adds to its tokens. */
 export type IdentityOfToken = {
-  /** Of the entity and of all its groups, sorted. */
+  /** The policies of the entity and of all its groups, sorted. */
   readonly policies: readonly string[];
   /** The values that policy templates can use. */
   readonly template: TemplateIdentity;

@@ -46,11 +46,11 @@ export const factorKey = (mountAccessor: string, name: string): string =>
 export const mergedKey = (id: string): string => `${ROOT}merged/${id}`;
 export const groupKey = (id: string): string => `${GROUPS}${id}`;
 export const groupNameKey = (name: string): string => `${ROOT}group-name/${encoded(name)}`;
-/** With no group it is the prefix of all groups of the entity. */
+/** The key of an entity-to-group index entry. With no group it is the prefix of all groups of the entity. */
 export const entityGroupKey = (entityId: string, groupId = ''): string =>
   `${ROOT}entity-group/${entityId}/${groupId}`;
 export const GROUP_MEMBERS = `${ROOT}group-member/`;
-/** With no entity it is the prefix of all members of the external group. */
+/** The key of an external group's member entry. With no entity it is the prefix of all members of the external group. */
 export const groupMemberKey = (groupId: string, entityId = ''): string =>
   `${GROUP_MEMBERS}${groupId}/${entityId}`;
 export const GROUP_SHARDS = `${ROOT}group-shard/`;
@@ -63,7 +63,7 @@ export const groupAliasKey = (id: string): string => `${GROUP_ALIASES}${id}`;
 export const groupFactorKey = (mountAccessor: string, name: string): string =>
   `${ROOT}group-factor/${mountAccessor}/${encoded(name)}`;
 export const GROUP_PARENTS = `${ROOT}group-parent/`;
-/** With no parent it is the prefix of all parents of the group. */
+/** The key of a group-to-parent index entry. With no parent it is the prefix of all parents of the group. */
 export const groupParentKey = (groupId: string, parentId = ''): string =>
   `${GROUP_PARENTS}${groupId}/${parentId}`;
 export const OPEN_GROUPS = `${ROOT}group-open/`;

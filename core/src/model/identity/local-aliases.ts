@@ -1,6 +1,6 @@
 /**
- * What one cluster of a performance replication set adds to an entity, in a row of its own: the aliases of its local auth mounts
- * and, on a secondary, the metadata of its latest logins at shared aliases.
+ * The data that one cluster of a performance replication set adds to an entity, in a row of its own: the aliases of its local
+ * auth mounts and, on a secondary, the metadata of its latest logins at shared aliases.
  *
  * The primary deletes and merges entities without knowing these rows. So the row of a merged entity counts for its successor, and
  * that of a deleted one is ignored.

@@ -21,7 +21,7 @@ import { graceEnd } from './grace.ts';
 import { getLease, putSecretLease, renewalRefusal, type SecretLease } from './lease.ts';
 
 export type TokenRenewal = {
-  /** What the client asks for; 0 asks for as long as the last time. */
+  /** The requested increment; 0 repeats the previous duration. */
   readonly incrementMs: number;
   /** The limits of the auth mount that issued the token. */
   readonly limits: TtlLimits;

@@ -11,7 +11,7 @@ import { RETRY_MS_MAX } from './secret-revoker.ts';
 
 const PAGE_LEASES_MAX = 50;
 
-/** It reads only the part of the expiry index that a backoff reaches. */
+/** Retries failed revocations. It reads only the part of the expiry index that a backoff reaches. */
 export async function retryRevocations(store: Store, env: Env, signal: Signal): Promise<void> {
   const [now, pace] = [env.clock.now(), paceOf(env)];
   let after: string | undefined = leaseExpiryKey(now + 1, '');

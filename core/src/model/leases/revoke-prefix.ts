@@ -107,7 +107,7 @@ export async function releaseLease(tx: Tx, deps: TokenDeps, id: string): Promise
   return true;
 }
 
-/** What the revocations of prefixes that are in progress will do to the lease of a secret. */
+/** Returns whether a prefix revocation in progress will revoke or release the lease of a secret. */
 export async function pendingEndOf(
   tx: ReadTx,
   deps: Pick<TokenDeps, 'env'>,

@@ -77,7 +77,7 @@ export function revokeErrorOf(failure: unknown): string {
   return failure instanceof Error ? failure.message : 'unknown error';
 }
 
-/** What lookups show as `revoke_error`, on one line. Engines keep secrets out of their errors. */
+/** Returns the text that lookups show as `revoke_error`, on one line. Engines keep secrets out of their errors. */
 export function loggedCause(failure: unknown): string {
   return withoutErrorList(revokeErrorOf(failure)).replace(/\s+/g, ' ');
 }

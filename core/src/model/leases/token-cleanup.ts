@@ -14,7 +14,10 @@ import { revokeLeasesOfToken } from './revoke.ts';
 
 /** An expired token touches at most about 20 rows. */
 export const EXPIRED_PER_BATCH_MAX: number = Math.floor(REVOCATION_ROWS_MAX / 20);
-/** In a full batch each touches at most 17 rows, which stays below RECORD_OPS_MAX. */
+/**
+ * The most revoked tokens cleaned up in one batch. In a full batch each touches at most 17 rows, which stays below
+ * RECORD_OPS_MAX.
+ */
 export const REVOKED_PER_BATCH_MAX = 200;
 /** This many unfinished tokens share the rows that the rest of their batch did not use. */
 const CONTINUED_MAX = 8;

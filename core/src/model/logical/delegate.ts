@@ -13,7 +13,7 @@ import type { ForwardedClient } from './forwarded.ts';
 import type { MountInstance } from './instance.ts';
 import type { Json, Request } from './request.ts';
 
-/** What the kernel must know before it lets a write or a login run. */
+/** The facts that the kernel needs before it lets a write or a login run. */
 export type Probe = {
   /** The write needs `create` instead of `update`. */
   readonly creates: boolean;

@@ -21,7 +21,7 @@ import type { Context, EpochStart } from './context.ts';
 import type { MountInstance } from './instance.ts';
 import type { Json, Response } from './request.ts';
 
-/** What code outside a transaction may use: external services, and short transactions on the mount's storage. */
+/** The context for code outside a transaction: external services, and short transactions on the mount's storage. */
 export type ExternalContext = {
   readonly instance: MountInstance;
   readonly env: Env;

@@ -1,4 +1,4 @@
-/** What a performance primary knows about a request that a secondary has forwarded. */
+/** The context that a performance primary has for a request forwarded by a secondary. */
 import type { Namespace } from '../../base/namespace.ts';
 import type { PluginHeaders } from '../../base/plugins.ts';
 import type { IdentityChange } from '../identity/change.ts';

@@ -70,7 +70,7 @@ export interface Mounts {
   disabled(mount: MountId): void;
 }
 
-/** What a background job gets for one mount. */
+/** The context of a background job for one mount. */
 export type JobContext = {
   readonly mount: MountEntry;
   readonly instance: MountInstance;

@@ -27,7 +27,7 @@ import {
   type RecoverKey,
 } from './recovery.ts';
 
-/** What a family of keys holds. The class decides its default rules for put-back and recovery. */
+/** The kind of data in a family of keys. The class decides its default rules for put-back and recovery. */
 export type KeyClass =
   /** Data that clients store, such as a secret. It grants no access. */
   | 'data'

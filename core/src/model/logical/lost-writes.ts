@@ -37,7 +37,7 @@ export class RelatedRows extends Map<string, Bytes | undefined> {
   readonly memory: Memory = new Memory();
 }
 
-/** What putting back one lost write would do, and whether it conflicts with this cluster's state. */
+/** The planned effect of putting back one lost write, and whether it conflicts with this cluster's state. */
 export type PutBackPlan = {
   readonly action: 'write' | 'delete' | 'undelete' | 'destroy';
   readonly state: 'ready' | 'conflict' | 'same';

@@ -1,4 +1,4 @@
-/** What `vault path-help` and `?help=1` show: text for users and OpenAPI for programs. */
+/** Builds the output of `vault path-help` and `?help=1`: text for users and OpenAPI for programs. */
 import type { Endpoint, FieldType } from '@holdfast/api';
 import { type MountEntry, pathInNamespace } from '../mounts/mount.ts';
 import type { Route } from './context.ts';

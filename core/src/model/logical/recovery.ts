@@ -112,7 +112,7 @@ export type Recoverable = {
   readonly plan: (at: RecoveryContext, from: string, to: string) => Promise<RecoveryPlan | undefined>;
 };
 
-/** What dates a deletion: a stored time, or the key that it removed. */
+/** Evidence of when a deletion happened: a stored time, or the key that it removed. */
 export type DeletionTrace = { readonly time: number } | { readonly key: string };
 
 /** The recovery rule of a key family: writes `key` into the recovered mount. `value` is that of the snapshot. */

@@ -14,7 +14,7 @@ import type { Forwarded } from './forwarded.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** What a request worker has done for a request before it handed it to the main thread. It has stored nothing. */
+/** The work that a request worker did on a request before it handed it to the main thread. It has stored nothing. */
 export type HandedOver = {
   /** The request ID, which stays the same. */
   readonly id: string;

@@ -1,4 +1,4 @@
-/** Where the kernel may run the handlers of a backend. Each default is the safe choice. */
+/** Declares where the kernel may run the handlers of a backend. Each default is the safe choice. */
 
 import type { Route } from './context.ts';
 

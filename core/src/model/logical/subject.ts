@@ -1,4 +1,7 @@
-/** What a request acts on, such as the mount that it tunes, where its path alone does not say whether that is shared or local. */
+/**
+ * The object that a request acts on, such as the mount that it tunes, where its path alone does not say whether that is shared or
+ * local.
+ */
 
 import { Refusal } from '../../base/refusal.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';

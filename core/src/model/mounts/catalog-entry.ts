@@ -1,4 +1,4 @@
-/** What the catalog accepts, from a request or from a converted snapshot. */
+/** Validates plugin catalog entries, from a request or from a converted snapshot. */
 import { badRequest } from '../../base/refusal.ts';
 import { SINGLETON_TYPES } from './catalog.ts';
 import { type CatalogEntry, EXTERNAL, isPluginName } from './external-plugins.ts';

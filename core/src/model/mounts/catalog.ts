@@ -1,4 +1,4 @@
-/** What the mount tables know of a type of secrets engine or auth method; `backends.ts` has the list. */
+/** The mount tables' description of a type of secrets engine or auth method; `backends.ts` has the list. */
 
 import { absentType, notInHoldfast } from '@holdfast/api/absent';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
@@ -47,12 +47,12 @@ export function noPlugin(kind: PluginKind, name: string): Refusal {
   return badRequest(`plugin not found in the catalog: ${name}${why}`);
 }
 
-/** What can be mounted by name. */
+/** Returns the catalog entries that can be mounted by name. */
 export function mountable(catalog: Catalog): Catalog {
   return catalog.filter((plugin) => !plugin.once && plugin.name !== EXTERNAL);
 }
 
-/** What can be mounted under that name, or undefined. */
+/** Returns the plugin that can be mounted under `name`, or undefined. */
 export function findPlugin(catalog: Catalog, kind: PluginKind, name: string): Plugin | undefined {
   return mountable(catalog).find((plugin) => plugin.kind === kind && plugin.name === name);
 }

@@ -156,7 +156,7 @@ export async function removedPluginEngines(tx: ReadTx, limit: number): Promise<r
   return mounts;
 }
 
-/** Where a shared mount was, while its data is being deleted. */
+/** Returns the former path of a shared mount whose data is being deleted. */
 export async function pathOfRemoved(tx: ReadTx, { uuid }: MountId): Promise<string | undefined> {
   return (await getJson<PendingDeletion>(tx, SHARED_DELETIONS + uuid))?.path;
 }

@@ -1,4 +1,4 @@
-/** Where a mount is. Policies, locks and quotas name paths, so its location decides who can use its data. */
+/** The location of a mount. Policies, locks and quotas name paths, so its location decides who can use its data. */
 
 import { namespacePath, sameNamespace } from '../../base/namespace.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';

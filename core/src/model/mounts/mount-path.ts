@@ -14,7 +14,7 @@ export function mountPath(path: string): string {
   return trimmed.endsWith('/') ? trimmed : `${trimmed}/`;
 }
 
-/** What Go's `path.Clean` makes of a relative path, with its trailing slash kept. */
+/** Normalizes a relative path like Go's `path.Clean`, but keeps its trailing slash. */
 function cleaned(path: string): string {
   const kept: string[] = [];
   for (const part of path.split('/')) {

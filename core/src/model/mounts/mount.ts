@@ -32,7 +32,7 @@ export type MountEntry = {
   readonly table: 'mounts' | 'auth';
   /** Absent in the root namespace. */
   readonly namespace?: Namespace | undefined;
-  /** In its namespace, with trailing slash and without `auth/`: `secret/`, `userpass/`. */
+  /** The path within its namespace, with trailing slash and without `auth/`: `secret/`, `userpass/`. */
   readonly path: string;
   /** The name of its backend: `kv`, `system`, `token`, `userpass`. Clients see `publicType`. */
   readonly type: string;
@@ -66,7 +66,7 @@ export type MountPlugin = {
   readonly backendAwareUuid: string;
 };
 
-/** What identifies a mount and its storage. A remount or a tune changes none of it. */
+/** The fields that identify a mount and its storage. A remount or a tune changes none of them. */
 export type MountId = Pick<MountEntry, 'table' | 'local' | 'uuid'>;
 
 /** The type in responses, audit entries, events and metrics. It says nothing about how the mount's data is stored. */

@@ -18,7 +18,7 @@ export type Reload = ReloadSelection & { readonly id: string };
 
 const KEY = 'shared/core/plugins/reloads';
 const RELOADS_MAX = 32;
-/** So that all reloads fit into one entry. */
+/** Limits the number of mounts, so that all reloads fit into one entry. */
 export const RELOAD_MOUNTS_MAX = 256;
 
 export async function globalReloads(tx: ReadTx): Promise<readonly Reload[]> {

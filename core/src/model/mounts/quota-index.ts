@@ -23,7 +23,7 @@ export function hasSuffix({ path }: QuotaScope): boolean {
   return path !== '' && !path.endsWith('/');
 }
 
-/** What `<path>/` begins with, for every path that the quota covers. */
+/** Returns the prefix that `<path>/` has for every path that the quota covers. */
 export function stemOf(quota: QuotaScope): string {
   if (!hasSuffix(quota)) return quota.path;
   return quota.path.endsWith('*') ? quota.path.slice(0, -1) : `${quota.path}/`;

@@ -23,7 +23,7 @@ const MOUNT_BYTES_MAX = 64 * 1024;
 /** Only the root namespace gets the last bytes of a table: some 8,000 mounts. */
 const ROOT_RESERVE_BYTES = 4 * 1024 * 1024;
 
-/** What a mount adds to a list. */
+/** Returns the bytes that a mount adds to a mount list. */
 export function bytesOf(mount: MountEntry | undefined): number {
   return mount === undefined ? 0 : utf8(JSON.stringify(mount)).length + 1;
 }

@@ -13,7 +13,7 @@ import { quoted } from './mount-path.ts';
 import { pluginToTune } from './plugin-choice.ts';
 import { findMount } from './table.ts';
 
-/** What a tune may change; what is undefined stays. */
+/** The settings that a tune may change. Undefined fields are left unchanged. */
 export type MountTuning = {
   /** Duration text, `system`, or `` for no change. */
   readonly defaultLeaseTtl?: string | undefined;

@@ -74,7 +74,7 @@ export interface Acl {
   permissions(path: AccessPath): Permissions | undefined;
   /** The paths of all rules, with their wildcards. */
   rulePaths(): readonly string[];
-  /** As sys/capabilities shows them, sorted; `["deny"]` when none, `["root"]` for root. */
+  /** Returns the capabilities on a path as sys/capabilities shows them, sorted; `["deny"]` when none, `["root"]` for root. */
   capabilities(path: string | AccessPath): readonly Capability[];
   /** Whether anything at or below `prefix` (a mount's path with its slash) is granted: what UI mount lists show. */
   reaches(prefix: string): boolean;

@@ -86,7 +86,7 @@ export type Explanation = {
   readonly rule: { readonly path: string; readonly permissions: Permissions } | undefined;
 };
 
-/** What the rules of `index` grant on a path, and why. */
+/** Explains what the rules of `index` grant on a path, and why. */
 export function explain(index: RuleIndex, target: AccessPath): Explanation {
   const acl = new CompiledAcl([{ index }], 0);
   const sum = acl.deciding(target);

@@ -1,6 +1,6 @@
 /**
- * Where a migrated policy still decides differently from its source (docs/decisions/0135-policy-semantics.md). The restore and
- * the import report the same differences.
+ * Finds where a migrated policy still decides differently from its source (docs/decisions/0135-policy-semantics.md). The restore
+ * and the import report the same differences.
  */
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
 import { HclError } from '../../base/hcl/ast.ts';

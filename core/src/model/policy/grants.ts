@@ -56,7 +56,10 @@ export function overlap(a: PathRange, b: PathRange): boolean {
   return reaches(a, b) || reaches(b, a);
 }
 
-/** Where the policy `text` may allow something that `other` does not. An empty text stands for an absent policy. */
+/**
+ * Returns the path ranges in which the policy `text` may allow something that `other` does not. An empty text stands for an
+ * absent policy.
+ */
 export async function mayAllowMore(text: string, other: string, pace: Pace): Promise<readonly PathRange[]> {
   const [ours, theirs] = [await grantsOf(text, pace), await grantsOf(other, pace)];
   if (ours === undefined || theirs === undefined) return [ALL_PATHS];

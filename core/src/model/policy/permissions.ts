@@ -1,4 +1,4 @@
-/** What a path of a policy permits, how the same path in several policies adds up, and the check of a request. */
+/** The permissions of a policy path, how they merge across policies, and the check of a request against them. */
 import type { AccessRequest, Capability } from './acl.ts';
 import {
   namesPermitted,

@@ -1,4 +1,4 @@
-/** What Vault counts as one client: an entity, or all tokens without one that have the same policies. */
+/** Client IDs. As in Vault, one client is an entity, or all tokens without one that have the same policies. */
 
 import { toBase64, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';

@@ -17,7 +17,7 @@ import { isSuspended } from './suspension.ts';
 import type { TokenEntry } from './token.ts';
 import { isBatchText, isJwt, tokenIdOf } from './token-text.ts';
 
-/** What a revocation left to clean, and what becomes of the children. */
+/** The cleanup that remains after a token's revocation, and how its children are treated. */
 export type RevokedToken = {
   /** `die`: the children are already invalid, because their parent is missing. `orphan`: they stay valid without it. */
   readonly children: 'die' | 'orphan';

@@ -34,7 +34,7 @@ export type WrappingClaims = {
   readonly type: 'wrapping';
 };
 
-/** What a JWT says, unverified: to learn `addr` before asking that cluster. */
+/** The unverified contents of a JWT, used to learn `addr` before calling that cluster. */
 export type ParsedJwt = {
   readonly header: Readonly<Record<string, unknown>>;
   readonly claims: Readonly<Record<string, unknown>>;

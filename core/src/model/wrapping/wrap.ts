@@ -43,7 +43,7 @@ export type WrapOptions = {
   readonly created?: (token: TokenEntry) => void;
 };
 
-/** What a wrapping token holds besides the response. */
+/** The metadata that a wrapping token holds besides the response. */
 export type WrapRecord = {
   /** Seconds, as Vault's `sys/wrapping/lookup` shows it. */
   readonly creation_ttl: number;
@@ -76,7 +76,7 @@ export async function rewrap(tx: Tx, deps: TokenDeps, text: string): Promise<Wra
   });
 }
 
-/** What `sys/wrapping/lookup` shows; the token stays. */
+/** Returns the data for `sys/wrapping/lookup`, without consuming the token. */
 export async function lookupWrapping(tx: ReadTx, deps: TokenDeps, text: string): Promise<WrapRecord> {
   return recordOf(tx, await wrappingTokenOf(tx, deps, text));
 }

@@ -1,4 +1,4 @@
-/** What DR replication needs from the node. */
+/** The dependencies that the node provides to DR replication. */
 
 import type { Drained } from '../../model/ha/drain.ts';
 import type { Cause } from '../../model/ha/fitness.ts';

@@ -18,7 +18,7 @@ import { TEXT } from './texts.ts';
 
 export type Role = DrRole | 'warm-standby';
 
-/** What the role row stores. */
+/** The DR mode stored in the role row. */
 export type Mode = DrMode;
 
 export type Command =

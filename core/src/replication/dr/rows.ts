@@ -64,8 +64,8 @@ export type FencedState = {
 };
 
 /**
- * What a demoted primary keeps until it follows another one. If it is promoted again, its former peers can still reach it and
- * report a newer epoch (R8).
+ * The state that a demoted primary keeps until it follows another one. If it is promoted again, its former peers can still reach
+ * it and report a newer epoch (R8).
  */
 export type FormerPrimary = Certificates & {
   readonly secondaries: readonly KnownSecondary[];
@@ -192,13 +192,13 @@ export function isOtherPrimary(before: Link | undefined, next: Link | undefined)
 
 export const DISABLED: RoleRow = { mode: 'disabled' };
 
-/** What a secondary knows of its primary, kept so that it survives a restart. */
+/** A secondary's last known state of its primary, stored so that it survives a restart. */
 export type Contact = {
   /** Wall clock of the last frame from the primary, ms since 1970. */
   readonly time: number;
   /** The last head that it announced. */
   readonly head: Head;
-  /** It said that this head is its last (it was demoted). */
+  /** The primary declared this head final, because it was demoted. */
   readonly sealed: boolean;
   /**
    * The latest known time at which this cluster had every write, by its own wall clock in ms since 1970. A frame's arrival time
@@ -213,7 +213,7 @@ export type Contact = {
   readonly address?: string | undefined;
 };
 
-/** What is known about the last promotion of this cluster (R13). */
+/** The record of this cluster's last promotion (R13). */
 export type Promotion = {
   readonly time: number;
   readonly epoch: Epoch;

@@ -1,7 +1,7 @@
 /**
- * What a snapshot keeps besides the data: the cluster's identity and its role. Own entries are in no WAL entry, and so not in
- * the data. Without them a server that is rebuilt from a snapshot would know no secondaries, and would not learn from them that
- * another cluster was promoted meanwhile.
+ * The state that a snapshot includes besides the data: the cluster's identity and its role. Own entries are in no WAL entry, and
+ * so not in the data. Without them a server that is rebuilt from a snapshot would know no secondaries, and would not learn from
+ * them that another cluster was promoted meanwhile.
  */
 import { type Bytes, concat, equalConstantTime, utf8, wipe } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';

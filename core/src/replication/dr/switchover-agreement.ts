@@ -1,6 +1,6 @@
 /**
- * What a secondary has agreed with its primary before it takes over: the CA under which it will serve, and that primary's
- * enrolment as its secondary.
+ * The agreement between a secondary and its primary before a takeover: the CA under which the secondary will serve, and that
+ * primary's enrolment as its secondary.
  *
  *   switchover  Every promotion honours it, so the old primary can follow however the switchover ends.
  *   failover    Made before automatic failover is armed. Only an automatic promotion enrols the old primary.

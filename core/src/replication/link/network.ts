@@ -28,7 +28,7 @@ export class UnknownAuthority extends Fault {}
 /** The peer was reached, and does not serve the protocol now. Every healthy standby node responds this way. */
 export class NotServing extends Fault {}
 
-/** What a listener presents to a caller that `trusts` one CA. */
+/** Selects the TLS material that a listener presents to a caller that `trusts` one CA. */
 export function materialFor(material: TlsMaterial, trusts: (authority: Bytes) => boolean): TlsMaterial {
   return [material, ...(material.retired ?? [])].find(({ authority }) => trusts(authority)) ?? material;
 }

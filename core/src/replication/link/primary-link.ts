@@ -1,4 +1,4 @@
-/** What a secondary stores about its primary: where to connect, whom to expect there, and its own credentials. */
+/** A secondary's stored link to its primary: the addresses, the expected identity, and its own credentials. */
 import {
   loadBytes,
   loadCertificate,

@@ -10,7 +10,7 @@ import type { Prober } from './doctor/prober.ts';
 import type { HookEdge } from './hooks/edge.ts';
 import type { PluginBinaries } from './readiness/plugin-binaries.ts';
 
-/** What only the host knows. The status needs no token, so nothing here may name a path on the host. */
+/** Facts that only the host can provide. The status needs no token, so nothing here may name a path on the host. */
 export type HostFacts = {
   /** Where secondaries will reach this cluster. `problem` is set when another program listens there. */
   readonly clusterPorts: readonly { readonly address: string; readonly problem?: string | undefined }[];

@@ -1,4 +1,4 @@
-/** What the commands of DR replication mean for a cluster's performance role. */
+/** The effects of DR replication commands on a cluster's performance role. */
 
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';

@@ -1,6 +1,6 @@
 /**
- * What performance replication stores (docs/formats/performance-replication.md). The role is below `local/`, so a promoted DR
- * secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them.
+ * The stored state of performance replication (docs/formats/performance-replication.md). The role is below `local/`, so a
+ * promoted DR secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them.
  */
 
 import { toHex } from '../../base/bytes.ts';
@@ -68,7 +68,7 @@ export type PrimaryRow = Membership &
     readonly formerly?: PrimaryLink | undefined;
   };
 
-/** Without a link it is idle: demoted, fenced, or told to forget its primary. */
+/** The role row of a performance secondary. Without a link it is idle: demoted, fenced, or told to forget its primary. */
 export type SecondaryRow = Membership & {
   readonly mode: 'secondary';
   readonly link: PrimaryLink | undefined;

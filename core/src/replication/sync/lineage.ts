@@ -1,6 +1,6 @@
 /**
- * What two histories have in common. Pure. A history is the list of epochs, each opened by one writer, and the head of the WAL.
- * Both are replicated with the data, so any two clusters of a set can compare them when they connect.
+ * Finds the common ancestry of two histories. Pure. A history is the list of epochs, each opened by one writer, and the head of
+ * the WAL. Both are replicated with the data, so any two clusters of a set can compare them when they connect.
  */
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
 

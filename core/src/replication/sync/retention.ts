@@ -17,8 +17,8 @@ export type WalFollower = {
 };
 
 /**
- * What a secondary needs: during a sync the WAL entries since the sync started, afterwards those it has not acknowledged. `seen`
- * is its latest session, undefined when there was none since `started`. Times are monotonic ms.
+ * Returns the WAL retention that a secondary needs: during a sync the WAL entries since the sync started, afterwards those it has
+ * not acknowledged. `seen` is its latest session, undefined when there was none since `started`. Times are monotonic ms.
  */
 export function followerOf(
   seen:

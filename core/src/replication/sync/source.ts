@@ -1,4 +1,4 @@
-/** Where a copy by rows or by differences reads from, and how fast. */
+/** The data source of a copy by rows or by differences, and its pacing. */
 
 import type { Signal, Timers } from '../../base/env.ts';
 import type { Entry } from '../../storage/engine/engine.ts';

@@ -1,4 +1,4 @@
-/** What a node knows of the request workers of its process. `workers/pool.ts` implements it. */
+/** A node's interface to the request workers of its process. `workers/pool.ts` implements it. */
 
 import type { WorkerRequests } from '../kernel/bulkheads/in-flight.ts';
 import type { ReadSource } from '../kernel/consistency/standby-read.ts';

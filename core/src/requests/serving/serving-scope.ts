@@ -1,7 +1,7 @@
 /**
- * What a node needs to answer clients: audit devices, CORS rules, UI headers, rate limits, the cache and mount instances.
- * It writes nothing, and follows the WAL whoever writes it: a handler of this node, the writer of a request worker, the active
- * node or a performance primary.
+ * The components that a node needs to serve clients: audit devices, CORS rules, UI headers, rate limits, the cache and mount
+ * instances. It writes nothing, and follows the WAL whoever writes it: a handler of this node, the writer of a request worker,
+ * the active node or a performance primary.
  */
 
 import type { Signal } from '../../base/env.ts';

@@ -8,7 +8,7 @@ import { mountOfLease } from '../../model/leases/lease.ts';
 import { irrevocableLeases } from '../../model/leases/list.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 
-/** As sys/leases shows a lease. */
+/** A lease as sys/leases lists it. */
 export type ListedLease = { readonly lease_id: string; readonly mount_id: string; readonly error: string };
 
 /** Vault's own limit. */

@@ -90,7 +90,7 @@ export function sealStatusFields(
   };
 }
 
-/** What sys/health reports too: why the node is sealed, or that it runs without its key service. */
+/** Returns the auto seal fields, which sys/health reports too: why the node is sealed, or that it runs without its key service. */
 export function autoSealFields({ auto }: SealStatus): Json {
   return {
     ...(auto?.why && { seal_state: auto.why.state, seal_reason: auto.why.reason }),

@@ -18,7 +18,7 @@ import type { RateDecision } from '../kernel/quotas/rate-limits.ts';
 import type { RingMark } from './change-ring.ts';
 import type { Channel } from './channel.ts';
 
-/** What stays the same throughout a session. The writer begins a new one when any of it changes. */
+/** The facts that stay constant during a session. The writer begins a new session when any of them changes. */
 export type SessionFacts = {
   /** In shared memory, so that no message holds a copy that cannot be wiped. */
   readonly rootKey: Bytes;

@@ -1,8 +1,8 @@
 /**
- * The request workers of a process, as the writer sees them. It outlives the vaults that succeed each other there.
+ * The request workers of a process, as the writer sees them. It outlives the `Vault` instances that succeed each other there.
  *
- * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the node, like one long request. So
- * a seal, a takeover and a role change wait for every worker.
+ * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the node, like one long request. So a seal,
+ * a takeover and a role change wait for every worker.
  */
 import type { Env } from '../../base/env.ts';
 import { Mutex } from '../../base/mutex.ts';

@@ -1,4 +1,4 @@
-/** What the writer does for its workers. All state that requests share is here, and so behaves as with one thread. */
+/** The calls that the writer serves for its workers. All state that requests share is here, and so behaves as with one thread. */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { NeedsWriter, needsWriter, Refusal } from '../../base/refusal.ts';

@@ -21,7 +21,7 @@ const HEADER_BYTES = TERM_BYTES + 1;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** What the encrypted bytes are; first byte of the additional data. */
+/** Identifies the kind of encrypted content. It is the first byte of the additional data. */
 export const USE_ENTRY = 1;
 export const USE_CIPHER = 2;
 export const USE_KEYRING = 3;

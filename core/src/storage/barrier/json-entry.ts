@@ -58,7 +58,7 @@ export function parseJsonEntry<T>(bytes: Bytes): T {
   return JSON.parse(stored.slice(line[0].length));
 }
 
-/** For inspecting an entry of any kind or format. Undefined when it is no JSON document. */
+/** Parses an entry of any kind or format for inspection. Returns undefined if it is not a JSON document. */
 export function documentIn(bytes: Bytes): unknown {
   return tryParseJson(tryText(bytes)?.replace(FORMAT_LINE, '') ?? '');
 }

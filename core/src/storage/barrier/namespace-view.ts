@@ -63,7 +63,7 @@ export function areasOf(type: BuiltinType): readonly string[] {
   return AREAS.filter(({ mount }) => mount === type).map(({ logical }) => logical);
 }
 
-/** Where a key or a prefix of `namespace` is stored. */
+/** Returns the storage key for a key or a prefix of `namespace`. */
 export function storedKey(namespace: Pick<Namespace, 'id'> | undefined, key: string): string {
   const area = namespace && AREAS.find(({ logical }) => key.startsWith(logical));
   if (namespace === undefined || area === undefined) return key;

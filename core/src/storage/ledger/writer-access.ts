@@ -1,4 +1,4 @@
-/** What the ledger offers to request workers, whose transactions run on other threads and commit here (`workers/`). */
+/** The ledger's interface for request workers, whose transactions run on other threads and commit here (`workers/`). */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Key } from '../engine/engine.ts';
 import type { ReadRange } from './commit/recent-writes.ts';

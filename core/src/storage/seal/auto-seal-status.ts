@@ -1,4 +1,4 @@
-/** What sys/seal-status says about an auto seal, and why a node is sealed. */
+/** The auto seal status that sys/seal-status reports, and why a node is sealed. */
 import type { AutoSealStatus } from './control.ts';
 import { problemOf } from './seal-calls.ts';
 import type { SealEntries } from './seal-entries.ts';

@@ -1,4 +1,4 @@
-/** What is stored in clear beside the sealed root key: how many shares there are and how to recognise them. */
+/** The seal configuration, stored unencrypted beside the sealed root key: how many shares there are and how to recognise them. */
 
 import { type Bytes, equalConstantTime, fromBase64, text, toBase64, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';

@@ -1,4 +1,7 @@
-/** What a process knows about its seal. It outlives the `Vault` instances of a cluster node, which are replaced at each step-down. */
+/**
+ * The in-memory seal state of a process. It outlives the `Vault` instances of a cluster node, which are replaced at each
+ * step-down.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import { SealChecks } from './seal-checks.ts';
 import { SealGauges } from './seal-gauges.ts';

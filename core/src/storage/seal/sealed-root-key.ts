@@ -12,7 +12,7 @@ import { openBox, sealTo } from '../../base/sealed-box.ts';
 import { SEALED_ROOT_KEY } from '../barrier/barrier.ts';
 import { combine } from './shamir/split.ts';
 
-/** What a threshold of valid shares yields. Wipe the keys after use. */
+/** The keys that a threshold of valid shares yields. Wipe them after use. */
 export type Quorum = {
   readonly unsealKey: Bytes;
   /** Undefined for strict recovery keys. */

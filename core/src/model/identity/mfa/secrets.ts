@@ -22,7 +22,7 @@ export type MfaSecret = TotpSettings & {
 /** By the ID of the method. */
 export type MfaSecrets = Readonly<Record<string, MfaSecret>>;
 
-/** With no method it is the prefix of all secrets of the entity. */
+/** The storage key of an entity's MFA secret. With no method it is the prefix of all secrets of the entity. */
 export const secretKey = (entityId: string, methodId = ''): string => `${SECRETS}${entityId}/${methodId}`;
 
 export function getSecret(tx: ReadTx, entityId: string, methodId: string): Promise<MfaSecret | undefined> {

@@ -1,4 +1,4 @@
-/** What a promotion of this cluster would do now: which cluster it fences, and what would be missing. Pure. */
+/** Predicts the outcome of promoting this cluster now: which cluster it fences, and what would be missing. Pure. */
 
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';

@@ -1,4 +1,4 @@
-/** What the primary's side of the protocol needs from its role. */
+/** The dependencies that the primary role provides to its side of the protocol. */
 
 import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';

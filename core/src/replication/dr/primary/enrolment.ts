@@ -1,4 +1,7 @@
-/** What a primary stores about a secondary on first use of its activation token, and who may get the root key. */
+/**
+ * Enrolment of secondaries. What a primary stores about a secondary on first use of its activation token, and who may get the
+ * root key.
+ */
 
 import { type Bytes, toBase64, wipe } from '../../../base/bytes.ts';
 import { sealTo } from '../../../base/sealed-box.ts';

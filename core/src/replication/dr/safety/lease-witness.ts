@@ -1,4 +1,4 @@
-/** What the write guard needs from automatic failover (`dr/witness/`) while its mode is `on`. */
+/** The interface that the write guard needs from automatic failover (`dr/witness/`) while its mode is `on`. */
 export interface LeaseWitness {
   /** What is left of the last renewal, ms. */
   renewalMs(): number;

@@ -1,4 +1,4 @@
-/** What a follower needs from its role, and what its connections share. */
+/** A follower's dependencies on its role, and the state that its connections share. */
 
 import type { Env, Log } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';

@@ -6,7 +6,7 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
 import { UNVERIFIED_KEY } from '../rows.ts';
 
-/** In entries. Both are 0 until the verification starts. */
+/** Verification progress, in entries. Both are 0 until the verification starts. */
 export type VerifyProgress = { readonly checked: number; readonly total: number };
 
 export class UnverifiedCopy {

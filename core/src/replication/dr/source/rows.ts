@@ -1,6 +1,6 @@
 /**
- * What a warm standby stores besides its role. The secrets are below `own/`, so they are in no WAL entry, snapshot or drill. What
- * describes the converted data is below `local/`, so a copy of that data has it too.
+ * The rows that a warm standby stores besides its role. The secrets are below `own/`, so they are in no WAL entry, snapshot or
+ * drill. What describes the converted data is below `local/`, so a copy of that data has it too.
  */
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';

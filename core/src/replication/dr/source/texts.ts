@@ -28,7 +28,7 @@ export const SOURCE_TEXT = {
   locked: (count: number) => `Namespaces that an operator sealed on the source are locked here: ${count}.`,
 } as const;
 
-/** What the operator has to do once the cluster serves. It names no path of the data. */
+/** Returns the operator's steps once the cluster serves. They name no path of the data. */
 export function stepsAfterStandby({
   lockedNamespaces = 0,
   closed = 0,

@@ -1,5 +1,6 @@
 /**
- * What a primary tells the witness and its designated secondary, and what it knows that they have stored (rules 2 to 5). Pure.
+ * The arming state of automatic failover: what a primary sends to the witness and its designated secondary, and what they are
+ * known to have stored (rules 2 to 5). Pure.
  *
  *   unchanged → open ⇄ armed          a new active node leaves everything as it is, and may also arm directly
  */

@@ -20,7 +20,7 @@ const SPANS_MAX = 4096;
 const MARGIN_MS = 5000;
 const MARKS: readonly string[] = [UNASSUMABLE_KEY, featureKey(ASSUMED_RENEWALS_FEATURE)];
 
-/** What the next active node inherits. `time` is Unix time in ms, and `scope` names the epoch and the secondary. */
+/** The backlog state that the next active node inherits. `time` is Unix time in ms, and `scope` names the epoch and the secondary. */
 export type BacklogSummary = Readonly<{ confirmed: number; oldestMs: number; time: number; scope: string }>;
 
 export class Backlog {

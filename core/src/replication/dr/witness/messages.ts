@@ -1,4 +1,4 @@
-/** What automatic failover adds to the heartbeats. An empty string means none. */
+/** The fields that automatic failover adds to the heartbeats. An empty string means none. */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import {
   appended,

@@ -1,4 +1,4 @@
-/** What automatic failover needs of the DR layer. */
+/** The dependencies of automatic failover on the DR layer. */
 import type { DrContext } from '../context.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';

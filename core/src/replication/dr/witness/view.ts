@@ -1,4 +1,4 @@
-/** What the operations layer sees of automatic failover. Times are Unix time in ms, on this node's clock. */
+/** The operations layer's view of automatic failover. Times are Unix time in ms, on this node's clock. */
 import type { FailoverSettings } from './settings.ts';
 
 export type WitnessView = {

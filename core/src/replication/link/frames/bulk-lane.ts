@@ -22,7 +22,7 @@ const CREDIT = frame(34, 'credit', { total: number });
 export const LANE_FRAMES = [PART, CREDIT] as const;
 export type LaneFrame = Of<(typeof LANE_FRAMES)[number]>;
 
-/** What a link carries, in bytes per second. */
+/** The throughput of a link, in bytes per second. */
 export type Throughput = {
   /** The rate while data last waited for the link, or the current rate if that is higher. Undefined until data has waited. */
   readonly capacity: number | undefined;

@@ -1,4 +1,4 @@
-/** What a cluster remembers of automatic failover: the last one, and the observations. Both clusters of the pair keep a copy. */
+/** The stored history of automatic failover: the last failover, and the observations. Both clusters of the pair keep a copy. */
 
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';

@@ -1,4 +1,4 @@
-/** What the fitness of this node means for readiness. Pure. */
+/** Derives readiness checks from this node's fitness. Pure. */
 import type { Check, CheckName, CheckState } from '@holdfast/api/failover';
 import { CAUSES, type Cause } from '../../../model/ha/fitness.ts';
 

@@ -1,6 +1,7 @@
 /**
- * What a secondary will need once it is promoted: audit devices, cluster port, certificates, clock and disk. These are checked
- * in advance, because a disaster is the wrong moment to find that a folder cannot be created. Pure: `host-probe.ts` has the I/O.
+ * Checks the resources that a secondary will need once it is promoted: audit devices, cluster port, certificates, clock and disk.
+ * These are checked in advance, because a disaster is the wrong moment to find that a folder cannot be created. Pure:
+ * `host-probe.ts` has the I/O.
  */
 
 import type { Check } from '@holdfast/api/failover';

@@ -1,4 +1,4 @@
-/** What the report of an automatic failover adds: why and when it happened, and how much it can have lost. Pure. */
+/** The extra report text of an automatic failover: why and when it happened, and how much it can have lost. Pure. */
 
 import type { AutomaticFailover } from '@holdfast/api/auto-failover';
 import { rfc3339 } from '../../../base/time.ts';

@@ -1,4 +1,4 @@
-/** What the workflows work with: the commands of `dr/`, and the components that inform their decisions. */
+/** The dependencies of the workflows: the commands of `dr/`, and the components that inform their decisions. */
 
 import type { Dr } from '../../dr/dr.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';

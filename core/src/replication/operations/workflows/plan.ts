@@ -1,4 +1,7 @@
-/** What a workflow would do on this cluster now, or why it would refuse. The dry run and the real run call the same function. */
+/**
+ * Plans what a workflow would do on this cluster now, or why it would refuse. The dry run and the real run call the same
+ * function.
+ */
 
 import type { CheckName, ObservedCluster, Plan, Readiness, Workflow } from '@holdfast/api/failover';
 import { clusterWithAddress, splitBrainText, writersIn } from '@holdfast/api/who-serves';

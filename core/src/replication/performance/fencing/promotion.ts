@@ -1,4 +1,4 @@
-/** What a promotion may lose, and the stored record of this cluster's last one. */
+/** The possible data loss of a promotion, and the stored record of this cluster's last promotion. */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import { durationText } from '../../skeleton/words.ts';

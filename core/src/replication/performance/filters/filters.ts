@@ -1,4 +1,4 @@
-/** What the paths filter of a secondary (`mounts/paths-filter.ts`) means for its data, and the commands that change it. */
+/** The effect of a secondary's paths filter (`mounts/paths-filter.ts`) on its data, and the commands that change the filter. */
 
 import {
   type DynamicFilter,

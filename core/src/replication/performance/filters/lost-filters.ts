@@ -34,7 +34,7 @@ type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
 /** The limit on the JSON of other secondaries' filters in one frame. */
 const REPORTED_LENGTH_MAX: number = 4 * 1024 * 1024;
 
-/** What the secondary `id` reports to its primary when it connects. */
+/** Returns the filter state that the secondary `id` reports to its primary when it connects. */
 export async function reportedFilters(tx: ReadTx, id: string): Promise<Pick<Follow, 'applied' | 'filters'>> {
   const filters: PathsFilter[] = [];
   let length = 0;

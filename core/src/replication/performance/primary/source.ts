@@ -1,4 +1,4 @@
-/** What the sessions of a primary share: the index of its last shared write, and one Merkle index for each distinct filter. */
+/** The state shared by a primary's sessions: the index of its last shared write, and one Merkle index for each distinct filter. */
 
 import type { Env } from '../../../base/env.ts';
 import type { MountSet } from '../../../model/mounts/mount-set.ts';

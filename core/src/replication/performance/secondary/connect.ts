@@ -28,7 +28,7 @@ import { PERFORMANCE_TEXT } from '../texts.ts';
 export type Member = { readonly setId: string; readonly memberId: string; readonly link: PrimaryLink };
 export type Connected = Welcomed<Frame, Welcome>;
 
-/** What a secondary has followed so far, or a newer epoch that it has learned of. It follows nothing older. */
+/** The position that a secondary has reached, or a newer epoch that it has learned of. It follows nothing older. */
 export type FollowedPosition = {
   readonly epoch: SetEpoch;
   readonly position: SecondaryProgress['position'];

@@ -1,4 +1,4 @@
-/** What a performance secondary does on every connection, whether it copies rows or applies changes. */
+/** The connection handling of a performance secondary, whether it copies rows or applies changes. */
 
 import type { Signal } from '../../../base/env.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';

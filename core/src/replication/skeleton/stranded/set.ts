@@ -69,7 +69,7 @@ export function strandedKindOf({ cause }: StrandedSet): ReplicationKind {
   return cause === 'performance' ? 'performance' : 'dr';
 }
 
-/** For operators: what a set that is not complete lacks, and what to do. */
+/** Returns a message for operators that says what an incomplete set lacks, and what to do. */
 export function incompleteText({ id, cause }: StrandedSet): string {
   if (cause === 'damage')
     return `The stranded set ${id} holds entries that a resync or a repair removed or replaced. Some may be outdated, or deleted on purpose. Put back each one that is missing, with its cas.`;

@@ -1,4 +1,7 @@
-/** What a subscriber asked for, and what its token may see. The checks are those of a request, except that they spend no token use. */
+/**
+ * Decides which of the requested events a subscriber's token may see. The checks are those of a request, except that they spend
+ * no token use.
+ */
 
 import { inRanges } from '../../../base/cidr.ts';
 import { TOKEN_DEPTH_MAX } from '../../../base/limits.ts';

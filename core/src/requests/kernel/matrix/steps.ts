@@ -57,7 +57,7 @@ import { forgetFailures, refuseLocked } from './lockout.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditedRequest, auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
 
-/** What token functions need from a core. */
+/** Builds the dependencies of the token functions from a core. */
 export function tokenDeps(core: Pass['core']): TokenDeps {
   return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
 }

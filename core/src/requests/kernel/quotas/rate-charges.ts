@@ -74,7 +74,7 @@ export async function chargesOf(
   return [...charges.values()];
 }
 
-/** For a request whose namespace cannot be looked up: the root's limit for the path as it was sent. */
+/** Returns the charges for a request whose namespace cannot be looked up: the root's limit for the path as it was sent. */
 export function plainCharges({ config, root }: RateRules, request: Request): readonly Charge[] {
   const limit = applying(root.covering({ namespaceId: undefined, path: bare(request.path) }), '');
   return limit === undefined || isExempt(config, request) ? [] : [chargeOf(undefined, limit, request, '')];

@@ -1,5 +1,5 @@
 /**
- * Where a request goes that finds out in the matrix that it belongs elsewhere: a step fails, and `reroute` names the destination.
+ * Reroutes a request that turns out, in the matrix, to belong elsewhere: a step fails, and `reroute` names the destination.
  *
  * Invariant: it leaves only while it has stored nothing here, and its `failed` column does not run. So it has one pair of audit
  * lines, and takes one use of its token.

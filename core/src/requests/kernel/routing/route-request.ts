@@ -1,8 +1,8 @@
 /**
- * Where a request runs: on which cluster, node and thread. Pure: `admission.ts` gathers the facts and acts on the result.
+ * Decides where a request runs: on which cluster, node and thread. Pure: `admission.ts` gathers the facts and acts on the result.
  *
- * A standby node also asks before the body is read and the endpoint is known. Invariant: a request that it sends elsewhere for its
- * path alone would go there with any endpoint. What only running the request can tell is decided in `reroute.ts`.
+ * A standby node also asks before the body is read and the endpoint is known. Invariant: a request that it sends elsewhere for
+ * its path alone would go there with any endpoint. What only running the request can tell is decided in `reroute.ts`.
  */
 
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
@@ -84,12 +84,15 @@ export function routeRequest(request: RoutedRequest, facts: RoutingFacts): Routi
   return staysHere && suitsWorker(request, facts) ? routing : MAIN_THREAD;
 }
 
-/** Only the active node has the link to the performance primary. */
+/** Routes a request toward the performance primary. Only the active node has the link to the performance primary. */
 export function toPerformancePrimary(node: NodeState): Routing {
   return node === 'standby' ? ACTIVE_NODE : PERFORMANCE_PRIMARY;
 }
 
-/** Where an operation runs in a performance replication set. The primary checks a forwarded request with the same function. */
+/**
+ * Returns where an operation runs in a performance replication set. The primary checks a forwarded request with the same
+ * function.
+ */
 export function placementOf(
   { mount, route: { endpoint, serving } }: RoutedTarget,
   operation: OperationName,

@@ -35,7 +35,7 @@ export const entityRoute = withSubject(
     subjectOfAliases(tx, aliasesOf(fields.aliases ?? [])),
 );
 
-/** What entities, groups and aliases all have. */
+/** Returns the fields common to entities, groups and aliases. */
 export function identityOf(
   given: Named,
 ): Pick<Entity, 'id' | 'name' | 'creationTime' | 'lastUpdateTime' | 'asMigrated'> {

@@ -1,4 +1,4 @@
-/** What both types of quota share: their `path`, `role` and `inheritable`, and how they are stored. */
+/** Code shared by both types of quota: their `path`, `role` and `inheritable`, and how they are stored. */
 
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -150,7 +150,7 @@ export async function deleteQuota(tx: Tx, type: QuotaType, name: string): Promis
   return warnedWith200(await namesakeWarnings(tx, type, name));
 }
 
-/** What a read of the quota cannot show in Vault's fields. */
+/** Returns warnings for whatever a read of the quota cannot show in Vault's fields. */
 export async function readWarnings(tx: ReadTx, type: QuotaType, quota: Quota): Promise<readonly string[]> {
   if (quota.isLocal) return namesakeWarnings(tx, type, quota.name);
   if (await isOfOtherCluster(tx, quota))

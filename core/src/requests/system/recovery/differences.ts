@@ -1,4 +1,7 @@
-/** What differs between a snapshot and the live data, by API path. Ciphertexts are compared first, so an unchanged entry costs little. */
+/**
+ * Lists the differences between a snapshot and the live data, by API path. Ciphertexts are compared first, so an unchanged entry
+ * costs little.
+ */
 
 import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';

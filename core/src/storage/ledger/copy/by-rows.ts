@@ -96,7 +96,10 @@ export async function copyGeneration(copy: GenerationCopy): Promise<number> {
   return cursor.rows + 1;
 }
 
-/** Where a copy of `source` continues, by the resume point in `row`. Undefined if there is none, or the data has changed since. */
+/**
+ * Returns the key at which a copy of `source` resumes, by the resume point in `row`. Undefined if there is none, or the data has
+ * changed since.
+ */
 export async function resumeKey(
   engine: Readable,
   row: Key,

@@ -67,7 +67,7 @@ export function advanced(
   return { oldest, next, runs: start > 0 ? runs.slice(start) : runs };
 }
 
-/** What is left of the log without the segments before `segment`. */
+/** Returns the log's bounds without the segments before `segment`. */
 export function withoutSegmentsBefore(log: LogBounds, segment: number): LogBounds {
   const runs = log.runs.slice(log.runs.findLastIndex((run) => run.segment < segment) + 1);
   return runs.length === log.runs.length ? log : { ...log, oldest: runs[0]?.index ?? log.next, runs };

@@ -1,5 +1,5 @@
 /**
- * Where a ledger keeps its rows in the engine, and their forms. docs/formats/ledger-rows.md shows them.
+ * The keys and formats of a ledger's rows in the engine. docs/formats/ledger-rows.md shows them.
  *
  *   current                     which generation is the current one
  *   copy                        how far a copy into this storage is; no server starts on it

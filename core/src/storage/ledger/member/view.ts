@@ -1,4 +1,4 @@
-/** What the server on a Raft member knows about its own store and those of the other members. */
+/** A Raft member's view of its own store and those of the other members. */
 import type { Signal } from '../../../base/env.ts';
 import type { StoreStatus } from './store-status.ts';
 

@@ -129,7 +129,7 @@ export type TriePart = { readonly depth: number; readonly prefix: number; readon
   | { readonly kind: 'entries'; readonly entries: Bytes }
 );
 
-/** What is at and below one path. */
+/** A view of the subtree at one path. */
 export type TrieView = {
   readonly hash: Bytes;
   readonly count: number;

@@ -44,7 +44,7 @@ export type RekeyDeps = {
   readonly rekeyGuard?: RekeyGuard;
 };
 
-/** As `operator rekey -target` names them. */
+/** The keys that a rekey replaces, named as in `operator rekey -target`. */
 export type RekeyTarget = 'barrier' | 'recovery';
 
 type Attempt = {

@@ -1,4 +1,4 @@
-/** Lost changes of quotas, in any namespace. They take effect by themselves: the vault watches their keys. */
+/** Lost changes of quotas, in any namespace. They take effect by themselves: the server watches their keys. */
 
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';

@@ -41,7 +41,10 @@ import { REKEY } from './of-rekey.ts';
 import { revokedSecondaries } from './of-secondaries.ts';
 import { tokenRules } from './of-tokens.ts';
 
-/** CORS, UI headers and quotas take effect by themselves: the vault watches their keys. */
+/**
+ * Returns the put-back rules for system settings. CORS, UI headers and quotas take effect by themselves, because the server
+ * watches their keys.
+ */
 export function systemRules(core: Core): readonly LostRule[] {
   return [
     ...policyRules(core),

@@ -1,4 +1,4 @@
-/** Where the mounts of a stranded set were when it wrote to them. */
+/** Tracks the locations that the mounts of a stranded set had at the time of each write. */
 
 import { namespacePath } from '../../../../base/namespace.ts';
 import { LocationHistory, type MountLocation, sameLocation } from '../../../../model/mounts/location.ts';

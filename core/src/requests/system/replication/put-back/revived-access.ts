@@ -295,7 +295,10 @@ export function policyOf(source: LostRestriction['source']) {
   return { name: key.slice(POLICY_PREFIX.length), lost: value && parseJsonEntry<PolicyEntry>(value) };
 }
 
-/** Where one version of the policy that `source` writes may allow more than the other, from the root namespace. */
+/**
+ * Returns the path ranges in which one version of the policy that `source` writes may allow more than the other, from the root
+ * namespace.
+ */
 export async function excessOf(
   tx: ReadTx,
   source: LostRestriction['source'],

@@ -90,7 +90,7 @@ const FIRST_BYTES_MAX = 16 * 1024;
 
 const SYSTEM: KeyOwner = { mount: SYSTEM_MOUNT, backend: undefined, prefix: '' };
 
-/** Where `key` of `owner` is stored. */
+/** Returns the storage key for `key` of `owner`. */
 export function keyOfOwner(owner: KeyOwner | undefined, key: string): string {
   return storedKey(owner?.mount.namespace, (owner?.prefix ?? '') + key);
 }
@@ -155,7 +155,10 @@ export async function putBackContextOf(
   };
 }
 
-/** What the rules of an owner see. A backend with local paths has one view, whichever prefix the lost write had. */
+/**
+ * Returns the storage view that an owner's rules use. A backend with local paths has one view, whichever prefix the lost write
+ * had.
+ */
 export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: KeyOwner): Promise<Tx> {
   return backend?.keys.localPaths === undefined
     ? viewOf(tx, prefix)
