@@ -99,12 +99,14 @@ const STRANDED = 'Revocations that a failover or a restore has stranded count to
 const STRANDED_UNKNOWN =
   'A failover or a restore may have stranded revocations that are unknown here. Once the former primary has rejoined, run "holdfast operator dr revived -revoke".';
 
-const nothing = (): WritesSinceSnapshot => ({
-  isKnown: true,
-  writes: new Map(),
-  elsewhere: new Map(),
-  notes: [],
-});
+function noWrites(): WritesSinceSnapshot {
+  return {
+    isKnown: true,
+    writes: new Map(),
+    elsewhere: new Map(),
+    notes: [],
+  };
+}
 
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
 /** Memory limit of one recovery, and the overhead that is counted for each write. */
@@ -183,14 +185,14 @@ export class LaterWrites {
    * many, or 503 while a backup or a stranded set cannot be read.
    */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<WritesSinceSnapshot> {
-    if (mount === undefined) return nothing();
+    if (mount === undefined) return noWrites();
     const followed = this.#followed.get(followedAs(mount));
     assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
       !followed.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
     const isKnown = (await this.#readWal()) && !this.#forked?.has(followed);
     if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
-    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : nothing();
+    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : noWrites();
     const elsewhere = new Map(ofCopies);
     for (const [key, lost] of followed.stranded) elsewhere.set(key, [...(ofCopies.get(key) ?? []), ...lost]);
     const notes = [
