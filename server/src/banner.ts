@@ -1,4 +1,4 @@
-/** What the server prints when it starts. */
+/** The banner that the server prints at startup. */
 
 /** Width up to which names are padded (Vault's). */
 const NAME_WIDTH = 24;

@@ -25,7 +25,7 @@ import { descriptorLimit, shareDescriptors } from './process/descriptors.ts';
 import { VAULT_API_LEVEL } from './release.ts';
 import { STORE_FOLDERS } from './storage/embedded.ts';
 
-/** What an audit device must never write into or append to. */
+/** Returns the server's own paths, which an audit device must never write into or append to. */
 function ownPaths(config: ServerConfig): readonly string[] {
   const { storage, listeners, log, pidFile, sources } = config;
   return [

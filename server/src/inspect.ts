@@ -1,4 +1,4 @@
-/** For the `pki` commands and the import: certificates, CRLs and policies, read as the server reads them. */
+/** Parses certificates, CRLs and policies as the server does, for the `pki` commands and the import. */
 
 import type { PolicySemantics } from '@holdfast/api/policy-semantics';
 import { runSync } from '@holdfast/core/base/pace';
@@ -19,7 +19,7 @@ export function crlTimes(der: Uint8Array): readonly number[] {
   return wellFormed(() => sequenceOf(sequenceOf(der)[0]?.whole).filter(isTime).map(time)) ?? [];
 }
 
-/** What Holdfast refuses in a policy of another server, and where it may decide differently. */
+/** Reports what Holdfast refuses in a policy of another server, and where it may decide differently. */
 export function inspectPolicy(text: string, semantics: PolicySemantics) {
   const outline = runSync(policyOutline(text));
   return { unenforced: unenforcedKeys(outline), differences: policyDifferences(outline, semantics) };

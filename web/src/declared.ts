@@ -58,7 +58,7 @@ function isEndpoint(value: unknown): value is Endpoint {
   return typeof value === 'object' && value !== null && 'backend' in value && 'operations' in value;
 }
 
-/** What a card with settings is called. */
+/** Returns the title of an endpoint's settings card. */
 export function settingsTitle({ path }: Endpoint): string {
   return path === 'config' ? 'Configuration' : fieldLabel(path.replace(/^config\//, '').replace(/\W/g, '_'));
 }

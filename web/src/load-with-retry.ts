@@ -20,7 +20,10 @@ export async function loadWithRetry<T>(load: () => Promise<T>): Promise<T> {
   }
 }
 
-/** For `error` events. The bundler requests a stylesheet only once, so a page whose code arrives on a later try would lack it. */
+/**
+ * Handles an `error` event by requesting the failed stylesheet again. The bundler requests a stylesheet only once, so a page
+ * whose code arrives on a later try would lack it.
+ */
 export function refetchStylesheet({ target }: Event): void {
   if (!(target instanceof HTMLLinkElement) || target.rel !== 'stylesheet' || target.onerror) return;
   const refetch = () =>

@@ -1,6 +1,6 @@
 /**
- * What the Web UI adds to the types of api/src/backend-types.ts: their description, pages and endpoint declarations. Lists, forms
- * and logins derive from the declarations. A type without an entry here can still be enabled and tuned.
+ * The Web UI's additions to the types of api/src/backend-types.ts: their description, pages and endpoint declarations. Lists,
+ * forms and logins derive from the declarations. A type without an entry here can still be enabled and tuned.
  */
 import type { Endpoint } from '@holdfast/api';
 import { BACKEND_TYPES, uniqueName } from '@holdfast/api/backend-types';

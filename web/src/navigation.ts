@@ -53,7 +53,7 @@ export const REPLICATION: NavigationEntry = {
   rootOnly: true,
 };
 
-/** What the tabs of Tokens need. */
+/** The access that each tab of the Tokens page requires. */
 export const TOKEN_AREAS = {
   all: [{ path: 'auth/token/accessors/', can: 'list', sudo: true }],
   create: [{ path: 'auth/token/create', change: true }],

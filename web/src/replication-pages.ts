@@ -24,7 +24,7 @@ export type ReplicationPage = {
   readonly warmStandby?: boolean;
 };
 
-/** As in API paths, in URLs, and among the fields of `Cluster`. */
+/** The replication types, as spelled in API paths, in URLs, and among the fields of `Cluster`. */
 export const REPLICATION_TYPES = ['dr', 'performance'] as const;
 
 export const TYPE_TITLES = { dr: 'Disaster Recovery', performance: 'Performance' } as const;

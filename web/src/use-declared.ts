@@ -4,7 +4,7 @@ import { type Declared, declaredBy } from './declared.ts';
 import { loadWithRetry } from './load-with-retry.ts';
 import { mountType } from './mount-types.ts';
 
-/** Of a type that this interface does not know. */
+/** The empty declarations of a type that the Web UI does not know. */
 const NOTHING: Declared = declaredBy({});
 
 /** @param type undefined while it is not known. */

@@ -3,7 +3,7 @@ import { useParams } from 'wouter';
 import { fromUrl } from './route-paths.ts';
 
 export type RouteParams = {
-  /** With its slash at the end; without `auth/` for auth methods. */
+  /** The mount path, with a trailing slash, and without `auth/` for auth methods. */
   readonly mount: string;
   /** What `*` in the route matched, without slashes around it. */
   readonly path: string;

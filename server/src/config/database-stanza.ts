@@ -17,7 +17,7 @@ export type PostgresqlConfig = {
   readonly connectRetriesMax: number;
 };
 
-/** What the stanza says; the address may still come from the environment. */
+/** The parsed PostgreSQL stanza; the address may still come from the environment. */
 export type DatabaseStanza = Omit<PostgresqlConfig, 'address'> & {
   readonly connectionUrl: Positioned<string> | undefined;
 };

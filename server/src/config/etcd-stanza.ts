@@ -32,7 +32,7 @@ export type EtcdConfig = EtcdAccess & {
   readonly quotaBytes: number | undefined;
 };
 
-/** What the stanza says. The environment overrides it, as in Vault. */
+/** The parsed etcd stanza. The environment overrides it, as in Vault. */
 export type EtcdStanza = Pick<EtcdConfig, 'haEnabled' | 'maintenance' | 'quotaBytes'> & {
   readonly access: AccessStanza;
 };

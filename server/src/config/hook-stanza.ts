@@ -11,7 +11,7 @@ export type HttpHookConfig = {
   readonly type: 'http';
   readonly url: string;
   readonly secret: { readonly text: string } | { readonly file: string };
-  /** In lower case. */
+  /** HTTP headers, with lowercase names. */
   readonly headers: Texts;
   readonly tls: { readonly [name in 'caFile' | 'certFile' | 'keyFile' | 'serverName']: string | undefined };
 };

@@ -33,7 +33,7 @@ export type ForwardedForConfig = {
   readonly hopSkips: number;
   readonly rejectNotPresent: boolean;
   readonly rejectNotAuthorized: boolean;
-  /** Where these proxies write the certificate of their client; in lower case. */
+  /** The lowercase name of the header in which these proxies pass their client's certificate. */
   readonly certificateHeader: string | undefined;
   /** That header is read only as Envoy's list. Otherwise its format is detected. */
   readonly isEnvoy: boolean;
@@ -79,7 +79,7 @@ export type ListenerConfig = {
   readonly endpoint: Endpoint;
   /** `host:port` or the socket's path, for display. */
   readonly address: string;
-  /** Where the cluster port of this listener is, `host:port`; '' for unix sockets. */
+  /** The address of this listener's cluster port, `host:port`; '' for unix sockets. */
   readonly clusterAddress: string;
   readonly tls: TlsConfig | undefined;
   /** 0 is no limit. */
@@ -89,7 +89,7 @@ export type ListenerConfig = {
   /** Absent when the stanza sets none. */
   readonly requestLimits?: RequestLimits | undefined;
   readonly headerTimeoutMs: number;
-  /** For the whole request, head and body, ms. */
+  /** Timeout for reading the whole request, head and body, ms. */
   readonly readTimeoutMs: number;
   /** 0 is no limit. */
   readonly writeTimeoutMs: number;

@@ -30,7 +30,10 @@ export type RegistrationStanza = { readonly place: SourcePosition } & (PodStanza
 const NAME = 'service_registration';
 const TYPES = ['kubernetes', 'consul'];
 
-/** After any mistake nothing is registered: with a misspelled "scheme", the token would be sent in the clear. */
+/**
+ * Parses the service registration stanza. After any error nothing is registered: with a misspelled "scheme", the token would be
+ * sent in the clear.
+ */
 export function readRegistration(file: BlockReader): RegistrationStanza | undefined {
   const { findings } = file;
   const before = findings.unobeyed.length;

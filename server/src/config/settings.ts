@@ -1,4 +1,4 @@
-/** What one configuration file sets, and how several files merge (Vault's rules). */
+/** The settings of one configuration file, and how several files merge (Vault's rules). */
 
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';

@@ -28,7 +28,7 @@ export type StorageConfig =
   | PostgresqlConfig
   | EtcdConfig;
 
-/** What the stanza says; `path` may still come from the environment. */
+/** The parsed storage stanza; `path` may still come from the environment. */
 export type StorageStanza = {
   readonly place: SourcePosition;
   readonly type: MemoryType | 'file' | 'raft' | 'postgresql' | 'etcd';

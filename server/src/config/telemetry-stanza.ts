@@ -3,7 +3,7 @@ import type { MetricsFilter } from '../process/metrics.ts';
 import { type HostPort, parseHostPort } from './address.ts';
 import type { BlockReader } from './block-reader.ts';
 
-/** Where metrics are pushed to. */
+/** A collector to which metrics are pushed. */
 export type CollectorConfig =
   | { readonly protocol: 'statsd' | 'statsite'; readonly address: HostPort }
   | {

@@ -6,7 +6,7 @@
 import type { KeyObject } from 'node:crypto';
 import type { NodeLibrary } from './node-library.ts';
 
-/** As `openssl pkeyutl -pkeyopt` takes them, in order. */
+/** Key options, in order, as `openssl pkeyutl -pkeyopt` takes them. */
 export type KeyOptions = Readonly<Record<string, string>>;
 
 export type DigestSignatures = {

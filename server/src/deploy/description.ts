@@ -1,4 +1,4 @@
-/** What a deployment's description says, with its defaults. `read-description.ts` has checked every name and path in it. */
+/** The parsed description of a deployment, with defaults applied. `read-description.ts` has checked every name and path in it. */
 
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';

@@ -1,4 +1,4 @@
-/** Where the files of a deployment are, relative to its directory. Everything outside `secrets/` may be kept in git. */
+/** The paths of a deployment's files, relative to its directory. Everything outside `secrets/` may be kept in git. */
 import { dirname } from 'node:path';
 
 export const SECRET_FILE_MODE = 0o600;

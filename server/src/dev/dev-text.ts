@@ -1,4 +1,4 @@
-/** What dev mode prints. Scripts look for the lines `Unseal Key: ` and `Root Token: `. */
+/** The startup text of dev mode. Scripts look for the lines `Unseal Key: ` and `Root Token: `. */
 import type { DevSecrets } from './dev-start.ts';
 
 /** `caFile` is given with `-dev-tls`. */

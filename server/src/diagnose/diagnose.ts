@@ -34,7 +34,7 @@ export type DiagnoseOptions = {
   began(name: string): void;
 };
 
-/** Without a configuration that parses, nothing else is checked. */
+/** The result of a diagnose run. If the configuration does not parse, nothing else is checked. */
 export type Diagnosis = { readonly result: CheckResult; readonly isComplete: boolean };
 
 const SHORT_NAMES: ReadonlyMap<string, string> = new Map([

@@ -1,4 +1,4 @@
-/** What is kept of a response body or of a program's output. */
+/** The most bytes kept of a response body or of a program's output. */
 export const OUTPUT_BYTES_MAX = 4096;
 
 /** Decodes output, without terminal control characters. */

@@ -1,6 +1,6 @@
 /** A limit for the whole process, such as that of requests in flight. Each thread counts its own share in shared memory. */
 
-/** What threads pass to each other. */
+/** The form of a budget that is passed between threads. */
 export type SharedBudget = { readonly max: number; readonly shares: Int32Array };
 
 export function sharedBudget(max: number, threads = 1): SharedBudget {

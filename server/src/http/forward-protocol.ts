@@ -71,7 +71,7 @@ export type Ingress = {
 
 export type Certificates = Pick<Ingress, 'certificates' | 'appended'>;
 
-/** What the origin header says about a forwarded request. */
+/** The contents of a forwarded request's origin header. */
 export type Origin = { readonly method: string; readonly ingress: Ingress; readonly rules: ListenerRules };
 
 type OriginJson = {

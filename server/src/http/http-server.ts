@@ -27,7 +27,7 @@ import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
 import { refusalResult } from './write-response.ts';
 
-/** Only the main thread reads files, so all threads serve the same certificate. */
+/** The settings of an HTTP server. Only the main thread reads files, so all threads serve the same certificate. */
 export type HttpSettings = {
   /** When the certificate expires, ms since 1970. */
   readonly certificateEnd?: number | undefined;

@@ -38,7 +38,7 @@ const CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':');
 
-/** What is wrong with a file of a listener. The message begins with the position at which the file is named, if known. */
+/** An error in one of a listener's TLS files. The message begins with the position at which the file is named, if known. */
 export class TlsFileError extends Error {
   override readonly name = 'TlsFileError';
   readonly place: SourcePosition | undefined;

@@ -27,7 +27,7 @@ export type Target = TcpTarget | { readonly path: string; readonly host?: string
 
 export type DialLimits = {
   readonly signal?: Signal | undefined;
-  /** For the lookup, the connection and the handshake together. */
+  /** Timeout for the lookup, the connection and the handshake together. */
   readonly msMax?: number | undefined;
   /** The connection does not keep the process alive. */
   readonly isBackground?: boolean;
@@ -114,7 +114,10 @@ export function withName(host: string, options: TlsOptions): TlsOptions {
   };
 }
 
-/** For a pool that needs its socket before it is connected. With several addresses, a connection that is closed at once finds one. */
+/**
+ * Returns a DNS lookup function for a pool that needs its socket before it is connected. With several addresses, a connection
+ * that is closed at once finds one.
+ */
 export function racingLookup(port: number, limits: DialLimits): LookupFunction {
   const find = async (host: string): Promise<string> => {
     const addresses = await systemAddresses(host);

@@ -18,7 +18,7 @@ import type { Trust } from './trust.ts';
 export type Exchange = {
   readonly method: string;
   readonly url: URL;
-  /** In lower case. */
+  /** HTTP headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Bytes | undefined;
   /** Without it, the CAs of this machine are trusted. */

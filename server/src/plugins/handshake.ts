@@ -5,7 +5,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 
 export type PluginKind = 'backend' | 'database';
 
-/** Without a certificate, the plugin has not used AutoMTLS. */
+/** A plugin's parsed handshake. Without a certificate, the plugin has not used AutoMTLS. */
 export type Handshake = { readonly socket: string; readonly certificate: string | undefined };
 
 /** The cookies are public. Backend versions differ only in TLS and multiplexing; databases before 5 have another service. */

@@ -22,7 +22,7 @@ export type Identity = { readonly certificate: X509Certificate; readonly key: Ke
 /** PEM. `peer` is the only certificate that is trusted. */
 export type MutualTls = { readonly certificate: Buffer; readonly key: Buffer; readonly peer: Buffer };
 
-/** It is valid at any time, because its key ends with the process. */
+/** Generates a TLS identity for plugin connections. It is valid at any time, because its key ends with the process. */
 export function createIdentity(): Identity {
   const { privateKey: key, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const algorithm = sequence(writeObjectId(ECDSA_WITH_SHA256));

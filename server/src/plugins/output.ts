@@ -1,4 +1,4 @@
-/** What a plugin prints, as lines of the server's log. Each limit but the first counts for one process and one second. */
+/** Turns a plugin's output into lines of the server's log. Each limit but the first counts for one process and one second. */
 import type { Readable } from 'node:stream';
 import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
 import { tryParseJson } from '@holdfast/core/base/json';

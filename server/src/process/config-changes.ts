@@ -10,7 +10,7 @@ import { readCredentials } from '../hooks/webhook.ts';
 import type { Listener } from '../http/listener.ts';
 import { loadTls } from '../http/tls.ts';
 
-/** What each step of a reload applies. */
+/** The settings that each step of a reload applies. */
 export const RELOADED = {
   hooks: ['hook', 'public_addr'],
   switches: ['log_level', 'enable_unauthenticated_access'],

@@ -29,7 +29,7 @@ export const HARDENING_FLAGS: readonly string[] = [
   '--disallow-code-generation-from-strings',
 ];
 
-/** What is unsafe about how this process was started, one sentence each; for the log. */
+/** Returns log warnings about unsafe ways in which this process was started, one sentence each. */
 export function startWarnings(
   environment: Readonly<Record<string, string | undefined>>,
   execArguments: readonly string[],

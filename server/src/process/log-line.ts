@@ -15,7 +15,7 @@ export type LogEntry = {
   readonly fields: LogFields;
 };
 
-/** From the least to the most severe. */
+/** The log levels, from least to most severe. */
 export const LOG_LEVELS: readonly LogLevel[] = ['trace', 'debug', 'info', 'warn', 'error'];
 
 const TAG: Readonly<Record<LogLevel, string>> = {

@@ -4,7 +4,7 @@ import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
 import type { Loggers } from '@holdfast/core/requests/kernel/core';
 import { formatLogLine, LOG_LEVELS, type LogFields, type LogFormat } from './log-line.ts';
 
-/** Where finished lines go. */
+/** A destination for formatted log lines. */
 export type LogSink = {
   /** Never throws: logging must not stop the server. */
   write(line: string): void;

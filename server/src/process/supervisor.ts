@@ -27,7 +27,7 @@ const START_USEC_MORE = 60_000_000;
 /** The most messages that wait while systemd's queue is full. It reads them within milliseconds. */
 const MESSAGES_WAITING_MAX = 64;
 
-/** Without a service manager (no `NOTIFY_SOCKET`) nothing is sent. */
+/** Opens the notification channel to the service manager. Without a service manager (no `NOTIFY_SOCKET`) nothing is sent. */
 export async function openSupervisor(
   environment: Readonly<Record<string, string | undefined>>,
   pid: number,

@@ -1,4 +1,4 @@
-/** What an isolated copy of a node may not reach: whatever its data shares with the original cluster. */
+/** Defines what an isolated copy of a node must not reach: whatever its data shares with the original cluster. */
 
 import { isolationOf } from '@holdfast/core/backup/isolation';
 import type { Env } from '@holdfast/core/base/env';

@@ -1,7 +1,10 @@
 /** A service registry to which this node's state is published: the labels of its pod, or Consul. */
 import type { Signal } from '@holdfast/core/base/env';
 
-/** As in sys/health. The active node of a DR secondary is active, as in Vault: it leads its own cluster. */
+/**
+ * The node state to register, as in sys/health. The active node of a DR secondary is active, as in Vault: it leads its own
+ * cluster.
+ */
 export type ServiceState = {
   readonly initialized: boolean;
   readonly sealed: boolean;
@@ -9,7 +12,7 @@ export type ServiceState = {
   readonly performanceStandby: boolean;
 };
 
-/** Before the storage is open, and after the server has stopped. */
+/** The state before the storage is open, and after the server has stopped. */
 export const NOT_SERVING: ServiceState = {
   initialized: false,
   sealed: true,

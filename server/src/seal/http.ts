@@ -46,7 +46,7 @@ export function toBase64(bytes: Bytes, alphabet: 'base64' | 'base64url' = 'base6
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(alphabet);
 }
 
-/** What a status means when the service gives no more specific code. */
+/** Maps an HTTP status to an error kind, for when the service gives no more specific code. */
 export function kindOfStatus(status: number): SealErrorKind {
   if (status === 401 || status === 403) return 'denied';
   return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';

@@ -1,4 +1,4 @@
-/** What each type of seal implements. `Seals` adds the name and the loading. */
+/** The interface that each type of seal implements. `Seals` adds the name and the loading. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import {
   type ForeignCiphertext,

@@ -22,7 +22,7 @@ export const SNAPSHOT_ID = {
   raft: 'bolt-snapshot',
 } as const;
 
-/** What `meta.json` says. */
+/** The contents of `meta.json`. */
 export type SnapshotMeta = {
   readonly ID: string;
   readonly Size: number;

@@ -39,7 +39,7 @@ export function tarHeader(name: string, size: number, seconds: number): Uint8Arr
   return head;
 }
 
-/** What fills up the last block of a member. */
+/** Returns the padding that fills the last block of a tar member. */
 export function tarPadding(size: number): Uint8Array {
   return new Uint8Array((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
 }

@@ -1,4 +1,4 @@
-/** What the engines in PostgreSQL and etcd share: their limits and timeouts, the checks of each call, and one commit at a time. */
+/** Code shared by the PostgreSQL and etcd engines: their limits and timeouts, the checks of each call, and one commit at a time. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';

@@ -1,5 +1,5 @@
 /**
- * What all types of witness share: a deadline for each call, and connection management.
+ * Code shared by all types of witness: a deadline for each call, and connection management.
  *
  * A call has a session to itself, and only a session that has just responded is used again. So no call waits behind another one,
  * and a connection that has gone silent costs one call. Nothing is retried: a swap that was applied would conflict with itself.

@@ -39,7 +39,7 @@ export function jsonText(value: unknown): string {
   return serialize(value, '\n');
 }
 
-/** Without whitespace, for a request. */
+/** Serializes a request body as JSON without whitespace. */
 export function jsonBody(value: unknown): string {
   return serialize(value, '');
 }

@@ -1,6 +1,6 @@
 /**
- * What a failed request means, what to do, and where the manual says more. Pure.
- * The text only refines a status, because a refusal may quote a user's input or the error of another server.
+ * Explains a failed request: what it means, what to do, and where the manual says more. Pure. The text only refines a status,
+ * because a refusal may quote a user's input or the error of another server.
  */
 import type { RunbookSection } from '@holdfast/api/manual';
 import { deniedText } from './denied.ts';

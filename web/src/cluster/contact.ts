@@ -1,4 +1,4 @@
-/** What this secondary knows about its primary: alive, unreachable, or no longer the primary. Pure. */
+/** The primary's state as seen from this secondary: alive, unreachable, or no longer the primary. Pure. */
 import type { DrStatus } from './facts.ts';
 
 /** A primary sends a heartbeat every second. A connection may stay open for a while after its peer has died. */

@@ -97,12 +97,12 @@ export const CLUSTER_STATE_LABELS: Readonly<Record<ObservedCluster['state'], Sta
   left: { text: 'Not in the set', tone: 'neutral' },
 };
 
-/** What key holders call their shares on this cluster. */
+/** Returns the display name of this cluster's key shares. */
 export function keyName(seal: Pick<Seal, 'auto'> | undefined): string {
   return seal?.auto === undefined ? 'unseal key' : 'recovery key';
 }
 
-/** What a quorum of recovery keys can do. */
+/** Describes what a quorum of recovery keys can do. */
 export function keysPower(strict: boolean): string {
   return strict
     ? 'The recovery keys cannot decrypt the data: if the service key is lost, so are the data and all backups.'

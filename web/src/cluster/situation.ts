@@ -21,7 +21,7 @@ export type Serving = {
   readonly isSilent: boolean;
 };
 
-/** What promoting this secondary now would do. */
+/** The predicted outcome of promoting this secondary now. */
 export type IfPromoted = {
   readonly possible: 'yes' | 'force' | 'no';
   readonly reason: string;

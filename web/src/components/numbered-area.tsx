@@ -38,7 +38,7 @@ export function NumberedArea({
   );
 }
 
-/** It selects nothing, so that a stray key cannot replace a masked line. */
+/** Moves the caret to `line`. It selects nothing, so that a stray key cannot replace a masked line. */
 export function goToLine(area: HTMLTextAreaElement | null, line: number): void {
   if (area === null) return;
   const start = area.value.split('\n', line - 1).reduce((sum, text) => sum + text.length + 1, 0);

@@ -157,7 +157,7 @@ export function Notice({
   );
 }
 
-/** What happened and what to do, then the server's own words; nothing when there is no error. */
+/** Shows what happened and what to do, then the server's message. Renders nothing when there is no error. */
 export function ErrorNotice({
   error,
   title,

@@ -1,6 +1,6 @@
-/** Where times fall on the axis of a chart, in percent of its width. Pure. */
+/** Maps times to positions on the axis of a chart, in percent of its width. Pure. */
 
-/** In ms since 1970. */
+/** A time range, in ms since 1970. */
 export type TimeRange = { readonly from: number; readonly to: number };
 /** `top` is in the unit that `title` names. */
 export type Axis = { readonly title: string; readonly top: number };

@@ -23,7 +23,7 @@ export type Reference = {
   readonly isGuessed?: true;
 };
 
-/** Where a form is sent. */
+/** The endpoint and mount to which a form is submitted. */
 export type Origin = { readonly endpoint: Endpoint; readonly mount?: string | undefined };
 
 const policies = () => import('@holdfast/api/endpoints/sys-policies');

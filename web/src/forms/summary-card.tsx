@@ -13,7 +13,7 @@ import { type SummaryProps, SummaryRows } from './summary-rows.tsx';
 
 type Saved = { readonly warnings: readonly string[] };
 
-/** What the card gives its form. */
+/** The props that the card passes to its form. */
 export type Editing = {
   readonly submit: string;
   readonly why: string | undefined;

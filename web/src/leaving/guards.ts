@@ -25,7 +25,7 @@ export const leavingStore: Store<Leaving | undefined> = createStore<Leaving | un
 /** True from the first moment at which there was something to lose: until then nobody needs the dialog. */
 export const guardedStore: Store<boolean> = createStore(false);
 
-/** Also while something is being sent. */
+/** Reports whether there are unsaved changes, including ones that are being sent. */
 export function isUnsaved(): boolean {
   return losses.size > 0;
 }

@@ -81,17 +81,17 @@ function show(): void {
   else afterSending(follow);
 }
 
-/** For the router's `hook`. */
+/** Returns the current path and the navigate function. Used as the router's `hook`. */
 export function usePath(): [string, typeof navigate] {
   return [useStore(routeStore).path, navigate];
 }
 
-/** For the router's `searchHook`. */
+/** Returns the current query string. Used as the router's `searchHook`. */
 export function useQuery(): string {
   return useStore(routeStore).search;
 }
 
-/** For the router's `hrefs`: a link that is copied or opened in a new tab keeps the namespace. */
+/** Builds link targets for the router's `hrefs`, so that a link that is copied or opened in a new tab keeps the namespace. */
 export function hrefOf(to: string): string {
   return addressOf(to, namespaceStore.get());
 }

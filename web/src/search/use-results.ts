@@ -1,4 +1,4 @@
-/** What the search offers for a text: pages, mounts and policies at once, and secrets as the server finds them. */
+/** Search results for a query: pages, mounts and policies immediately, and secrets as the server finds them. */
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysPoliciesAcl } from '@holdfast/api/endpoints/sys-policies';
 import { Database, FileKey, FileText, LogIn, type LucideIcon, Search } from 'lucide-react';

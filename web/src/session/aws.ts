@@ -23,7 +23,7 @@ const DIGESTS: Digests = {
   base64: (ascii) => btoa(ascii),
 };
 
-/** From the fields of the login form to those of the API. */
+/** Signs an AWS login, turning the fields of the login form into those of the API. */
 export async function signAwsLogin(typed: Values): Promise<readonly [Endpoint, Values]> {
   if (crypto.subtle === undefined) throw new Error('Browsers sign only on pages that are served over HTTPS.');
   const login = {

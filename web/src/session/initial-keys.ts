@@ -45,7 +45,7 @@ export function keyTitle({ recovery }: InitialKeys): string {
   return recovery === undefined ? 'Unseal Key' : 'Recovery Key';
 }
 
-/** What recovery keys are for, and what they can do. */
+/** Explains what recovery keys are for, and what they can do. */
 export function recoveryText(keys: InitialKeys, strict: boolean): string {
   return `${neededText(keys)} to generate a root token or a DR operation token, to rekey and to migrate the seal. ${keysPower(strict)}`;
 }

@@ -2,9 +2,9 @@
 const STORAGE_KEY = 'holdfast-login';
 
 export type LastLogin = {
-  /** Of the auth method. */
+  /** The type of the auth method. */
   readonly type: string;
-  /** With `auth/` and its slash. */
+  /** The mount path, with `auth/` and a trailing slash. */
   readonly mount: string;
 };
 

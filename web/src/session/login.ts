@@ -52,7 +52,7 @@ export function outcomeOf({ auth, status }: ApiResponse): LoginOutcome {
   return token;
 }
 
-/** After a reload: the token that the user asked to keep, when it is still valid. */
+/** Resumes the session after a reload with the token that the user asked to keep, if it is still valid. */
 export async function resumeSession(): Promise<void> {
   const token = storedToken();
   if (token === undefined) return;

@@ -12,7 +12,7 @@ export const homeStore: Store<string> = createStore('');
 /** The listener's `chroot_namespace`. The page names namespaces from the real root, as the server's responses do. */
 export const chrootStore: Store<string> = createStore('');
 
-/** From a response that has the field on such a listener. */
+/** Records the listener's chroot namespace from a response that reports it. */
 export function learnChroot(data: Readonly<Record<string, unknown>>): void {
   chrootStore.set(parseNamespace(String(data['chroot_namespace'] ?? '')));
 }
@@ -52,7 +52,7 @@ export function childOf(parent: string, path: string): string {
   return parseNamespace(`${parent}/${path}`);
 }
 
-/** From the parent to the root. */
+/** Returns a namespace's ancestors, from the parent to the root. */
 export function ancestorsOf(namespace: string): readonly string[] {
   const names = namespace === '' ? [] : namespace.split('/');
   return names.map((_, at) => names.slice(0, at).join('/')).reverse();

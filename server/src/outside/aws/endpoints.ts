@@ -1,4 +1,4 @@
-/** Where AWS serves a service for a region. */
+/** Resolves the endpoint of an AWS service in a region. */
 
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { type AwsCall, AwsFailure, isAwsEndpoint, isAwsRegion } from '@holdfast/core/base/aws';

@@ -1,4 +1,4 @@
-/** What all database drivers share: the login, connecting to a host, and the certificates. */
+/** Code shared by all database drivers: the login, connecting to a host, and the certificates. */
 import type { Socket } from 'node:net';
 import { certificatesPem } from '@holdfast/api/pem';
 import { DatabaseFailure, type DatabaseTarget, failedAs, type Query } from '@holdfast/core/base/databases';

@@ -1,4 +1,4 @@
-/** What the messages of all services share, and the limits on what a plugin sends. */
+/** The values that the messages of all services share, and the limits on what a plugin sends. */
 import { type Decoded, decode, type Schema } from '@holdfast/api/protobuf';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';

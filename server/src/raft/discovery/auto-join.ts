@@ -54,8 +54,8 @@ export function parseAutoJoin(text: string): AutoJoin {
 }
 
 /**
- * For a query in a join request, which needs no token. It must not read the server's files, or send the server's credentials
- * to a host of its choice. Throws AutoJoinError.
+ * Validates the auto-join query of a join request, which needs no token. The query must not read the server's files, or send the
+ * server's credentials to a host of its choice. Throws AutoJoinError.
  */
 export function checkRequestedAutoJoin(text: string): void {
   const setting = privilegedSetting(parseAutoJoin(text));

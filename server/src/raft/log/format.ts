@@ -11,7 +11,7 @@ import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
 import { INITIAL_WRITER_ROW, type LogBounds, type WriterRow } from '../../storage/writer-row.ts';
 import { deleteCommits, WRITER_KEY } from './keys.ts';
 
-/** What a cluster stores in etcd. Version 0.2.0 stores rows. */
+/** The format of a cluster's data in etcd. Version 0.2.0 stores rows. */
 export type ClusterFormat = 'none' | 'rows' | 'log';
 
 export async function formatOf(client: EtcdClient, waiting?: Partial<WaitOptions>): Promise<ClusterFormat> {

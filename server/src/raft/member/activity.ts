@@ -2,7 +2,7 @@
 import type { Clock } from '@holdfast/core/base/env';
 import type { Report } from './status.ts';
 
-/** In a cluster that is 'writing', only the positions in the log change. */
+/** The activity level of a cluster. In a cluster that is 'writing', only the positions in the log change. */
 export type Activity = 'changing' | 'writing' | 'idle';
 
 /** Longer than the wait before etcd's leadership follows the active node, ms. */

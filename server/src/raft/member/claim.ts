@@ -4,7 +4,7 @@
  */
 import type { Move } from './location.ts';
 
-/** What a process states about itself in a status exchange. */
+/** A process's description of itself in a status exchange. */
 export type Claim = {
   /** Its `cluster_addr`. */
   readonly address: string;
@@ -17,7 +17,7 @@ export type Claim = {
   readonly inTransit?: boolean;
 };
 
-/** What this node last observed of another node. */
+/** This node's last observation of another node. */
 export type NodeObservation = {
   readonly address: string;
   /** The Raft index that it had applied. */

@@ -182,7 +182,7 @@ export async function syncFolder(folder: string): Promise<void> {
   await directory.sync();
 }
 
-/** Only a file that is certainly absent counts as absent. */
+/** Reports whether `path` exists. Only a file that is certainly absent counts as absent. */
 export async function exists(path: string): Promise<boolean> {
   try {
     await stat(path);

@@ -1,4 +1,4 @@
-/** What etcd writes to stderr, as lines of our log. The member reports elections and lost peers itself, by node ID. */
+/** Turns etcd's stderr into lines of the server's log. The member reports elections and lost peers itself, by node ID. */
 import { isObject } from '@holdfast/api/values';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { SpaceLevel } from './disk-space.ts';

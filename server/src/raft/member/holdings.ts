@@ -21,7 +21,10 @@ import { startOnCopy } from './offline.ts';
 import type { MemberOptions } from './options.ts';
 import type { PeerEntry } from './peers-file.ts';
 
-/** What this node's store holds, without the log. Undefined unless this node knows that the members keep the data in their stores. */
+/**
+ * Returns what this node's store holds, without the log. Undefined unless this node knows that the members keep the data in their
+ * stores.
+ */
 export async function storeHoldings({ env, embedded }: MemberOptions): Promise<Holdings | undefined> {
   if (embedded === undefined || !(await isMemberStore(embedded))) return undefined;
   return { store: await summarizeStore(embedded, (message) => env.crypto.sha256(message)) };

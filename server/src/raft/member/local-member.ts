@@ -26,7 +26,7 @@ const STABLE_MS = 30_000;
 const DAMAGE_EXITS = 3;
 const STATUS_MS_MAX = 500;
 
-/** What this node has to do about its etcd member. */
+/** The action that this node has to take for its etcd member. */
 export type MemberAction =
   /** It has no member: it waits for the learner slot, or was removed. */
   | 'idle'

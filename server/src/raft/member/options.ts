@@ -1,4 +1,4 @@
-/** What a node needs to take part in a Raft cluster, and what it gets. */
+/** The options with which a node takes part in a Raft cluster, and the interface that it gets. */
 import type { Env } from '@holdfast/core/base/env';
 import type { QuorumLeaser } from '@holdfast/core/cluster/lease/quorum/leaser';
 import type { Peers } from '@holdfast/core/cluster/replica/peers';

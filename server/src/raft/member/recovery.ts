@@ -46,7 +46,7 @@ import { commitLog, type LogEnd, logEnd } from './wal.ts';
 const POLL_MS = 100;
 const REMINDER_MS = 10_000;
 
-/** What the operator asked for, and what this node has. */
+/** The inputs of a recovery: the operator's peer list, and this node's data. */
 export type RecoveryRequest = {
   readonly listed: readonly PeerEntry[];
   readonly end: LogEnd;

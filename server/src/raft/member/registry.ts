@@ -85,7 +85,7 @@ export function votersKey({ generation, nodes }: Registry): string {
   return [generation, ...names.sort()].join(' ');
 }
 
-/** What a removed node gets instead of the registry: it learns of its removal, and nothing else. */
+/** Returns the notice that a removed node gets instead of the registry: it learns of its removal, and nothing else. */
 export function removalNotice(registry: Registry, pin: string): Registry {
   return { ...registry, nodes: [], removed: [pin] };
 }

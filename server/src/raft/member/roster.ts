@@ -1,4 +1,4 @@
-/** What this node knows of the cluster: the newest registry that it has seen, in memory and on disk. */
+/** This node's view of the cluster: the newest registry that it has seen, in memory and on disk. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Mutex } from '@holdfast/core/base/mutex';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { dial } from '../../outside/dial.ts';
 import { privateSocketFolder } from '../../process/socket-folder.ts';
 
-/** Where the local etcd listens. */
+/** The sockets on which the local etcd listens. */
 export const SOCKETS = { peer: 'peer:0', client: 'client:0' } as const;
 
 const PREFIX = 'run-';

@@ -53,7 +53,7 @@ export type StatusResponse = Message & {
   readonly objection?: { readonly kind: Objection; readonly hasLeader: boolean };
 };
 
-/** From `operator diagnose`, which has a node's key and is not that node. Version 0.3.0 closes the connection. */
+/** A status request from `operator diagnose`, which has a node's key and is not that node. Version 0.3.0 closes the connection. */
 export type Inspection = { readonly inspect: true };
 
 export type Inspected =

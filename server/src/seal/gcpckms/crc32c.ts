@@ -3,7 +3,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 
 const REVERSED_POLYNOMIAL = 0x82f63b78;
 
-/** Without a table or a branch, because the input may be a key. */
+/** Computes CRC-32C without a table or a branch, because the input may be a key. */
 export function crc32c(bytes: Bytes): number {
   let crc = ~0;
   for (const byte of bytes) {

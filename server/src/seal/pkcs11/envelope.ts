@@ -1,4 +1,4 @@
-/** What a pkcs11 seal stores, as JSON: the ciphertext with all that its decryption needs. */
+/** The envelope that a pkcs11 seal stores, as JSON: the ciphertext with all that its decryption needs. */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf, textAt } from '@holdfast/core/base/parsed';
 import { type ForeignCiphertext, SealError } from '@holdfast/core/storage/seal/key-wrapper';

@@ -1,4 +1,4 @@
-/** Where the engine and the leaser keep their keys in etcd. docs/formats/etcd.md describes them. */
+/** The etcd keys of the engine and the leaser. docs/formats/etcd.md describes them. */
 import { createHash } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';

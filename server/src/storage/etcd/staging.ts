@@ -11,7 +11,7 @@ import type { CallOptions } from './call.ts';
 import type { EtcdClient } from './client.ts';
 import type { Layout } from './layout.ts';
 
-/** What one transaction may hold: etcd's `--max-request-bytes` and `--max-txn-ops`. */
+/** The size limits of one transaction: etcd's `--max-request-bytes` and `--max-txn-ops`. */
 export type RequestLimits = { readonly bytesMax: number; readonly operationsMax: number };
 
 export const DEFAULT_LIMITS: RequestLimits = { bytesMax: 1536 * 1024, operationsMax: 128 };

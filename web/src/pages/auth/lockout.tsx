@@ -33,7 +33,7 @@ export function Lockout({
   why,
 }: {
   readonly type: string;
-  /** Of the method, without its slash. */
+  /** The auth method's path, without its trailing slash. */
   readonly path: string;
   readonly why: string | undefined;
 }) {

@@ -1,4 +1,4 @@
-/** What the fields for a point in time say about their text. They take the spellings of the CLI's `-time`. */
+/** Feedback on the text of point-in-time fields, which accept the formats of the CLI's `-time`. */
 import { utc } from '@holdfast/api/time';
 import { TIME_EXAMPLES } from '@holdfast/api/typed-time';
 import { durationText } from '../../components/time.ts';

@@ -92,7 +92,7 @@ export function vaultRoute(address: string): string | undefined {
   return namespace ? inNamespace(whole, parseNamespace(namespace)) : whole;
 }
 
-/** In a pattern, NAME is a group of one segment. */
+/** Maps `path` to a route by `rules`. In a pattern, NAME is a group of one segment. */
 export function routeBy(rules: Rules, path: string): string | undefined {
   for (const [pattern, route] of rules) {
     const found = new RegExp(`^(?:${pattern.replaceAll('NAME', '([^/]+)')})(?:/|$)`, 's').exec(path);

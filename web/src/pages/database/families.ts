@@ -1,4 +1,4 @@
-/** What differs between PostgreSQL, MySQL and Redis in the forms: fields, an example URL and proposed statements. Pure. */
+/** The differences between PostgreSQL, MySQL and Redis in the forms: fields, an example URL and proposed statements. Pure. */
 import { DATABASE_PLUGINS } from '@holdfast/api/endpoints/database';
 
 type Family = {

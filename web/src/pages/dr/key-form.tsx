@@ -13,7 +13,7 @@ export function useAttempt() {
   return { ...reading, attempt: reading.answer && parseAttempt(reading.answer.data) };
 }
 
-/** For an attempt that this browser started, or whose link it opened. */
+/** The key share form for an attempt that this browser started, or whose link it opened. */
 export function KeyForm({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
   const { key, setKey, field, busy, error, taken, submit } = useShare(attempt, again, true);
   const { progress, required, failedRounds } = attempt;

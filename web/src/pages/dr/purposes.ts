@@ -1,4 +1,4 @@
-/** What each guided operation is for, and on which cluster it runs. */
+/** The purpose of each guided operation, and the cluster on which it runs. */
 import type { Workflow } from '@holdfast/api/failover';
 import type { RunbookSection } from '@holdfast/api/manual';
 

@@ -19,7 +19,7 @@ export function Aliases({
 }: {
   readonly kind: Kind;
   readonly id: string;
-  /** Of the entity or group, as the server shows it. */
+  /** The entity or group, as the server returns it. */
   readonly data: Json;
   readonly onChange: () => void;
 }) {

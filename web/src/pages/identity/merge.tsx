@@ -18,7 +18,7 @@ export function MergeAction({
   name,
   onDone,
 }: {
-  /** Of the entity that stays. */
+  /** The ID of the entity that remains after the merge. */
   readonly id: string;
   readonly name: string;
   readonly onDone: () => void;

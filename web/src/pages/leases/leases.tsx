@@ -101,7 +101,7 @@ function RevokePrefix({ prefix, onDone }: { readonly prefix: string; readonly on
   );
 }
 
-/** For those who know an id but may not list. */
+/** Opens a lease by its ID, for users who may not list leases. */
 function OpenLease() {
   const go = useGo();
   const [id, setId] = useState('');

@@ -11,7 +11,7 @@ import { useGo } from '../../leaving/use-go.ts';
 
 export const CRUMBS = [{ to: '/mfa', label: 'Login MFA' }] as const;
 
-/** For the card of its settings. */
+/** The stored item and callbacks for its settings card. */
 export type Stored = {
   readonly data: Json;
   readonly why: string | undefined;
@@ -29,10 +29,10 @@ export function Edit({
 }: {
   readonly what: string;
   readonly endpoint: Endpoint;
-  /** Of the path. */
+  /** The path parameters. */
   readonly values: Readonly<Record<string, string>>;
   readonly nameOf: (data: Json) => string;
-  /** What follows from a deletion. */
+  /** Text that describes the consequences of a deletion. */
   readonly deletion: string;
   readonly children: (stored: Stored) => ReactNode;
 }) {

@@ -24,7 +24,7 @@ export type Kind = {
   readonly fixed?: readonly string[];
   /** The name of the one that cannot be deleted. */
   readonly builtIn?: string;
-  /** What a deletion means. */
+  /** Text that describes the consequences of a deletion. */
   readonly deletion: string;
 };
 

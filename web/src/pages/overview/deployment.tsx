@@ -1,4 +1,4 @@
-/** What the first page of every role begins with: one problem, what is at risk, and one next step. */
+/** The summary at the top of every role's first page: one problem, what is at risk, and one next step. */
 import './deployment.css';
 import type { Summary } from '@holdfast/api/summary/summarize';
 import type { ReactNode } from 'react';

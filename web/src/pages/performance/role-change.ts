@@ -1,4 +1,4 @@
-/** What the operations that change the performance role have in common. */
+/** Code shared by the operations that change the performance role. */
 import type { Endpoint } from '@holdfast/api';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import type { ApiResponse } from '../../api/call.ts';

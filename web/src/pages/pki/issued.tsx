@@ -1,4 +1,4 @@
-/** What a PKI request returned: facts, documents, and a key that is shown once. */
+/** Shows the result of a PKI request: facts, documents, and a key that is shown once. */
 import type { ApiResponse } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
 import { downloadText, SecretValue, useShownOnce } from '../../components/copy.tsx';

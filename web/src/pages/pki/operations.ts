@@ -4,7 +4,7 @@ import { SUBJECT_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import type { FieldGroup } from '../../forms/groups.ts';
 import { formFields } from '../../forms/model.ts';
 
-/** In place of the API's defaults, with which a root expires before its first certificate. */
+/** Suggested form values. They replace the API's defaults, with which a root expires before its first certificate. */
 export const PROPOSED = {
   domain: 'example.com',
   rootTtl: '87600h',

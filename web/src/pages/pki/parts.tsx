@@ -14,7 +14,7 @@ import { areasOf, pkiRolesOf, pkiUses } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
 import { PKI_OPERATIONS } from './operations.ts';
 
-/** What each tab of the engine needs. */
+/** Returns the access that a tab of the engine requires. */
 export function tabAreas(mount: string, tab: string, acl: Json): readonly Area[] {
   const areas: Readonly<Record<string, readonly Area[]>> = {
     issuers: [

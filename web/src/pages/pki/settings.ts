@@ -1,4 +1,4 @@
 import { pki } from './endpoints.ts';
 
-/** For the settings page of the mount. */
+/** The configuration endpoints on the mount's settings page. */
 export const SETTINGS = ['urls', 'cluster', 'crl', 'acme', 'auto-tidy'].map((name) => pki(`config/${name}`));

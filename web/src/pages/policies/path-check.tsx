@@ -1,4 +1,4 @@
-/** What a policy's text, saved or not, allows on one path. The server answers, with the matching that it enforces. */
+/** Shows what a policy's text, saved or not, allows on one path. The server evaluates it with the matching that it enforces. */
 import '../../components/daily.css';
 import './policies.css';
 import { type PolicyCheck, sysPoliciesCheck } from '@holdfast/api/endpoints/sys-policies';

@@ -1,4 +1,4 @@
-/** What the state of a Raft cluster means for its operator. Pure. */
+/** Explains the state of a Raft cluster to its operator. Pure. */
 import type { RaftServerState, RaftState } from '@holdfast/api/raft-state';
 import type { Tone } from '../../components/tone.ts';
 

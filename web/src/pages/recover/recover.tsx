@@ -1,4 +1,4 @@
-/** From a point in time to a recovered item. The address holds the loaded snapshot and the chosen path. */
+/** The page that recovers an item from a point in time. The URL holds the loaded snapshot and the chosen path. */
 import { sysSnapshotLoadId } from '@holdfast/api/endpoints/sys-snapshot-load';
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { useState } from 'react';

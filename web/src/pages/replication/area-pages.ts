@@ -26,12 +26,15 @@ export function pageAt(path: string, type: Type): ReplicationPage | undefined {
     .at(0);
 }
 
-/** `acl` is undefined where nobody is logged in. */
+/** Reports whether the user may open a page. `acl` is undefined when no user is logged in. */
 export function mayOpen({ needs }: ReplicationPage, acl: Parameters<typeof reaches>[0] | undefined): boolean {
   return acl === undefined || (needs?.some((area) => reaches(acl, area)) ?? true);
 }
 
-/** Before a login a primary has the same pages; those that need a token lead to the login. */
+/**
+ * Returns the replication pages for the cluster's state. Before a login a primary has the same pages; those that need a token
+ * lead to the login.
+ */
 export function pagesOf(
   type: Type,
   { screen, mode, storage, warmStandby = false }: ClusterState,

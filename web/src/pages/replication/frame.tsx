@@ -15,7 +15,7 @@ export function ReplicationFrame({
   children,
 }: {
   readonly type?: ReplicationType;
-  /** Of an operation that takes over the page; the state of the cluster when absent. */
+  /** The title of an operation that takes over the page. Defaults to the state of the cluster. */
   readonly title?: string;
   readonly children: ReactNode;
 }) {

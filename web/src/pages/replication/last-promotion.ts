@@ -10,7 +10,10 @@ export function promotionText(promotion: Promotion | undefined): string {
   return `${utcText(time)}, ${kind}, at index ${numberText(lastIndex)}. ${costText(promotion)}`;
 }
 
-/** Only the former primary knows the writes that it had not announced, so a count of 0 means little before it rejoins. */
+/**
+ * Describes the writes that a promotion lost. Only the former primary knows the writes that it had not announced, so a count of 0
+ * means little before it rejoins.
+ */
 export function costText({ planned, knownLostRecords, strandedRecords, strandedKept }: Promotion): string {
   if (planned || strandedRecords === 0) return 'No data was lost.';
   if (strandedRecords !== undefined && strandedKept === 0) {

@@ -1,4 +1,4 @@
-/** What every list of secondaries says of their links, for both types of replication. */
+/** The link state shown in every list of secondaries, for both types of replication. */
 import { Empty, Tag } from '../../components/page.tsx';
 import type { ReplicationType } from './types.ts';
 

@@ -1,4 +1,4 @@
-/** What the lists of lost writes and of revived credentials share: row selection, and the outcome of putting back or revoking. */
+/** Code shared by the lists of lost writes and of revived credentials: row selection, and the outcome of putting back or revoking. */
 import { useEffect, useState } from 'react';
 import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
 import { Notice } from '../../components/page.tsx';

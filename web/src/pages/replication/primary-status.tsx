@@ -1,4 +1,4 @@
-/** What a DR primary knows about itself and its secondaries. */
+/** Shows the status of a DR primary and its secondaries. */
 
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { rowAgreement } from '../../cluster/agreement.ts';

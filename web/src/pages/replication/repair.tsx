@@ -66,7 +66,7 @@ export function useMayNot(paths: readonly string[]): (path: string) => string | 
   return (path) => (may(path) ? undefined : `The token you are using is not allowed to write to ${path}.`);
 }
 
-/** For a cluster with a login. */
+/** The repair card for a cluster on which users can log in. */
 export function RepairCard({
   type,
   onAnswer,

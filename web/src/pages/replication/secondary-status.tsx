@@ -1,4 +1,4 @@
-/** What a DR secondary knows about itself and its primary. */
+/** Shows the status of a DR secondary and its primary. */
 
 import { Link } from 'wouter';
 import { secondaryAgreement } from '../../cluster/agreement.ts';

@@ -25,7 +25,7 @@ import { type ReplicationType, TYPES } from './types.ts';
 
 export type StrandedAccess = {
   readonly type: ReplicationType;
-  /** Of a DR secondary; undefined: the session's token on other clusters. */
+  /** A DR secondary's operation token. Undefined on other clusters, which use the session's token. */
   readonly operationToken?: string;
   /** Paths of engines by their UUIDs, as far as they are known. */
   readonly mounts: ReadonlyMap<string, string>;

@@ -1,4 +1,4 @@
-/** What a conversion has found: blockers first, then the mounts and the differences. */
+/** Shows a conversion report: blockers first, then the mounts and the differences. */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
 import { Button } from '../../components/button.tsx';
 import { Rows, Table } from '../../components/page.tsx';

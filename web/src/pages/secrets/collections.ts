@@ -242,12 +242,12 @@ export function totpKeysOf(mount: string): Collection {
   };
 }
 
-/** What the tab of a collection needs. */
+/** Returns the access that a collection's tab requires. */
 export function areasOf({ path, uses }: Pick<Collection, 'path' | 'uses'>): readonly Area[] {
   return [...listing(path), { path }, ...uses.map((use) => ({ path: use.path }))];
 }
 
-/** Where a token begins in an engine: with its own roles, unless it manages the engine. */
+/** Returns a token's landing page in an engine: its own roles, unless it manages the engine. */
 export function entranceOf(acl: Json, mount: Mount): string | undefined {
   const hasHelp = mount.plugin !== undefined && reaches(acl, settingsArea(mount.path));
   const usual =

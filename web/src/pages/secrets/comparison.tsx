@@ -1,4 +1,4 @@
-/** What differs between two versions of a secret, key by key. */
+/** Shows the differences between two versions of a secret, key by key. */
 import { diffLines } from '@holdfast/api/line-diff';
 import '../../components/daily.css';
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';

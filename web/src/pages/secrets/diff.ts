@@ -1,4 +1,4 @@
-/** What differs between two versions of a secret. Pure. */
+/** Computes the differences between two versions of a secret. Pure. */
 import type { Json } from '../../api/call.ts';
 import { jsonText, sameJson } from '../../api/exact-json.ts';
 import { hasInvisible, shownText } from './document.ts';

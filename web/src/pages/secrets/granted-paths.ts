@@ -88,7 +88,7 @@ export function mayOpen(acl: Json, mount: Kv, path: string): boolean {
         reaches(acl, { path: metadata + path, can: 'read' });
 }
 
-/** For a result of the search, which does not tell the version of its engine. */
+/** Reports whether the token may open a search result, which does not include its engine's version. */
 export function mayOpenMatch(acl: Json, { mount, path }: Match): boolean {
   return ([1, 2] as const).some((version) => mayOpen(acl, { path: mount, version }, path));
 }
@@ -102,7 +102,10 @@ export function creatableFolder(acl: Json, mount: Kv, folder: string): string | 
     .sort()[0];
 }
 
-/** What the token lacks on a secret, and where in the engine it has that. Undefined when its rules grant it. */
+/**
+ * Describes the capability that the token lacks on a secret, and where in the engine it has it. Undefined when its rules grant
+ * it.
+ */
 export function lackText(
   acl: Json,
   mount: Kv,
@@ -140,7 +143,7 @@ export function version1Rules(acl: Json, mount: Kv): readonly string[] {
     .sort();
 }
 
-/** Of a pattern, the folder before its first wildcard. */
+/** Returns the folder before a pattern's first wildcard. */
 export function literalPart(path: string): string {
   const segments = path.split('/');
   const wild = segments.findIndex(isPattern);

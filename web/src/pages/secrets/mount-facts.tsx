@@ -1,4 +1,4 @@
-/** What an engine or auth method has had since it was enabled. */
+/** Shows the properties of an engine or auth method that were fixed when it was enabled. */
 import type { Row } from '../../components/page.tsx';
 import type { Mount } from './mounts.ts';
 

@@ -14,7 +14,7 @@ export function MountTable({
 }: {
   readonly label: string;
   readonly mounts: readonly Mount[];
-  /** Where what is in it is shown; undefined when there is no page for it. */
+  /** Returns the page that shows a mount's contents, or undefined if there is none. */
   readonly to: (mount: Mount) => string | undefined;
   /** Undefined when the token may not read them. */
   readonly settings: (path: string) => string | undefined;

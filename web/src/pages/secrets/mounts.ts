@@ -5,7 +5,7 @@ import { type Area, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
 
 export type Mount = {
-  /** With its slash at the end; without `auth/`. */
+  /** The mount path, with a trailing slash and without `auth/`. */
   readonly path: string;
   readonly type: string;
   readonly description: string;
@@ -13,11 +13,11 @@ export type Mount = {
   readonly local: boolean;
   /** For kv: 1 or 2. */
   readonly version: 1 | 2;
-  /** Of an external plugin. `sha256` is '' while it is not registered. */
+  /** Set for an external plugin. `sha256` is '' while it is not registered. */
   readonly plugin?: { readonly name: string; readonly version: string; readonly sha256: string };
 };
 
-/** Of the Local option of secrets engines, auth methods and audit devices. */
+/** Help text for the Local option of secrets engines, auth methods and audit devices. */
 export const LOCAL_HELP =
   'Keeps it on this cluster and its DR secondaries: performance replication neither copies nor removes it. This cannot be changed later.';
 
@@ -52,7 +52,7 @@ export function isBuiltIn(type: string): boolean {
   return mountType(type).builtIn === true;
 }
 
-/** What a type is called on the screen. */
+/** Returns the display name of a mount's type. */
 export function mountTypeLabel({ type, version, plugin }: Mount): string {
   if (plugin !== undefined) return `${plugin.name} (plugin)`;
   const { label } = mountType(type);
@@ -64,7 +64,7 @@ export function writingArea({ path: mount, version }: Mount, path = ''): Area {
   return { path: `${mount}${version === 2 ? 'data/' : ''}${path}`, change: true };
 }
 
-/** What the settings page of a mount reads first. An auth method's path begins with `auth/`. */
+/** Returns the access for the first read of a mount's settings page. An auth method's path begins with `auth/`. */
 export function settingsArea(mount: string): Area {
   return mount.startsWith('auth/')
     ? { path: `sys/${mount}tune`, can: 'read', sudo: true }

@@ -2,7 +2,7 @@
 import type { Json } from '../../api/call.ts';
 import { durationText } from '../../components/time.ts';
 
-/** What engines and auth methods have in common of their settings. */
+/** The tunable settings common to engines and auth methods. */
 export const TUNED: readonly string[] = [
   'description',
   'default_lease_ttl',

@@ -1,4 +1,4 @@
-/** What the secret editor holds, and what can be done with it. */
+/** The state and actions of the secret editor. */
 import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import type { Json } from '../../api/call.ts';
@@ -29,7 +29,7 @@ type Errors = {
   readonly lines?: readonly number[];
 };
 
-/** What the last paste did. */
+/** The result of the last paste. */
 export type PasteReport = {
   readonly count: number;
   readonly replaced: readonly string[];

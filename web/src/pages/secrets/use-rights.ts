@@ -1,4 +1,4 @@
-/** What the token may do with one secret, so that its pages offer nothing that would be refused. */
+/** Determines the token's capabilities on one secret, so that its pages offer nothing that would be refused. */
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
 import type { Capability } from '../../api/use-denial-reason.ts';
 import { useOwnRights } from '../../api/use-own-rights.ts';

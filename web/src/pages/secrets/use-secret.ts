@@ -71,7 +71,7 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
   };
 }
 
-/** What a read of the secret's data holds. */
+/** Extracts the version and its data from the response to a read of a secret. */
 export function versionIn(
   answer: ApiResponse | undefined,
   isVersioned: boolean,

@@ -10,10 +10,10 @@ import type { Mount } from './mounts.ts';
 /** The mount and path of the last write, until its page is left: a token that cannot read has no other confirmation. */
 export const savedStore: Store<string> = createStore('');
 
-/** In the server's refusal of a write whose base is no longer the current version. */
+/** Part of the server's error message for a write whose base is no longer the current version. */
 export const CAS_MISMATCH = 'parameter did not match';
 
-/** What a write would replace in KV version 1, which has no check-and-set. Undefined when nothing. */
+/** Reads the data that a write would replace in KV version 1, which has no check-and-set. Undefined if there is none. */
 export async function storedV1(mount: Mount, path: string): Promise<Json | undefined> {
   try {
     return exactData(await call(kvV1Secret, 'read', { path }, { mount: mount.path }));

@@ -1,4 +1,4 @@
-/** What a warm standby knows about its source. It needs no token, and neither do the key holders. */
+/** Shows the status of a warm standby's source. It needs no token, and neither do the key holders. */
 import { sysReplicationDrSourceKey } from '@holdfast/api/endpoints/sys-replication-source';
 import type { SourceState, SourceStatus } from '@holdfast/api/warm-standby';
 import type { ReactNode } from 'react';

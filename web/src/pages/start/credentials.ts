@@ -1,4 +1,4 @@
-/** What was typed to log in, as the declaration of the type wants it. Pure. */
+/** Converts typed login credentials to the form that the method's declaration expects. Pure. */
 import type { Endpoint } from '@holdfast/api';
 import { fieldLabel } from '../../forms/labels.ts';
 
@@ -15,7 +15,7 @@ export function isOptional(endpoint: Endpoint, field: string): boolean {
   return OPTIONAL[endpoint.backend]?.includes(field) ?? false;
 }
 
-/** What is sent: passwords as they were typed, all else without blanks around it. */
+/** Returns the credentials to send: passwords as typed, all other values trimmed. */
 export function sentCredentials(endpoint: Endpoint, values: Credentials): Credentials {
   return Object.fromEntries(
     Object.keys(endpoint.fields).map((name) => {

@@ -2,7 +2,7 @@ import { Link } from 'wouter';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Notice } from '../../components/page.tsx';
 
-/** Only the first node of a Raft cluster is initialized. Nothing with other storage. */
+/** Offers to join a Raft cluster, since only its first node is initialized. Renders nothing with other storage. */
 export function JoinOffer() {
   if (useCluster().seal?.storage !== 'raft') return null;
   return (

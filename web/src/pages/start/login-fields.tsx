@@ -1,4 +1,4 @@
-/** What a login asks for, from the declaration of its type. */
+/** The fields of a login form, derived from the declaration of its type. */
 import type { Endpoint } from '@holdfast/api';
 import { SecretField, TextField, TokenField } from '../../components/field.tsx';
 import { fieldLabel } from '../../forms/labels.ts';

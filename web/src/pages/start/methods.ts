@@ -16,7 +16,7 @@ export type LoginMethod = {
 const TOKEN: LoginMethod = { key: 'token', label: 'Token', type: 'token', mount: undefined };
 
 /**
- * What the server lists first, then the token, then every type at a path that the visitor knows.
+ * Returns the login methods: those that the server lists, then the token, then every type at a path that the visitor knows.
  *
  * @param listing `data` of sys/internal/ui/mounts, or undefined while there is none.
  */

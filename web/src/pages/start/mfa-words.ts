@@ -1,4 +1,4 @@
-/** What the second phase of a login asks for, and what its refusals mean. Pure. */
+/** Prompts and error explanations for the MFA phase of a login. Pure. */
 import type { MfaChoice, MfaRequirement } from '@holdfast/api/mfa';
 import { ServerError } from '../../api/server-error.ts';
 

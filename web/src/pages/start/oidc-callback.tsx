@@ -1,7 +1,4 @@
-/**
- * Where an OpenID Connect issuer sends the browser back to. The window hands what it got to the page that began the login,
- * and closes.
- */
+/** The redirect target of an OpenID Connect login. The window passes its result to the page that began the login, and closes. */
 import { useEffect, useState } from 'react';
 import { ButtonLink } from '../../components/button.tsx';
 import { Loading, Notice, PageHeader } from '../../components/page.tsx';

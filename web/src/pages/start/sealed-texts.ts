@@ -1,4 +1,4 @@
-/** What the sealed page says and offers, by the reason for the seal. Pure. */
+/** The texts and actions of the sealed page, by the reason for the seal. Pure. */
 import type { Seal } from '../../cluster/facts.ts';
 
 export type SealedTexts = {

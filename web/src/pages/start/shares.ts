@@ -1,4 +1,4 @@
-/** What is wrong with a number of shares and their threshold. Pure; the server checks again. */
+/** Validation errors for a number of shares and their threshold. Pure; the server checks again. */
 export type ShareErrors = { readonly shares: string | undefined; readonly threshold: string | undefined };
 
 const SHARES_MAX = 255;

@@ -1,4 +1,4 @@
-/** From the name of an application to a tested AppRole login. */
+/** The task plan that sets up and tests an AppRole login for a named application. */
 import {
   approleLogin,
   approleRole,

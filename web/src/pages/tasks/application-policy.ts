@@ -8,7 +8,7 @@ export function dataPath({ mount, version, folder }: Folder, name: string): stri
   return `${mount}/${version === 2 ? 'data/' : ''}${folder}/${name}`;
 }
 
-/** In version 2, a writer can delete and undelete versions, but cannot destroy them. */
+/** Returns the policy text for a KV folder. In version 2, a writer can delete and undelete versions, but cannot destroy them. */
 export function folderPolicy(target: Folder, mayWrite: boolean): string {
   const { mount, version, folder } = target;
   const data = dataPath(target, '*');

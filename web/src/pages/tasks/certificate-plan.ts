@@ -1,4 +1,4 @@
-/** From an empty path to a first certificate. */
+/** The task plan that sets up a PKI engine at an unused path and issues a first certificate. */
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';

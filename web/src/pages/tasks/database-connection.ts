@@ -1,4 +1,4 @@
-/** From host, port and a TLS choice to the fields of a connection. Pure. */
+/** Builds the fields of a database connection from a host, a port and a TLS choice. Pure. */
 import type { Json } from '../../api/call.ts';
 
 export type Address = Readonly<Record<'host' | 'port' | 'database' | 'tls' | 'ca', string>>;

@@ -1,4 +1,4 @@
-/** From the address of a database to its first dynamic credentials. */
+/** The task plan that connects a database and generates its first dynamic credentials. */
 import { databaseConnection, databaseCreds, databaseRole } from '@holdfast/api/endpoints/database';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';

@@ -3,7 +3,7 @@ import type { Mount } from '../secrets/mounts.ts';
 
 export type Values = Readonly<Record<string, string>>;
 
-/** What is wrong, by field. */
+/** Validation errors, by field. */
 export type Faults<V extends Values> = { readonly [name in keyof V]?: string | undefined };
 
 /** None of these characters has a meaning in a policy, a URL or a shell. */

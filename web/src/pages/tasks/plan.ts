@@ -1,6 +1,6 @@
 /**
- * What a task does, as a list of actions. A plan is surveyed before it runs: what exists is either kept, or replaced after
- * the user has agreed. What an earlier attempt created is the task's own, so it never blocks a retry.
+ * The plan of a task: a list of actions. A plan is surveyed before it runs: what exists is either kept, or replaced after the
+ * user has agreed. What an earlier attempt created is the task's own, so it never blocks a retry.
  */
 import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';

@@ -1,4 +1,4 @@
-/** What a lookup says of a token. Pure. */
+/** Extracts a token's properties from a lookup response. Pure. */
 import type { Json } from '../../api/call.ts';
 
 export type TokenFacts = {

@@ -1,4 +1,4 @@
-/** What a token is, by the token itself or by its accessor. */
+/** Looks up a token by its value or by its accessor. */
 import { tokenLookup, tokenLookupAccessor, tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';

@@ -1,4 +1,4 @@
-/** What the forms of a token role show. */
+/** The fields shown in the forms of a token role. */
 export const ROLE_FIELDS: readonly string[] = [
   'allowed_policies',
   'disallowed_policies',

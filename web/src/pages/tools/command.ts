@@ -1,6 +1,6 @@
 /**
- * From a line in the syntax of Vault's CLI to a request below /v1/. Pure. Errors never repeat a value, because a user
- * who forgets a `key=` has typed a secret.
+ * Parses a line in the syntax of Vault's CLI into a request below /v1/. Pure. Errors never repeat a value, because a user who
+ * forgets a `key=` has typed a secret.
  */
 import { encodePath, type HttpRequest } from '../../api/endpoint-request.ts';
 import { splitWords } from './words.ts';
@@ -128,7 +128,7 @@ export function maskedLine(line: string, { pairs, verb }: ApiCommand): string {
   return [...start, ...pairs.map(([key]) => `${key}=••••`)].join(' ');
 }
 
-/** In a line that cannot be parsed, any word after the command may be a secret. */
+/** Masks a line that cannot be parsed, because any word after the command may be a secret. */
 export function maskedFailure(line: string): string {
   const [, program = '', rest = ''] = /^((?:vault|holdfast) )?(.*)/s.exec(line.replace(/ +/g, ' ')) ?? [];
   const name = nameIn(rest, [...Object.keys(COMMANDS), 'kv-get'].join('|')) ?? unavailableIn(rest)?.name;

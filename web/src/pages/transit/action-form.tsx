@@ -21,7 +21,7 @@ export function ActionForm({
   action,
 }: {
   readonly mount: string;
-  /** Of the key; absent for what needs none. */
+  /** The key's name; absent for operations that need no key. */
   readonly name?: string;
   /** Every use of the key names a context. Where that is unknown, the context is optional. */
   readonly isDerived?: boolean | 'unknown';
