@@ -29,7 +29,7 @@ export type DrillRecord = {
   readonly root: string;
   readonly entries: number;
   readonly copy_ms: number;
-  /** From the promote command until the copy had accepted a write and read it back. */
+  /** The time from the promote command until the copy had accepted a write and read it back. */
   readonly time_to_serve_ms: number;
   readonly checks: readonly DrillCheck[];
   readonly warnings: readonly string[];

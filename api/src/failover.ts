@@ -110,7 +110,7 @@ export type MissingWrites = {
 };
 
 export type ReportStep = {
-  /** With a `page`, it names no CLI command. */
+  /** The step's instructions. With a `page`, they name no CLI command. */
   readonly text: string;
   /** Where the Web UI does this step. `path` is below /ui/, and `address` is '' for the cluster of the report. */
   readonly page?: { readonly label: string; readonly address: string; readonly path: string };
@@ -160,7 +160,7 @@ export type ObservedCluster = Cluster & {
   readonly this_cluster: boolean;
   /** `left`: its replication is disabled, or it belongs to another replication set. `out-of-service`: by `stop_reads`. */
   readonly state: 'serving' | 'standby' | 'replaced' | 'sealed' | 'unreachable' | 'left' | 'out-of-service';
-  /** It answers clients, in this replication set or outside of it. */
+  /** The cluster serves clients, in this replication set or outside of it. */
   readonly serves: boolean;
   readonly epoch: number | null;
   /** For a DR secondary: the time and address of its last contact with the primary, and its last WAL index. */

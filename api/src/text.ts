@@ -11,7 +11,7 @@ declare const TextDecoder: new (
 /** Thrown for bytes that are not valid text. It gives the position of the first invalid byte, and never the content. */
 export class NotText extends Error {
   override readonly name = 'NotText';
-  /** From 1; the column counts UTF-16 units. */
+  /** The line number, starting at 1. The column counts UTF-16 units. */
   readonly line: number;
   readonly column: number;
   constructor(line: number, column: number) {

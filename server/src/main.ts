@@ -40,9 +40,12 @@ import { type RunningServer, startServer } from './start-server.ts';
 
 /** The process exits this long after shutdown has finished, even if something still keeps it alive, ms. */
 const EXIT_MS_MAX = 1000;
-/** For closing the storage after the last request, times `performance_multiplier`, ms. */
+/** The timeout for closing the storage after the last request, times `performance_multiplier`, ms. */
 const CLOSE_MS_MAX = 15_000;
-/** For the whole stop after a storage failure, ms. Until it ends, the node's heartbeats hold off an election or a failover. */
+/**
+ * The timeout for the whole shutdown after a storage failure, ms. Until it ends, the node's heartbeats hold off an election or a
+ * failover.
+ */
 const FAILED_STOP_MS_MAX = 2000;
 
 /**

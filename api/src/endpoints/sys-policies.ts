@@ -85,7 +85,7 @@ A changed policy applies immediately to every token that has it. The policies "r
 });
 
 export type PolicyCheck = {
-  /** As sys/capabilities shows them. */
+  /** The capabilities, as sys/capabilities shows them. */
   readonly capabilities: readonly string[];
   /** The path of the rule that decides; null when none matches. */
   readonly rule: string | null;

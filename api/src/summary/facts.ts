@@ -46,7 +46,7 @@ export type Facts = PrimaryFacts & {
   readonly now: number;
   /** The address that the operator gave. It may be that of a load balancer. */
   readonly asked: NodeHealth;
-  /** It shows its status only to a valid token, and got none. */
+  /** The cluster requires a valid token for its status, and got none. */
   readonly isDenied: boolean;
   /** The client has refused its certificate as expired. */
   readonly isExpired?: boolean;

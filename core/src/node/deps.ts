@@ -23,7 +23,7 @@ export type VaultDeps = SealDeps & {
   readonly config: CoreConfig;
   readonly network: ReplicationDeps['network'];
   readonly unwrapAtPrimary: ReplicationDeps['unwrapAtPrimary'];
-  /** For the doctor. Absent where there is no real network. */
+  /** The network prober for the doctor. Absent where there is no real network. */
   readonly prober?: NonNullable<ReplicationDeps['prober']>;
   readonly nodeFacts?: ReplicationDeps['nodeFacts'];
   readonly witness?: ReplicationDeps['witness'];
@@ -35,7 +35,7 @@ export type VaultDeps = SealDeps & {
   /** For the readiness checks of a DR secondary's host. Absent where there is no real host. */
   readonly hostFacts?: NonNullable<ReplicationDeps['hostFacts']>;
   readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
-  /** Absent where the vault runs no backups and no drills, as in a drill's own copy. */
+  /** Absent where the server runs no backups and no drills, as in a drill's own copy. */
   readonly backupEdge?: BackupEdge;
   /** Absent in the isolated copy of a drill or restore test, which runs no hook. */
   readonly hookEdge?: ReplicationDeps['hookEdge'];

@@ -80,12 +80,12 @@ export type ServerConfig = {
   readonly userLockout: LockoutConfig;
   /** VAULT_DISABLE_LOCAL_AUTH_MOUNT_ENTITIES is set. */
   readonly disableLocalEntities?: boolean;
-  /** For the log: settings without effect, unsafe choices. */
+  /** Warnings for the log: settings without effect, unsafe choices. */
   readonly warnings: readonly string[];
   /** For the log: the settings of Vault Enterprise that are not needed; absent when there are none. */
   readonly note?: string;
   /** The warnings about restrictions that this server cannot enforce; absent when there are none. A new node does not start. */
   readonly unobeyed?: readonly string[];
-  /** What sys/config/state/sanitized shows. */
+  /** The sanitized configuration that sys/config/state/sanitized returns. */
   readonly sanitized: Readonly<Record<string, unknown>>;
 };

@@ -18,7 +18,7 @@ import type { StorageConfig } from './storage-stanza.ts';
 export type WitnessTable = Pick<PostgresqlConfig, 'address' | 'table' | 'createTables'>;
 
 export type WitnessConfig = {
-  /** For operators. It contains no credentials. */
+  /** The location shown to operators. It contains no credentials. */
   readonly location: string;
   /** The timeout of one read or swap, including any connection that it has to open. */
   readonly requestTimeoutMs: number;

@@ -69,7 +69,7 @@ export function createApiCalls(deps: {
   readonly toSuccessor: Forwarder;
   readonly forwards: boolean;
   readonly isOnWorker: boolean;
-  /** For listeners without a limit of their own, ms. */
+  /** The request timeout for listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
 }): ApiCalls {
   const { budget, forwarder } = deps;

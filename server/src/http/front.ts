@@ -48,7 +48,7 @@ export type FrontDeps = Start & {
   readonly ui: Ui | undefined;
   /** The headers that identify this node in each response, as configured. Names are in lower case. */
   nodeHeaders(): Readonly<Record<string, string>>;
-  /** For listeners without a limit of their own, ms. */
+  /** The request timeout for listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
   /** Whether a standby node forwards requests to the active node. If false, it redirects the client. */
   readonly forwards?: boolean;

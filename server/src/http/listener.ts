@@ -12,7 +12,7 @@ export type Listener = {
   /** The bound address, with the real port where the configuration says 0. */
   readonly address: string;
   readonly config: ListenerConfig;
-  /** As of the last reload. */
+  /** Returns the settings as of the last reload. */
   settings(): HttpSettings;
   /**
    * Applies the response headers and certificates of `config` (SIGHUP). Throws Error and changes nothing if the files are

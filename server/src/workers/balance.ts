@@ -14,7 +14,7 @@ export type Loads = PerThread & {
 export const CONNECTIONS_PER_THREAD_MIN = 4;
 /** From this share on, a worker's few connections are not worth their messages. */
 const WRITE_SHARE_MAX = 0.75;
-/** What a worker's weight gains from one fetch for each request, or more. Both threads are then about equally busy. */
+/** The weight that a worker gains from one fetch for each request, or more. Both threads are then about equally busy. */
 const FETCH_WEIGHT = 6;
 /** The gain ends at this share of writes. */
 const FETCH_WRITE_SHARE_MAX = 0.1;

@@ -169,7 +169,7 @@ export type Seal = {
   readonly storage: string;
   /** Absent under a Shamir seal. */
   readonly auto?: AutoSeal;
-  /** Of a Vault or OpenBao snapshot, while it is pending or after it has failed. */
+  /** The restore progress of a Vault or OpenBao snapshot, while it is pending or after it has failed. */
   readonly restore?: RestoreProgress;
 };
 

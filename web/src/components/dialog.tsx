@@ -38,7 +38,7 @@ export type ConfirmProps = {
   readonly confirm: string;
   /** The label of the cancel button. */
   readonly cancel?: string;
-  /** What has to be typed before the button works; for what cannot be undone. */
+  /** The text that the user must type to enable the button. Used for irreversible operations. */
   readonly typed?: string;
   /** A checkbox that must be ticked as well, for a consequence that affects others. */
   readonly agree?: string | undefined;

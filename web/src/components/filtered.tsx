@@ -20,7 +20,7 @@ export function Filtered<T>({
   elsewhere,
   children,
 }: {
-  /** What is listed. */
+  /** The label for the listed items. */
   readonly label: string;
   readonly items: readonly T[];
   /** The text of an item that the filter matches. */

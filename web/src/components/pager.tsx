@@ -16,7 +16,7 @@ export function Pager({
   more = false,
   onPage,
 }: {
-  /** What is listed. */
+  /** The label for the listed items. */
   readonly label: string;
   readonly range: PageRange;
   readonly total: number;

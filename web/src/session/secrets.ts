@@ -10,7 +10,7 @@ export type SecretName =
   /** Fingerprint of the key that the encoded token is encrypted for; empty when it is hidden by an OTP. */
   | 'pgp-fingerprint'
   | 'encoded-token'
-  /** Of the attempt that was last seen to run, wherever it was started. */
+  /** The nonce of the attempt that was last seen to run, wherever it was started. */
   | 'seen-nonce'
   /** What the attempt has produced, once it is decoded or decrypted. */
   | 'attempt-token'

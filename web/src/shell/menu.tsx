@@ -8,7 +8,7 @@ export function Menu({
   onOpen,
   children,
 }: {
-  /** Of the button; the panel gets it with `-panel` appended. */
+  /** The button's class; the panel gets it with `-panel` appended. */
   readonly className: string;
   readonly button: ReactNode;
   readonly title: string;

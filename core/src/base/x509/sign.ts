@@ -18,9 +18,9 @@ export type Signer = Signature & { readonly certificate: Pick<Certificate, 'subj
 
 /** The subject of a certificate or CSR: its names, its key and its profile. */
 export type CertificateSubject = {
-  /** From `writeSubject`. */
+  /** The encoded subject, from `writeSubject`. */
   readonly subject: Bytes;
-  /** From `writeNames`. */
+  /** The encoded names, from `writeNames`. */
   readonly names?: Bytes | undefined;
   readonly publicKey: Bytes;
   readonly profile: Profile;

@@ -3,7 +3,7 @@
  *
  *   1. note in the embedded store that the member's files are uncommitted
  *   2. start the member, while the node serves
- *   3. stop the vault
+ *   3. stop the `Vault` instance
  *   4. commit, with one write to the embedded store
  *
  * Until step 4 a failure or the next start discards the member.

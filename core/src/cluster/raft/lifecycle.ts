@@ -225,7 +225,7 @@ export class Lifecycle {
     }
   }
 
-  /** `serving` is the vault, unless it was stopped already. */
+  /** `serving` is the serving `Vault` instance, unless it was stopped already. */
   async #stayAlone(
     serving: LocalVault | undefined,
     rootKey: Bytes | undefined,
@@ -246,7 +246,7 @@ export class Lifecycle {
 
   // As a member.
 
-  /** `empty` is the vault of a joining node, whose ledger must leave the store first. */
+  /** `empty` is the `Vault` instance of a joining node, whose ledger must leave the store first. */
   async #connect(member: Member, keys: HeldKeys, empty?: LocalVault): Promise<void> {
     const local = await openEmptyVault(this.#deps.env, this.#deps.vault, 'connecting');
     const state: Connecting = {

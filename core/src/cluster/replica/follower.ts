@@ -77,7 +77,7 @@ export class Follower {
     return this.#spread.hurry(this.#follow(consistency));
   }
 
-  /** A local `follow` that nobody waits for. */
+  /** Starts a local `follow` that no caller waits for. */
   followInBackground(): Promise<boolean> {
     this.#spreadUntil = this.#local.machine.env.clock.monotonic() + SPREAD_MS_MAX;
     return this.#follow('local');

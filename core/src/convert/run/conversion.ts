@@ -33,7 +33,7 @@ export type ConversionInput = ProgressOptions & {
   readonly source: ConvertedSource;
   /** ms since 1970. */
   readonly takenAt: number;
-  /** As `-exclude` gives them. */
+  /** The values of `-exclude`. */
   readonly exclude: readonly string[];
   /** Whether what cannot be converted is kept and reported as `closed`, and is no blocker. The same in every call. */
   readonly keepsClosed?: boolean;

@@ -9,7 +9,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { selects } from './selection.ts';
 
 export type AuditEntry = {
-  /** With trailing slash: `file/`. */
+  /** The device's path, with a trailing slash: `file/`. */
   readonly path: string;
   readonly type: string;
   readonly description: string;

@@ -3,7 +3,7 @@
 export type PluginInfo = {
   readonly mountClass: 'secret' | 'auth';
   readonly mountAccessor: string;
-  /** In its namespace, with a trailing slash. */
+  /** The mount's path within its namespace, with a trailing slash. */
   readonly mountPath: string;
   readonly plugin: string;
   /** The mount's `version` option, or ''. */
@@ -19,7 +19,7 @@ export type Event = {
   readonly time: number;
   /** `kv-v2/data-write`. */
   readonly type: string;
-  /** With a trailing slash, relative to the listener's root namespace; '' for that namespace itself. */
+  /** The namespace path with a trailing slash, relative to the listener's root namespace; '' for that namespace itself. */
   readonly namespace: string;
   /** Always has `path`, `operation` and `modified`. Paths begin with the mount. */
   readonly metadata: Readonly<Record<string, string>>;

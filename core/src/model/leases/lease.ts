@@ -41,7 +41,7 @@ export type SecretLease = Migrated & {
   /** 0 means the mount's maximum. */
   readonly maxTtlMs: number;
   readonly renewable: boolean;
-  /** What the engine needs to revoke. Never shown. */
+  /** The data that the engine needs to revoke the secret. Never shown. */
   readonly internal: Json;
   /** How often revoking failed, and why the last time (no secrets). */
   readonly attempts?: number;

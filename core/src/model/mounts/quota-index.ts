@@ -8,7 +8,7 @@ import type { QuotaScope } from './quotas.ts';
 export type QuotaSubject = {
   /** Undefined in the root namespace. */
   readonly namespaceId: string | undefined;
-  /** From the root namespace, without a trailing slash. */
+  /** The path from the root namespace, without a trailing slash. */
   readonly path: string;
   /** The mount of `path`, when the handler ignores the case of names in it. */
   readonly caselessIn?: string | undefined;

@@ -25,15 +25,15 @@ import { MOUNT_TABLES, partMountBy } from './part-search.ts';
 /** The requests or leases that a quota applies to. */
 export type QuotaScope = {
   /**
-   * From the root namespace: '' or a namespace (`team/`), a mount (`secret/`), a path below it (`secret/data/a`), or a prefix
-   * below it with a trailing `*`.
+   * The path that the quota covers, from the root namespace: '' or a namespace (`team/`), a mount (`secret/`), a path below it
+   * (`secret/data/a`), or a prefix below it with a trailing `*`.
    */
   readonly path: string;
   /** The namespace that `path` leads into. Absent for the root namespace. */
   readonly namespace?: Namespace | undefined;
-  /** It covers the descendants of that namespace too. Absent: only the empty path does. */
+  /** The quota covers the descendants of that namespace too. Absent: only the empty path does. */
   readonly inheritable?: boolean;
-  /** Only logins with this role. `path` is an auth mount then. */
+  /** Limits the quota to logins with this role. `path` is an auth mount then. */
   readonly role?: string;
   /** The auth mount of `path`, below which a lease's path may be in any case. */
   readonly caselessIn?: string;
@@ -56,7 +56,7 @@ export type RateLimit = Quota & {
   readonly blockMs: number;
   /** Absent: by client address. */
   readonly groupBy?: Exclude<Grouping, 'ip'>;
-  /** For requests without an entity, when the others are grouped by theirs. */
+  /** The rate for requests without an entity, when the others are grouped by theirs. */
   readonly secondaryRate?: number;
 };
 
@@ -66,9 +66,9 @@ export type Quotas = { readonly 'rate-limit': RateLimit; readonly 'lease-count':
 export type QuotaType = keyof Quotas;
 
 export type QuotaConfig = {
-  /** In each namespace. */
+  /** Exempt paths, applied in each namespace. */
   readonly exemptPaths: readonly string[];
-  /** From the root. Absent while it is empty. A version that ignores it only counts more requests. */
+  /** Exempt paths, relative to the root namespace. Absent while it is empty. A version that ignores it only counts more requests. */
   readonly absoluteExemptPaths?: readonly string[];
   readonly isAudited: boolean;
   readonly hasHeaders: boolean;

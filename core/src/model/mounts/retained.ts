@@ -13,7 +13,7 @@ export type Retainable = {
   readonly kind: RetainedKind;
   /** The UUID of the mount that has the data. */
   readonly uuid: string;
-  /** From the root namespace. */
+  /** The path from the root namespace. */
   readonly path: string;
   /** Empty when it is unknown. */
   readonly namespaceId: string;

@@ -14,7 +14,7 @@ export type NamespaceEntry = Namespace & {
   readonly customMetadata: Readonly<Record<string, string>>;
   /** Hex SHA-256 of the unlock key, while its API is locked. */
   readonly lock?: string | undefined;
-  /** It serves nothing and its tokens are invalid. Its name stays taken until its mounts are gone. */
+  /** The namespace is being deleted. It serves nothing and its tokens are invalid. Its name stays taken until its mounts are gone. */
   readonly isDeleting?: true;
   /** The ID of the namespace in a snapshot that it was recovered from. */
   readonly originId?: string;

@@ -22,7 +22,7 @@ export type PolicySettings = Matching & {
   /** RFC 3339. */
   readonly expiration?: string | undefined;
   readonly needsCas?: true | undefined;
-  /** It came with a restriction that cannot be enforced, and grants nothing. */
+  /** The policy came with a restriction that cannot be enforced, and grants nothing. */
   readonly isClosed?: true | undefined;
 };
 
@@ -42,7 +42,7 @@ export type PolicyWrite = {
 export type StoredPolicy = PolicySettings &
   Revision & {
     readonly name: string;
-    /** As it was written. */
+    /** The policy text, as written. */
     readonly text: string;
   };
 

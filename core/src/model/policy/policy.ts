@@ -23,7 +23,7 @@ import { parseTemplate, type Template } from './template.ts';
 export type PathRule = {
   readonly path: Template;
   readonly permissions: Permissions;
-  /** From then on the rule does not exist; ms since 1970. */
+  /** The time at which the rule expires, ms since 1970. */
   readonly expireTime?: number;
 };
 
@@ -42,7 +42,7 @@ export type ParsedPolicy = {
   readonly rules: readonly PathRule[];
   /** Warnings for its author. */
   readonly warnings: readonly string[];
-  /** It names `scan` or `expiration`, which versions before 0.4.0 cannot parse. */
+  /** The policy uses `scan` or `expiration`, which versions before 0.4.0 cannot parse. */
   readonly hasNewSyntax: boolean;
 };
 

@@ -30,7 +30,7 @@ export type RuleEntry = {
   readonly value: Permissions;
   /** The name of the rule's policy, or the rules of the sum. */
   readonly origin: string | undefined | readonly RuleEntry[];
-  /** Of a single rule. */
+  /** The semantics of a single rule. */
   readonly semantics?: PolicySemantics;
 };
 

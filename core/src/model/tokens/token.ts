@@ -10,7 +10,7 @@ export type TokenEntry = Migrated & {
   /** Storage id of the parent, '' for orphans. */
   readonly parent: string;
   readonly policies: readonly string[];
-  /** Where its policies and its entity are. Absent in the root namespace. */
+  /** The namespace of the token's policies and entity. Absent in the root namespace. */
   readonly namespace?: Namespace | undefined;
   /** Request path that created it, from the root namespace: `auth/token/create`. */
   readonly path: string;

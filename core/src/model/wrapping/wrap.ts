@@ -33,7 +33,7 @@ export type WrapOptions = {
   readonly format: 'token' | 'jwt';
   /** The request path of the response. */
   readonly creationPath: string;
-  /** For the JWT's `addr`; '' when the node has none. */
+  /** The API address for the JWT's `addr`; '' when the node has none. */
   readonly apiAddress: string;
   /** Accessor of the token inside the response, if it is a login. */
   readonly wrappedAccessor?: string;

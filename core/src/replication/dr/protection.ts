@@ -46,7 +46,7 @@ type DrSecondary = {
   readonly clusterAddresses: readonly string[];
   readonly features: readonly string[];
   readonly hasAutoSeal: boolean;
-  /** It has the WAL up to this index on its disk; -1 while it compares its data. */
+  /** The secondary has the WAL up to this index on its disk; -1 while it compares its data. */
   readonly durable: number;
 };
 

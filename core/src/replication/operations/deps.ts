@@ -1,4 +1,4 @@
-/** What the operations layer needs from the host, in addition to what `dr/` needs. */
+/** The operations layer's dependencies on the host, in addition to those of `dr/`. */
 
 import type { NodeFiles, Setting } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';

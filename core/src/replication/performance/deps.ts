@@ -1,4 +1,4 @@
-/** What performance replication needs from the node and from DR. */
+/** The dependencies of performance replication on the node and on DR. */
 
 import type { TreeStatus } from '@holdfast/api/dr-status';
 import type { Drained } from '../../model/ha/drain.ts';

@@ -88,7 +88,7 @@ export const DISABLED: RoleRow = { mode: 'disabled' };
 
 /** How far a secondary has followed its primary. It is stored in the same commit as the entries. */
 export type SecondaryProgress = {
-  /** In the primary's WAL. Undefined before the first entry. */
+  /** The position in the primary's WAL. Undefined before the first entry. */
   readonly position?: Position | undefined;
   /** The epoch of that primary. */
   readonly epoch?: SetEpoch | undefined;

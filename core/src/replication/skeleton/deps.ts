@@ -1,4 +1,4 @@
-/** What both kinds of replication need from the node. */
+/** The node dependencies common to both kinds of replication. */
 import type { Env } from '../../base/env.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { UnwrapAtPrimary } from '../link/enroll/unwrap.ts';

@@ -47,7 +47,7 @@ import {
   type RoutingFacts,
 } from './routing/route-request.ts';
 
-/** What differs between the main thread and a request worker. */
+/** The parts of the pipeline that differ between the main thread and a request worker. */
 export type Thread = {
   /** The value of X-Vault-Index after a write. */
   indexHeader(atPrimary: number): Promise<string | undefined>;

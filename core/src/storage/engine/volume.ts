@@ -30,7 +30,7 @@ export interface VolumeFile {
   read(offset: number, length: number, buffer?: Bytes): Promise<Bytes>;
   /** Like `read`, but synchronous. */
   readNow(offset: number, length: number, buffer?: Bytes): Bytes;
-  /** After a crash any part of it may be there, until `sync` resolves. */
+  /** Writes `bytes` at `offset`. After a crash any part of them may be present, until `sync` resolves. */
   write(offset: number, bytes: Bytes): Promise<void>;
   truncate(length: number): Promise<void>;
   sync(): Promise<void>;
@@ -53,7 +53,7 @@ export interface Table extends Pick<StorageEngine, 'get' | 'range' | 'limits' | 
 }
 
 export interface Volume {
-  /** For messages. */
+  /** The location, as shown in messages. */
   readonly location: string;
   /** Size at which a WAL segment ends. */
   readonly segmentBytes: number;

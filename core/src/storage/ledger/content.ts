@@ -25,7 +25,7 @@ export type Content<B extends Backing = Backing> = {
   readonly features: Features;
 };
 
-/** What the head row holds. */
+/** The contents of the head row. */
 export type HeadDocument = Pick<Content, 'oldest' | 'repairing' | 'damaged'> & {
   /** 1, followed by `+` and the name of each feature in use. A version that cannot read it shows it in its error. */
   readonly format: 1 | string;

@@ -1,4 +1,4 @@
-/** What a ledger needs of its host. */
+/** A ledger's dependencies on its host. */
 import type { Crypto } from '../../base/crypto.ts';
 import type { Clock, Entropy, Env, Log, Metrics, Timers } from '../../base/env.ts';
 

@@ -23,7 +23,7 @@ export type ShareOptions = {
 };
 
 export type ShareSet = ShareEntries & {
-  /** For their holders: raw, or OpenPGP messages whose text is the share in hex, as Vault sends them. */
+  /** The shares for their holders: raw, or OpenPGP messages whose text is the share in hex, as Vault sends them. */
   readonly shares: readonly Bytes[];
 };
 

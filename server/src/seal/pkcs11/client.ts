@@ -19,7 +19,7 @@ import { covers, foreignEnvelope, parseEnvelope } from './envelope.ts';
 import type { Reply, Request } from './serve.ts';
 import type { Pkcs11Config } from './settings.ts';
 
-/** For C_Finalize, which frees the session in the HSM. */
+/** The timeout for C_Finalize, which frees the session in the HSM. */
 const EXIT_MS_MAX = 2000;
 
 export class Pkcs11Client implements KeyService {

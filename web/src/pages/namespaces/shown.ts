@@ -1,7 +1,7 @@
 /** A namespace as sys/namespaces shows it. */
 export type ShownNamespace = {
   readonly id: string;
-  /** From the root. */
+  /** The path from the root namespace. */
   readonly path: string;
   readonly custom_metadata: Readonly<Record<string, string>>;
   readonly locked: boolean;

@@ -23,10 +23,10 @@ export function CodeEditor({
   help,
 }: {
   readonly label: string;
-  /** Only the first one counts: from then on the editor holds the text. */
+  /** The initial text. Later values are ignored, because the editor then holds the text. */
   readonly initial: string;
   readonly onChange: (value: string) => void;
-  /** From 1. */
+  /** The number of the line with an error, starting at 1. */
   readonly wrongLine: number | undefined;
   readonly error: string | undefined;
   readonly help: string;

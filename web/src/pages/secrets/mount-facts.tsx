@@ -1,4 +1,4 @@
-/** Shows the properties of an engine or auth method that were fixed when it was enabled. */
+/** The read-only properties of an engine or auth method: its accessor, whether it is local, and its running plugin. */
 import type { Row } from '../../components/page.tsx';
 import type { Mount } from './mounts.ts';
 

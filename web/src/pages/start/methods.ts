@@ -4,12 +4,12 @@ import { authName, knownTypes, mountType } from '../../mount-types.ts';
 import type { LastLogin } from '../../session/last-login.ts';
 
 export type LoginMethod = {
-  /** In the address of the page. */
+  /** The method's key in the page URL. */
   readonly key: string;
   readonly label: string;
   /** `token`, or the type of an auth method. */
   readonly type: string;
-  /** With `auth/` and its slash. Undefined: the visitor names it. */
+  /** The mount path, with `auth/` and a trailing slash. Undefined if the user has to enter it. */
   readonly mount: string | undefined;
 };
 

@@ -18,7 +18,7 @@ import { reaches } from '../../api/reach.ts';
 import { PATH_ALGORITHMS } from '../secrets/collections.ts';
 
 export type Action = {
-  /** In the address of the page, and the path of the request. */
+  /** The operation's name, used in the page URL and in the request path. */
   readonly name: string;
   readonly label: string;
   /** The text of its button, if the label is not a verb. */

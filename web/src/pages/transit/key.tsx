@@ -67,7 +67,7 @@ export default function KeyPage() {
 type KeyProps = {
   readonly mount: string;
   readonly name: string;
-  /** As the server shows it. */
+  /** The key, as the server returns it. */
   readonly data: Json;
   readonly onChange: () => void;
 };

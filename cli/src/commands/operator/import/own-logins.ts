@@ -16,7 +16,7 @@ export type Login = {
   readonly accessors: Set<string>;
   /** '' if the token has no entity with an alias there. */
   readonly alias: string;
-  /** In lower case. '' if unknown. */
+  /** The user name in lower case, or '' if unknown. */
   readonly user: string;
   readonly role: string;
   readonly meta: TreeMap;

@@ -18,7 +18,7 @@ const BATCH_MAX = 128;
 
 type Work = { readonly place: ImportContext; readonly section: Section; readonly journal: Journal };
 
-/** Without an item it is a deletion. */
+/** One change to apply. Without an item it is a deletion. */
 type Step = {
   readonly name: string;
   readonly change: Change;

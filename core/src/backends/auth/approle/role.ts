@@ -31,7 +31,7 @@ export type RoleOptions = {
 };
 
 export type Role = RoleOptions & {
-  /** In lower case. */
+  /** The role name, in lower case. */
   readonly name: string;
   /** Part of the keys of its secret IDs, so that a later role of the same name does not inherit them. */
   readonly uuid: string;

@@ -4,7 +4,7 @@ export type Arn = {
   readonly partition: string;
   readonly accountId: string;
   readonly type: 'user' | 'role' | 'assumed-role' | 'instance-profile';
-  /** Without the path. */
+  /** The name, without its IAM path. */
   readonly name: string;
   /** The session name of an assumed role, chosen by the caller. Empty otherwise. */
   readonly session: string;

@@ -15,7 +15,7 @@ import { type ClientConfig, shownHeader } from './client-config.ts';
 
 export type SignedFields = {
   readonly method: string;
-  /** In base64, as is `body`. */
+  /** The request URL, base64-encoded like `body`. */
   readonly url: string;
   readonly body: string;
   readonly headers: unknown;

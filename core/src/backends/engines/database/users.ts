@@ -9,7 +9,7 @@ type Statements = readonly string[];
 export type NewUser = NewPluginUser & Login;
 
 export type Users = {
-  /** As `Dialect.users`. Undefined from a plugin, whose protocol cannot list. */
+  /** Lists users, like `Dialect.users`. Undefined from a plugin, whose protocol cannot list. */
   list(part?: string): Promise<readonly DatabaseUser[] | undefined>;
   /** Creates a user, and returns its name. */
   create(user: NewUser): Promise<string>;

@@ -40,9 +40,9 @@ export function dnsNameOf(name: string): string | undefined {
 }
 
 type Parts = {
-  /** In lower case, as are the others. */
+  /** The complete name. All fields are in lower case. */
   readonly whole: string;
-  /** Without mailbox and wildcard label. */
+  /** The name without its mailbox and wildcard label. */
   readonly domain: string;
   readonly isEmail: boolean;
   readonly wildcard: string | undefined;

@@ -49,7 +49,7 @@ import { endSync } from './end-sync.ts';
 import { mustEnforceRestrictions, mustHaveStoppedSource } from './source.ts';
 
 export type Preflight = {
-  /** For the response. */
+  /** Warnings to return in the response. */
   readonly warnings: readonly string[];
   /** Writes the caller's journal into the WAL entry that opens the epoch. */
   record(tx: Tx, promotion: Promotion, contact: Contact | undefined): Promise<void>;

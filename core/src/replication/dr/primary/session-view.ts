@@ -53,12 +53,12 @@ export type SessionView = Heartbeat & {
   readonly lastHeardMonotonic: number;
   /** The secondary holds everything up to this index durably; undefined in the phase `compare`. */
   readonly durable: number | undefined;
-  /** It has applied everything up to this index, which trails `durable` during a backlog. */
+  /** The secondary has applied everything up to this index, which trails `durable` during a backlog. */
   readonly applied: number | undefined;
   /** In the phase `compare`, the log is retained for it from this index on. */
   readonly pinned: number | undefined;
   readonly bytesSent: number;
-  /** As of the last ping. Undefined for a secondary of 0.4.0 or earlier. */
+  /** The link load as of the last ping. Undefined for a secondary of 0.4.0 or earlier. */
   readonly load?: LinkLoad | undefined;
   /** When the primary requested the write lease that this secondary granted last. */
   readonly leaseAsked?: LeaseRequest | undefined;

@@ -94,7 +94,7 @@ const WELCOME = frame(2, 'welcome', {
   ...SENDER_STATE,
   apiLevel: API_LEVEL,
   interleaves: INTERLEAVES,
-  /** It serves a size-request. */
+  /** Whether the sender supports size-request frames. */
   measures: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;

@@ -36,7 +36,7 @@ export type SecondaryView = {
   readonly heardMonotonic: number | undefined;
   readonly fresh: Freshness | undefined;
   readonly roundTripMs: number;
-  /** As of the last pong. Undefined for a primary of 0.4.0 or earlier. */
+  /** The link load as of the last pong. Undefined for a primary of 0.4.0 or earlier. */
   readonly load?: LinkLoad | undefined;
   readonly clockSkewMs: number;
   readonly primaryClusterId: string | undefined;

@@ -15,7 +15,7 @@ export type Versioned = { readonly value: string; readonly version: string };
 export interface WitnessStore {
   /** The label of the `witness` block. */
   readonly type: string;
-  /** For operators, without credentials. Two sites may reach one witness at different locations. */
+  /** The witness's location as shown to operators, without credentials. Two sites may reach one witness at different locations. */
   readonly location: string;
   /** Reads a record; undefined if it does not exist. A name consists of letters, digits and hyphens. */
   read(name: string, signal: Signal): Promise<Versioned | undefined>;

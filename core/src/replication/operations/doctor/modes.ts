@@ -1,4 +1,4 @@
-/** What the doctor expects of the primary, for each kind of replication. */
+/** The doctor's expectations of the primary, for each kind of replication. */
 
 import { ALPN_DR, PROTOCOL_VERSION as DR_PROTOCOL } from '../../dr/protocol/frames.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';

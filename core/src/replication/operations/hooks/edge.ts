@@ -6,7 +6,7 @@ import type { HttpReply } from '../../../base/outside.ts';
 export type HookOutcome = {
   /** Null on success. It is shown without a token, so it names no host or path, and quotes no output. */
   readonly error: string | null;
-  /** For the log and for authorized callers. */
+  /** The hook's output, for the log and for authorized callers. */
   readonly output: string;
 };
 

@@ -21,7 +21,7 @@ import { type EpochOrigin, epochOrigin } from './epoch-origin.ts';
 import { changeBetween, isSameEpoch, type RoleInEpoch, type Roles, readRoles } from './role-change.ts';
 
 const JOURNAL_KEY = 'own/hooks/journal';
-/** As many as there are workflow reports. Only the events of the current epochs are still retried. */
+/** The journal keeps as many events as there are workflow reports. Only the events of the current epochs are still retried. */
 const EVENTS_MAX = 64;
 
 export type Delivery = Pick<HookDelivery, 'hook' | 'state' | 'attempts' | 'error'> & {

@@ -126,7 +126,7 @@ const HELLO = frame(1, 'hello', {
   proof: bytes,
   /** The `isRevoked` flag of its link. */
   isRevoked: defaulted(flag, false),
-  /** It offers the bulk lane. */
+  /** Whether the sender offers the bulk lane. */
   interleaves: appended(flag, false),
 });
 export type Hello = Of<typeof HELLO>;
@@ -139,12 +139,12 @@ const WELCOME = frame(2, 'welcome', {
   rootKey: bytes,
   /** The recovery keys cannot open the data. */
   strict: flag,
-  /** It serves a scan-request, which version 0.2.0 does not. */
+  /** Whether the sender supports scan-request frames. Version 0.2.0 does not. */
   scans: defaulted(flag, false),
   rootKeyIds: ROOT_KEY_IDS,
-  /** It serves a size-request. */
+  /** Whether the sender supports size-request frames. */
   measures: appended(flag, false),
-  /** It accepts the bulk lane. */
+  /** Whether the sender accepts the bulk lane. */
   interleaves: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;

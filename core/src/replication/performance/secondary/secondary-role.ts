@@ -135,7 +135,7 @@ export class PerformanceSecondaryRole {
     return newer && replacedText(newer, this.row.former !== undefined);
   }
 
-  /** What a promotion would lose now. */
+  /** Returns what a promotion would lose now. */
   loss(): Loss {
     const newer = this.newerPrimary();
     if (newer !== undefined) return { kind: 'epoch', newer };

@@ -1,4 +1,4 @@
-/** What mounting and unmounting need from a core. */
+/** Builds the dependencies of mounting and unmounting from a core. */
 
 import { sameNamespace } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';

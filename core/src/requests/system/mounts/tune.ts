@@ -57,7 +57,7 @@ export async function checkDurabilityCaller(
     );
 }
 
-/** What the request changes of the mount at `path`. */
+/** Plans the request's changes to the mount at `path`. */
 export async function tune(
   {
     tx,

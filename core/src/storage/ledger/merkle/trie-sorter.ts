@@ -13,7 +13,7 @@ const STEP_ENTRIES = 2048;
 type Bucket = { readonly chunks: Bytes[]; readonly arrivals: number[] };
 
 export type SortedBucket = {
-  /** In order of key hashes, 64 bytes each. */
+  /** The entries, sorted by key hash, 64 bytes each. */
   readonly entries: Bytes;
   /** For each entry, its sequence number among all that were added to the sorter. */
   readonly arrivals: Uint32Array;

@@ -18,7 +18,7 @@ import type { MfaCall } from './passcode.ts';
 
 export const PENDING = `${LOCAL_ROOT}mfa/request/`;
 
-/** As in Vault. */
+/** How long a login may wait for its MFA validation, as in Vault. */
 const PENDING_MS = 300_000;
 
 export type Pending = Pick<LoginIdentity, 'entityId' | 'isNew' | 'groupAliases'> & {
@@ -29,7 +29,7 @@ export type Pending = Pick<LoginIdentity, 'entityId' | 'isNew' | 'groupAliases'>
   readonly mountUuid: string;
   /** The enforcements that held the login back. */
   readonly enforcementIds: readonly string[];
-  /** From self-enrollment. */
+  /** The secrets offered for self-enrollment. */
   readonly offered: MfaSecrets;
   /** ms since 1970. */
   readonly expireTime: number;

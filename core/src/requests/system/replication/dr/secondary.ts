@@ -22,8 +22,8 @@ import { connectOptions } from '../connect-options.ts';
 import { originOf } from './workflow.ts';
 
 /**
- * Only a cluster that serves no clients has operation tokens: a DR secondary, and a fenced primary. A sealed node does not know
- * its role yet, and the ceremony itself refuses.
+ * Returns the ceremony that generates an operation token. Only a cluster that serves no clients has operation tokens: a DR
+ * secondary, and a fenced primary. A sealed node does not know its role yet, and the ceremony itself refuses.
  */
 function operationTokenCeremony(core: Core): TokenCeremony {
   if (core.nodeState() === 'active') throw badRequest('Not a DR secondary.');

@@ -59,7 +59,7 @@ export type LostWrite = {
   readonly below: ReturningData['below'];
 };
 
-/** What a put-back of one lost write would do. */
+/** The planned effect of putting back one lost write. */
 export type WritePlan = Omit<PutBackPlan, 'state'> & {
   /** `done`: an operator put it back, and this cluster has changed it since. */
   readonly state: PutBackPlan['state'] | 'done';

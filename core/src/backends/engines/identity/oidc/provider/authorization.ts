@@ -17,7 +17,7 @@ export type Authorization = {
   readonly provider: string;
   readonly clientId: string;
   readonly entityId: string;
-  /** Without `openid`. */
+  /** The scopes, without `openid`. */
   readonly scopes: readonly string[];
   /**
    * By alias ID, as the user's own login saw it: an alias holds the metadata of its latest login, which may be somebody
