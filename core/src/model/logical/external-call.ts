@@ -123,6 +123,9 @@ export function withExternalCall<E extends Endpoint, Input, Result>(
     return response;
   };
   return Object.assign(handler, {
-    externalSteps: { ...externalSteps, hasLocalPath: tryLocal !== undefined } as unknown as ExternalSteps,
+    externalSteps: {
+      ...(externalSteps as unknown as Omit<ExternalSteps, 'hasLocalPath'>),
+      hasLocalPath: tryLocal !== undefined,
+    },
   });
 }

@@ -173,6 +173,7 @@ test('every lost tightening is listed in revived, and is applied again', async (
   assert.deepEqual(
     paths.filter((path) => !expected.includes(path)).map((path) => path.replace(/[0-9a-f-]{36}/, 'ID')),
     ['pki-gone/key/ID'],
+    'the step of a write that can take access away is tightens, not back, in testing/every-write.ts',
   );
 
   await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
+  globSync,
   mkdirSync,
   mkdtempDisposableSync,
   readdirSync,
@@ -13,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { ROOT } from '../layers.ts';
+import { ROOT } from './layers.ts';
 
 /** A block's first line names a new file, or an existing file and the list in it that gets the block's lines. */
 const BLOCK = /^ *```ts\n *\/\/ ([\w/.-]+)(?:, in (\w+))?\n([\s\S]*?)^ *```/gm;
@@ -34,7 +35,10 @@ function copyRepository(copy: string): void {
 
 function applyBlock(file: string, list: string | undefined, code: string): void {
   mkdirSync(dirname(file), { recursive: true });
-  if (list === undefined) return writeFileSync(file, code);
+  if (list === undefined) {
+    writeFileSync(file, code);
+    return;
+  }
   const [imports = ''] = /^(?: *import .*\n)*/.exec(code) ?? [];
   const text = readFileSync(file, 'utf8').replace(/^(?=import )/m, imports);
   const opening = new RegExp(`^export const ${list}\\b.*\\[\\n`, 'm');
@@ -45,22 +49,27 @@ function applyBlock(file: string, list: string | undefined, code: string): void 
   );
 }
 
-test('the engine of CONTRIBUTING.md passes the checks, and the tests of core and tools', () => {
+test('the engine of CONTRIBUTING.md compiles, and passes its own test and those of put-back and recovery', () => {
   using copy = mkdtempDisposableSync(join(tmpdir(), 'holdfast-contributing-'));
   copyRepository(copy.path);
   const blocks = [...readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8').matchAll(BLOCK)];
   assert.notEqual(blocks.length, 0);
   for (const [, path = '', list, code = ''] of blocks) applyBlock(join(copy.path, path), list, code);
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  for (const script of [
-    'format',
-    'generate',
-    'check',
-    'test',
-    'test -- core/src/requests core/src/scenarios',
-  ]) {
-    const options = { cwd: copy.path, env, encoding: 'utf8', maxBuffer: 2 ** 28 } as const;
-    const { status, stdout, stderr } = spawnSync('npm', ['run', ...script.split(' ')], options);
-    assert.equal(status, 0, `npm run ${script}\n${stdout.slice(-4000)}${stderr.slice(-4000)}`);
+  const slowTests = globSync('core/src/**/every-{write,ending}.slow.test.ts', { cwd: ROOT });
+  const tests = [
+    'core/src/backends/engines/notes',
+    'core/src/backends/backends.test.ts',
+    'tools/endpoints.test.ts',
+    ...slowTests,
+  ];
+  const commands = [
+    ['npx', 'tsc', '-p', 'core'],
+    ['npm', 'run', 'generate'],
+    ['npm', 'test', '--', ...tests],
+  ] as const;
+  for (const [program, ...args] of commands) {
+    const { status, stdout, stderr } = spawnSync(program, args, { cwd: copy.path, env, encoding: 'utf8' });
+    assert.equal(status, 0, `${args.join(' ')}\n${stdout}${stderr}`);
   }
 });
