@@ -172,7 +172,10 @@ export interface SealControl {
   unwrapFrom(ledger: Ledger, signal: Signal): Promise<Bytes>;
 }
 
-/** Replaces the seal's status on a node that has no data of its own, because its data is in a cluster that it cannot read. */
+/**
+ * Handles status and unseal requests in place of the seal, on a node that has no data of its own, because its data is in a
+ * cluster that it cannot read.
+ */
 export type SealStandIn = {
   status(): SealStatus;
   /** Why the node is sealed. */

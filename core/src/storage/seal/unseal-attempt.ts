@@ -14,7 +14,7 @@ import {
 export class UnsealAttempt {
   readonly #env: Env;
   readonly #collection: ShareCollection;
-  /** '' exactly while no share has been counted. */
+  /** '' exactly while the progress is 0. */
   #nonce = '';
   /** The options of the shares that count. Each key holder consents to one purpose. */
   #purpose = '';

@@ -98,7 +98,10 @@ export async function handleSiblingCall(
   }
 }
 
-/** Returns the epoch of a promoted sibling, or undefined if `mine` already knows of it. */
+/**
+ * Returns the epoch of a promoted sibling. Undefined if the sibling is of another lineage, did not open its last epoch itself, or
+ * has no epoch that `mine` lacks.
+ */
 export function promotionOf(mine: History, sibling: Welcome): Epoch | undefined {
   const { shared, onlyTheirs } = compareHistories(mine, sibling);
   const last = currentEpoch(sibling);

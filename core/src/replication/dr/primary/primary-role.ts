@@ -96,8 +96,8 @@ export class DrPrimaryRole {
       // The role may restart without a check, so a running check must finish.
       await this.#check.pending()?.catch(() => undefined);
     } else if (!this.#fencer.isFenced()) {
-      // Only after the commit: a primary that crashes earlier remains the primary, and a secondary that believed it demoted would
-      // not notify it of a promotion.
+      // Only after the commit: a primary that crashes earlier remains the primary, and a secondary that believed that it had been
+      // demoted would not notify it of a promotion.
       await this.#server.seal(deps.barrier.ledger.head()).catch((error: unknown) => {
         log.write('error', 'could not tell the secondaries of the demotion', { error: String(error) });
       });

@@ -27,10 +27,16 @@ import { activeGrants, followingSessions, type LeaseGrant, sessionsHolding } fro
 import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
 
-/** How long writes wait when secondaries first go missing. A secondary that is only reconnecting returns within this time. */
+/**
+ * How long writes wait when secondaries first go missing or the write lease lapses. A secondary that is only reconnecting returns
+ * within this time.
+ */
 export const RECONNECT_GRACE_MS = 2000;
 
-/** Refuses a write that too few secondaries confirmed: 503 if nothing was written, 504 if it is stored locally. */
+/**
+ * Refuses a write for lack of secondaries or of the write lease, or during an export: 503 if nothing was written, 504 if it is
+ * stored locally.
+ */
 export class UnconfirmedWrite extends Refusal {}
 
 /** A mount that a write changes, and its durability; undefined leaves that to the server. */
@@ -70,7 +76,10 @@ export class WriteGuard {
   readonly settings: SafetySettings;
   readonly #deps: WriteGuardDeps;
   readonly #waiters: Wakeup;
-  /** By required durability: the monotonic time at which a write first found too few secondaries. */
+  /**
+   * By required durability: the monotonic time at which a write first met the current shortage of secondaries or lapse of the
+   * lease.
+   */
   readonly #shortSince = new Map<number, number>();
   /** Cluster IDs; undefined before the first count. */
   #promotable: readonly string[] | undefined;
@@ -370,7 +379,10 @@ export class WriteGuard {
     );
   }
 
-  /** Reports missing secondaries and their return, and ends a suspension whose secondaries have caught up. */
+  /**
+   * Reports when writes become blocked (too few secondaries, or a lapsed lease) and unblocked. Ends a suspension whose
+   * secondaries have caught up.
+   */
   async review(): Promise<void> {
     // A fenced primary has reported the cause already.
     if (this.#isPrimary() && fenceIn(this.#deps.store.row()) === undefined) await this.#reportShortage();

@@ -1,6 +1,6 @@
 /**
- * How a generated token is protected in the response, which anyone may see: combined with a one-time password (OTP) by XOR, in
- * the old form or the modern one, or as an OpenPGP message.
+ * How a generated token is protected on its way back through untrusted parties: combined with a one-time password (OTP) by XOR,
+ * in the old form or the modern one, or as an OpenPGP message.
  *
  *   legacy (Vault to 0.11.1)  OTP: base64 with padding of 16 bytes. Token: a UUID, whose 16 raw bytes are
  *                             combined. Response: base64 with padding.
