@@ -10,6 +10,7 @@ import { formatOfEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
 
+/** The keys found in format 3. `complete` means that the first full scan has finished. */
 export type Census = { readonly complete: boolean; readonly keys: readonly string[] };
 
 type Scan = {
@@ -50,7 +51,7 @@ export class FormatCensus {
     });
   }
 
-  /** A new role may have other data, so the running scan ends. */
+  /** Ends the running scan, because the data may be different after a role change. */
   roleStarting(): void {
     this.#scan = undefined;
   }

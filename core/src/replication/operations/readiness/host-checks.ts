@@ -40,6 +40,7 @@ const DISK_WARN_BYTES: number = 1024 ** 3;
 const DISK_STOP_BYTES: number = 64 * 1024 ** 2;
 const NO_OTHER_DEVICE = 'No other device works, so every request would fail after a promotion.';
 
+/** Converts the results of a host probe to readiness checks. */
 export function probeChecks(
   probe: ProbeResults,
   facts: { readonly now: number; readonly clockSkewMs: number | undefined },
@@ -75,15 +76,15 @@ export function auditFailure(audit: readonly AuditProbe[]): string | undefined {
   return failing.map(({ path, problem }) => `${path} (${problem})`).join(', ');
 }
 
-/** Whether there are devices without a filter, and none of them would accept an entry. */
+/** Whether unfiltered audit devices exist and all of them are failing or full. Requests that match no filter would then fail. */
 export function lacksGeneralDevice(audit: readonly AuditProbe[]): boolean {
   const general = audit.filter(({ hasFilter }) => !hasFilter);
   return general.length > 0 && !general.some(works);
 }
 
 /**
- * The audit checks for automatic failover. They fail if no request at all would be served. `isUnfit`: the node's own test line
- * has failed.
+ * Returns the audit checks for automatic failover. They fail only if no request at all could be audited. `isUnfit` means that
+ * this node failed to write a test audit entry.
  */
 export function unattendedAuditChecks(audit: readonly AuditProbe[], isUnfit: boolean): readonly Check[] {
   const filtered = audit.filter(({ hasFilter }) => hasFilter);

@@ -21,7 +21,7 @@ import type { HostFacts, OperationsDeps } from '../deps.ts';
 import { type AuditProbe, lacksGeneralDevice, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
-/** The time that this cluster spends in one mode. Results of one mode say nothing about the next. */
+/** The probe state for the current replication mode. It is discarded when the mode changes. */
 type Period = {
   readonly mode: RoleRow['mode'];
   results?: ProbeResults;
@@ -78,7 +78,10 @@ export class HostProbe {
     return this.#probe(this.#currentPeriod(), false);
   }
 
-  /** Resolves when the results are of the current role and at most a minute old, except for a Raft cluster's passed test write. Callers share one probe. */
+  /**
+   * Probes again unless the results were taken in the current role and are at most a minute old. On a Raft cluster, a successful
+   * test write is repeated less often. Concurrent callers share one probe.
+   */
   async refresh(): Promise<void> {
     const { deps, state } = this.#dr;
     const role = state.role();
@@ -96,6 +99,7 @@ export class HostProbe {
     await period.last.done;
   }
 
+  /** Whether this node can write a test entry to the audit log. */
   async takesAuditLine(): Promise<boolean> {
     return (await this.#host.takesAuditLine?.()) ?? true;
   }

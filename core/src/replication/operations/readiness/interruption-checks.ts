@@ -1,4 +1,7 @@
-/** Names the mounts whose calls to external systems were interrupted. It needs no token, so a tenant's mount shows as its namespace ID. */
+/**
+ * A readiness check that lists the mounts whose calls to external systems were interrupted. Readiness can be read without a
+ * token, so a mount in a namespace is shown only as its namespace ID.
+ */
 
 import type { Check } from '@holdfast/api/failover';
 import { recentInterruptions } from '../../../model/mounts/interruptions.ts';

@@ -1,4 +1,7 @@
-/** Readiness checks and report notices for key material that another cluster lacks. */
+/**
+ * Readiness checks and report notices for keys that exist on only one cluster: a rekey, a root key rotation or a mount's new key
+ * that no secondary has confirmed, and a rekey that a failover lost.
+ */
 
 import type { Check } from '@holdfast/api/failover';
 import { publicPath } from '../../../model/mounts/public-path.ts';
@@ -27,7 +30,10 @@ export async function keyMaterialChecks(dr: Source, rekeys: StrandedRekeySearch)
   ];
 }
 
-/** For the report of the latest run, which began at `started`: an open problem with the key shares, or which shares apply. */
+/**
+ * Returns the notice about key shares for the report of the latest DR operation, which began at `started`. It describes an
+ * unresolved lost rekey, or says which shares are valid now.
+ */
 export async function sharesNoticeOf(
   dr: Source,
   rekeys: StrandedRekeySearch,
@@ -44,7 +50,10 @@ export async function sharesNoticeOf(
     : shares;
 }
 
-/** Reported by the cluster that stopped rejoining, and by the primary that it notified. */
+/**
+ * Warns of a rekey that the new primary lacks. Both the cluster whose rejoin stopped for that reason and the primary that it
+ * notified report it.
+ */
 async function lostRekeyChecks(dr: Source): Promise<readonly Check[]> {
   const { barrier } = dr.deps;
   if (dr.state.role() !== 'primary') {

@@ -1,4 +1,7 @@
-/** Whether the key shares are still available. A server can only know when a quorum last used them. */
+/**
+ * A readiness check of whether operators still have their key shares. The server cannot know that directly, so it warns when no
+ * quorum has used the shares for a long time.
+ */
 import { counted } from '@holdfast/api/counted';
 import type { Check } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
@@ -43,7 +46,7 @@ export function keysCheck(
     if (!hasAutoSeal)
       return warn('keys', '', unused('for example after a rekey without verification'), remedy);
     const reason = unused('and auto-unseal does not test them');
-    // The key holders of a new deployment have only just received them.
+    // In a new deployment the shares were issued recently, so there is no need to warn.
     return daysSince(setUp, now) <= QUORUM_AGE_DAYS_MAX
       ? go('keys', '', reason)
       : { ...warn('keys', '', reason, remedy), code: 'recovery-keys-untested' };

@@ -3,7 +3,7 @@
  * and reports in its heartbeat. A DR secondary passes the results on in its pings. A report counts only for the catalog that it
  * was made for.
  *
- * The check never fails, so it holds up no promotion. Readiness needs no token, so it names plugins and never files.
+ * The check only warns, so it never blocks a promotion. Readiness needs no token, so it names plugins and never files.
  */
 
 import type { NodeCheck } from '@holdfast/api/doctor/report';
@@ -90,7 +90,7 @@ export class PluginBinaries {
     return this.#probing;
   }
 
-  /** Like `probe`, for an operator, in bounded time. */
+  /** Runs a new `probe` for an operator's request, and waits only a bounded time for it. */
   async refresh(): Promise<void> {
     if (!this.#isNeeded()) return;
     await withDeadline(this.#deps.env.timers, WAIT_MS_MAX, 'timed out', async () => {

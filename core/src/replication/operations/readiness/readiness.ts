@@ -1,4 +1,7 @@
-/** Failover readiness: whether this cluster can take over, and up to when its data is complete. One failed check means no. Pure. */
+/**
+ * Computes failover readiness: whether this cluster can take over, and up to what time its data is complete. It cannot take over
+ * if any check fails. This file does no I/O.
+ */
 
 import { AFTER_EXPORT } from '@holdfast/api/conditions/shared-advice';
 import { withCode } from '@holdfast/api/conditions/table';
@@ -120,7 +123,8 @@ function secondarySummary({ snapshot, promotionWaitMs }: ReadinessFacts, checks:
   const complete = behind === undefined && source === undefined ? undefined : lastComplete;
   const since = lagUnknownSince(snapshot);
   const until = complete === undefined ? '' : `Complete until ${utc(complete, now)}`;
-  // The source continues, or has continued, without this cluster.
+  // On a warm standby: the source Vault or OpenBao cluster is accepting, or has accepted, writes that this cluster does not
+  // receive.
   const isStale =
     source?.state === 'blocked' || (source?.serves && !['starting', 'following'].includes(source.state));
   const yes = source

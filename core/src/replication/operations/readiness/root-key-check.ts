@@ -1,4 +1,4 @@
-/** Whether a cluster of either kind still uses a root key that was retired. */
+/** A readiness check, for DR and performance replication, of whether a cluster still uses a root key that a rotation retired. */
 import type { Check } from '@holdfast/api/failover';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { hasRetiredRootKey } from '../../skeleton/root-key/lost-rotation.ts';

@@ -1,4 +1,7 @@
-/** The readiness of a primary with a write lease or synchronous mode: it refuses writes, or accepts them without its secondaries. */
+/**
+ * Readiness checks for a primary with a write lease or synchronous replication. They fail while it refuses writes, and warn while
+ * an operator has suspended the requirement so that it writes without its secondaries.
+ */
 import type { Check } from '@holdfast/api/failover';
 import type { WriteGuard } from '../../dr/safety/write-guard.ts';
 import { stop, warn } from './check.ts';

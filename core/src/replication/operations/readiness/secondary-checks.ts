@@ -1,4 +1,7 @@
-/** The checks of a secondary's data and link: what it has, and how certain that is. Pure. */
+/**
+ * Readiness checks for a secondary: its connection to the primary, its epoch, its lag, and whether the Merkle roots match. This
+ * file does no I/O.
+ */
 
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
@@ -17,7 +20,7 @@ const REJECTED =
   'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.';
 const UNREACHABLE =
   'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.';
-/** A CLI of 0.4.0 looks for "The primary is up". */
+/** The remedy for each kind of refusal by the primary. Keep the words "The primary is up": the 0.4.0 CLI matches them. */
 const LINK_REMEDIES = {
   busy: 'The primary is up but cannot serve this cluster now. Remove the cause that the error names.',
   rejected: REJECTED,
@@ -30,7 +33,7 @@ export function secondaryChecks(facts: DrSnapshot): readonly Check[] {
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
 }
 
-/** A lost link only warns: that is the case a failover is for. */
+/** A lost connection only warns, because that is exactly when a failover is needed. */
 function linkCheck(facts: DrSnapshot): Check {
   const { row, view, role, now } = facts;
   const link = row.mode === 'secondary' || row.mode === 'bootstrapping' ? row.link : undefined;

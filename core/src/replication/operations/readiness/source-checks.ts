@@ -1,4 +1,7 @@
-/** The checks of a warm standby's data and link. Stopped updates only warn: the last snapshot stays promotable. Pure. */
+/**
+ * Readiness checks for a warm standby, which copies snapshots from a Vault or OpenBao cluster (the source). If updates stop, the
+ * checks only warn, because the last snapshot can still be promoted. This file does no I/O.
+ */
 import type { Check } from '@holdfast/api/failover';
 import type { CredentialLifetime, SourceView } from '../../dr/source/follower.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
@@ -13,7 +16,7 @@ const CREDENTIAL_MS_MIN = 7 * 86_400_000;
 export function sourceChecks(source: SourceView, now: number): readonly Check[] {
   const { state, credential } = source;
   const { summary, remedy } = sourceStatusText(source);
-  // Which shares are valid matters most when the source has been lost since its rekey.
+  // Report missing key shares in every state: the warning matters most if the source was rekeyed and then lost.
   const keys = source.keysNeeded && sourceStatusText({ ...source, state: 'needs-keys' });
   return [
     state === 'following' ? go('link', '', summary) : warn('link', '', summary, remedy || 'Wait for it.'),

@@ -46,7 +46,7 @@ export class StrandedRekeySearch {
     });
   }
 
-  /** After a reconnection a secondary may keep other sets, and a failed search may succeed. */
+  /** Discards the results. After a reconnection a secondary may have different stranded sets, and a failed search may succeed. */
   reset(): void {
     this.#searches.clear();
   }
@@ -90,7 +90,10 @@ export class StrandedRekeySearch {
   }
 }
 
-/** The notice for the report of a failover, until the former primary rejoins. */
+/**
+ * Returns a notice for the failover report: the former primary runs a release that ignores lost rekeys, and must be upgraded
+ * before it rejoins.
+ */
 export async function upgradeNotice({ state, deps }: DrContext): Promise<string | undefined> {
   const row = state.row();
   if (row.mode !== 'primary' || row.announceTo === undefined) return undefined;
@@ -100,7 +103,7 @@ export async function upgradeNotice({ state, deps }: DrContext): Promise<string 
     : undefined;
 }
 
-/** The last rekey of each set. */
+/** Returns the last rekey in each stranded set. */
 async function rekeysIn(rows: StrandedRows): Promise<readonly Rekey[]> {
   const rekeys = new Map<string, Rekey>();
   for (const set of await setsIn(rows)) {

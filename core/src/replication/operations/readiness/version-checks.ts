@@ -1,6 +1,7 @@
 /**
- * Whether the release on the other side, or this one, can serve the data. A secondary replicates entries that it cannot read,
- * so without this check the gap would appear only after a promotion. Checks need no token, so they name types and never paths.
+ * Readiness checks of whether the Holdfast release on each cluster supports the mount types and storage formats in use. A
+ * secondary replicates entries that it cannot read, so without these checks the problem would appear only after a promotion.
+ * Readiness can be read without a token, so the checks name mount types and never paths.
  */
 
 import type { Check } from '@holdfast/api/failover';
@@ -28,7 +29,7 @@ type Other = {
 type InUse = { readonly types: readonly string[]; readonly pagedTable: boolean };
 
 const UPGRADE = 'Finish the upgrade: first the secondaries, then the primary.';
-/** Entries that are looked up for the types that they belong to. */
+/** The most entries whose mount type is looked up for the message. */
 const EXAMPLES_MAX = 20;
 
 /** One check for each secondary that has connected to this primary. */

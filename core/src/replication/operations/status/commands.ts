@@ -1,4 +1,4 @@
-/** The role table as clients read it: which commands are allowed now, and why the others are not. */
+/** Reports which replication commands the cluster's current role allows, and why it refuses the others. */
 
 import type { CommandStatus } from '@holdfast/api/dr-status';
 import { COMMANDS, type Command, decide, isAllowed, type Role, refusalText } from '../../dr/role.ts';
@@ -9,8 +9,9 @@ import { TEXT } from '../../dr/texts.ts';
 const REPLICATION_COMMANDS = COMMANDS.filter((command) => command !== 'restore');
 
 /**
- * Lists each command with its decision. `detail` explains a refusal that can be forced, and `fenced` why a fenced cluster is
- * refused. A warm standby's source serves at `sourceAt`.
+ * Lists each command as allowed or refused. `detail` explains a refusal that can be forced, and `fenced` is the reason shown on a
+ * fenced cluster. On a warm standby, a promotion must be forced if the source cluster still serves at `sourceAt`, or if
+ * `unenforced` of the source's restrictions cannot be enforced here.
  */
 export function commandViews(
   role: Role,

@@ -1,6 +1,6 @@
 /**
- * Builds the `data` of dr/status: Vault's fields with exactly its JSON types, then ours. Ours state what Vault leaves to
- * arithmetic: the lag in WAL entries and seconds, what a failover would lose, and which commands are allowed. Pure.
+ * Builds the `data` of the dr/status response: Vault's fields with exactly its JSON types, then Holdfast's additions. These give
+ * the lag in WAL entries and seconds, what a failover would lose, and which commands are allowed. This file does no I/O.
  */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
