@@ -35,7 +35,7 @@ export const ABSENT_COMMANDS: readonly (Absent & { readonly code: 1 | 2 })[] = [
   { name: 'transform', code: 2, instead: OTHER_SERVER },
 ];
 
-/** Types of `secrets enable`. */
+/** Missing secrets engine types, as given to `secrets enable`. */
 export const ABSENT_ENGINES: readonly Absent[] = [
   { name: 'ad', instead: 'use the ldap engine with schema=ad, which replaces it in Vault too' },
   ...[
@@ -52,7 +52,7 @@ export const ABSENT_ENGINES: readonly Absent[] = [
   ...['gcpkms', 'keymgmt', 'kmip', 'transform'].map((name) => ({ name, instead: OTHER_SERVER })),
 ];
 
-/** Types of `auth enable`. */
+/** Missing auth method types, as given to `auth enable`. */
 export const ABSENT_AUTH_METHODS: readonly Absent[] = [
   ...['alicloud', 'azure', 'cf', 'gcp', 'oci', 'pcf'].map((name) => ({
     name,
@@ -65,12 +65,12 @@ export const ABSENT_AUTH_METHODS: readonly Absent[] = [
   })),
 ];
 
-/** Options of `server`. */
+/** Missing options of the `server` command. */
 export const ABSENT_SERVER_OPTIONS: readonly Absent[] = ['-dev-four-cluster', '-dev-three-node'].map(
   (name) => ({ name, instead: MORE_NODES }),
 );
 
-/** Path prefixes, in whole segments. */
+/** Missing API paths. Each name is a prefix of whole path segments. */
 export const ABSENT_PATHS: readonly Absent[] = [
   ...['duo', 'okta', 'pingid'].map((name) => ({
     name: `identity/mfa/method/${name}`,

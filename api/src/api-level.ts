@@ -1,9 +1,9 @@
-/** The Vault version that a server reports (docs/decisions/0133-api-level.md). */
+/** The API level is the Vault version that a server reports to clients (docs/decisions/0133-api-level.md). */
 
-/** The level of the releases up to 0.3.0. */
+/** The API level that Holdfast releases up to 0.3.0 report. */
 export const API_LEVEL_FIRST = '1.18.3';
 
-/** Whether `level`, such as `1.18.3+ent`, is of the same minor version as the first one, or of an earlier one. */
+/** Whether `level`, such as `1.18.3+ent`, is Vault 1.18, the minor version of `API_LEVEL_FIRST`, or older. */
 export function isFirstLevel(level: string): boolean {
   const [major = 0, minor = 0] = level.split('.').map((part) => Number.parseInt(part, 10));
   return major === 0 || (major === 1 && minor <= 18);

@@ -58,7 +58,7 @@ export type LastFailover = {
   readonly report: number;
 };
 
-/** The secondary had no contact with its primary for `delay`. */
+/** A period in which the secondary had no contact with its primary for `delay`, as recorded in mode `observe`. */
 export type Observation = {
   readonly time: string;
   readonly last_contact: string;

@@ -18,7 +18,7 @@ const COMMERCIAL: Partition = {
   iamRegion: 'us-east-1',
 };
 
-/** By the prefix of their regions. */
+/** The other partitions, each with the prefix of its region names. */
 const PARTITIONS: readonly (readonly [string, Partition])[] = [
   [
     'cn-',

@@ -43,11 +43,11 @@ export type WindowWarning = {
 
 /** How far back a backup reaches. Each of the three times may also be '' for not at all, or 'unknown'. */
 export type RecoveryWindow = {
-  /** On the active node. */
+  /** The earliest time that the active node can restore. */
   readonly from: string;
-  /** Whichever node of this cluster becomes active. */
+  /** The earliest time that can be restored whichever node of this cluster becomes active. */
   readonly from_any_node: string;
-  /** On a new server, with the current key shares. */
+  /** The earliest time that a new server can restore with the current key shares. */
   readonly from_current_keys: string;
   /** The times that should be restorable, and are not. */
   readonly lost: readonly (BackupWindow & { readonly cause: WindowLossCause })[];

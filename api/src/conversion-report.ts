@@ -14,24 +14,24 @@ export type ConvertedMount = {
 export type ConversionFinding = {
   readonly text: string;
   readonly count: number;
-  /** The first of them. For a blocker, each is the value of `-exclude` that accepts its loss. */
+  /** The first few of the paths. For a blocker, each is the value of `-exclude` that accepts its loss. */
   readonly paths: readonly string[];
 };
 
 export type ConversionReport = {
   readonly product: 'vault' | 'openbao';
-  /** Items of all mounts. */
+  /** The number of converted items in all mounts. */
   readonly converted: number;
   readonly mounts: readonly ConvertedMount[];
   /** Findings that block the restore until they are excluded. */
   readonly blockers: readonly ConversionFinding[];
-  /** Differences that do not stop it. */
+  /** Differences that do not block the restore. */
   readonly notes: readonly ConversionFinding[];
   /** The tokens and cubbyhole entries that a warm standby could not convert, if there are any. A restore has them as blockers. */
   readonly skipped?: { readonly count: number; readonly findings: readonly ConversionFinding[] };
-  /** What is kept without being served, if anything. A restore without `keep_closed` has it as blockers. */
+  /** Closed items, if any: data that is kept but not served. A restore without `keep_closed` reports them as blockers. */
   readonly closed?: { readonly count: number; readonly findings: readonly ConversionFinding[] };
-  /** How many closed items may be restrictions that the cluster serves without, if any. */
+  /** How many closed items may be access restrictions, which the cluster then does not enforce. Absent if none. */
   readonly unenforced?: number;
   /** Each exclusion that was given, and how often it applied. */
   readonly exclusions: readonly { readonly path: string; readonly count: number }[];

@@ -1,8 +1,9 @@
-/** The state of a restore, or of a dry run, of a Vault or OpenBao snapshot. */
+/** The endpoint that reports the state of a restore, or of a dry run, of a Vault or OpenBao snapshot. */
 import type { ConversionReport } from './conversion-report.ts';
 
 export const CONVERSION_PATH = 'sys/storage/raft/conversion';
 
+/** A warning for the operator. The source is the Vault or OpenBao cluster that the snapshot came from. */
 export const STOP_THE_SOURCE =
   'Stop every node of the source before the restored cluster serves: otherwise both revoke leases and rotate passwords that the other still uses';
 
@@ -26,6 +27,7 @@ export type RestoreProgress = {
   readonly percent: number;
 };
 
+/** The key shares that are needed to decrypt the snapshot, and how many have been entered. */
 export type RequiredKeys = {
   readonly kind: 'unseal' | 'recovery' | 'namespace';
   /** The path of the sealed namespace. */

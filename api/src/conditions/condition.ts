@@ -1,4 +1,8 @@
-/** How a condition is declared (docs/decisions/0160-one-table-of-conditions.md). */
+/**
+ * Types and helpers for declaring a condition: a problem that the status, readiness checks, the doctor and Prometheus alerts
+ * report under one code, with its advice (docs/decisions/0160-one-table-of-conditions.md). A condition's causes are other
+ * conditions that explain it, and that are reported in its place.
+ */
 import type { RunbookSection } from '../manual.ts';
 
 export type Severity = 'critical' | 'warning' | 'unknown';
@@ -19,7 +23,7 @@ export const THRESHOLDS = {
   etcdShare: 0.8,
   /** How long a failover counts as recent. */
   failoverSeconds: 3600,
-  /** Without a connection from a load balancer. */
+  /** How long a listener may see no connection from a load balancer before it is reported. */
   proxyIdleSeconds: 30,
 } as const;
 
@@ -65,12 +69,13 @@ export type Advice = {
   readonly severity: Severity;
   readonly kind: (typeof KINDS)[number];
   readonly text: string;
+  /** What the condition means for clients or data. */
   readonly risk: string;
   /** The next step. A plain string describes an action on a host. */
   readonly next: Step | string;
   /** The runbook section to link. Defaults to the entry of the condition's first alert in docs/alerts.md. */
   readonly section?: RunbookSection;
-  /** The alert whose entry is linked in spite of a section. */
+  /** The alert whose entry in docs/alerts.md is linked, even if `section` is set. */
   readonly alert?: string;
 };
 
@@ -82,11 +87,11 @@ export type Condition = Advice & {
   readonly variants?: Readonly<Record<string, Partial<Advice>>>;
   readonly causes?: Causes;
   readonly checks?: readonly CheckPattern[];
-  /** Each hides the later ones at its site. */
+  /** The condition's alerts. A firing alert inhibits the later ones in this list at the same site. */
   readonly alerts?: Alert | readonly Alert[];
 };
 
-/** Unless it says otherwise, it is a `warning` of the kind `alert`. */
+/** A condition as written in the tables. `severity` defaults to `warning`, and `kind` to `alert`. */
 export type Declaration = Omit<Condition, 'severity' | 'kind'> & Partial<Condition>;
 
 const rule =
@@ -99,10 +104,12 @@ const rule =
   });
 export const [page, warn] = [rule('page'), rule('warn')];
 
+/** Returns the advice's next step as a `Step`. */
 export const stepOf = ({ next }: Pick<Advice, 'next'>): Step =>
   typeof next === 'string' ? { text: next } : next;
 export const alertsOf = ({ alerts = [] }: Pick<Condition, 'alerts'>): readonly Alert[] => [alerts].flat();
 
+/** Returns `Causes` in which each of the condition `codes` has the same `scope`. */
 export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
   return Object.fromEntries(codes.map((code) => [code, scope]));
 }

@@ -1,4 +1,8 @@
-/** The conditions of a failover: from the loss of the primary until its last writes are back. */
+/**
+ * The conditions (reportable problems) of a failover, from the loss of the primary until its lost writes are put back. Each has
+ * its status text, next step and Prometheus alerts. `variants` override the advice in special cases, and `causes` are conditions
+ * that explain it. Names in braces are filled in when it is reported.
+ */
 
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {

@@ -1,4 +1,8 @@
-/** The conditions of nodes, their clusters, and the network path from clients to them. */
+/**
+ * The conditions (reportable problems) of nodes, their clusters, and the network path from clients to them. Each has its status
+ * text, next step and Prometheus alerts. `variants` override the advice in special cases, and `causes` are conditions that
+ * explain it. Names in braces are filled in when it is reported.
+ */
 
 import { causesIn, type Declaration, page, type Step, THRESHOLDS, warn } from './condition.ts';
 import {
@@ -23,7 +27,7 @@ const unseal = (command: string, text: string): Step => ({
 const RENEW = 'Install a new certificate, and send SIGHUP to the server.';
 const EXPIRY = 'holdfast_listener_certificate_expiry_time';
 const CLUSTER = 'job, cluster, exported_cluster';
-/** The other site is taking over, or has done so. */
+/** Causes that explain a stopped site: the other site is taking over, or has done so. */
 const REPLACED = causesIn('stopped-consequence', 'failover-pending', 'old-primary-away');
 const NODE_MISSING = { causes: causesIn('site', 'sealed', 'writes-refused') };
 
@@ -245,7 +249,7 @@ export const NODE_CONDITIONS = {
     variants: { check: { kind: 'readiness', section: 'a-certificate-has-expired' } },
     causes: { 'certificate-expired': 'node' },
     checks: [{ name: 'certificate' }, { name: 'certificates' }],
-    // The second leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
+    // The second alert leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
     alerts: [
       page('CertificateExpiring', '10m', {
         expr: `${EXPIRY} - time() < ${THRESHOLDS.certificateSeconds}`,

@@ -1,8 +1,12 @@
-/** The only checks that parse message text. Servers up to 0.4.0 send a text where later ones add a field. */
+/**
+ * Predicates on server responses that also work with older releases. Servers up to 0.4.0 send only message text where later ones
+ * add a field. No other code parses message text.
+ */
 import type { AutoFailoverStatus } from '../auto-failover.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
 import type { Cluster, Plan } from '../failover.ts';
 
+/** Whether automatic failover is in its cooldown period. */
 export function isCoolingDown({ cooldown_until, reason = '' }: Reported<AutoFailoverStatus>): boolean {
   return cooldown_until === undefined ? reason.includes('cooldown') : cooldown_until !== null;
 }
@@ -21,7 +25,7 @@ export function isQuorumLost(health: Readonly<Record<string, unknown>>): boolean
   return code === undefined ? String(health['storage_problem']).includes('quorum') : code === 'no-quorum';
 }
 
-/** Whether an obstacle of the plan is that `cluster` serves. */
+/** Whether the failover plan is blocked because `cluster` still serves clients. */
 export function isObstacle({ serving_obstacles, obstacles, other }: Plan, cluster: Cluster): boolean {
   if (serving_obstacles !== undefined) return serving_obstacles.includes(cluster.cluster_id);
   return obstacles.some((text) =>
@@ -31,12 +35,12 @@ export function isObstacle({ serving_obstacles, obstacles, other }: Plan, cluste
   );
 }
 
-/** Vault's API has no other sign of a sealed node in an error, so this text is fixed. */
+/** Whether the errors of a response say that the node is sealed. Vault's API has no other sign of it, so this text never changes. */
 export function isSealedResponse(errors: unknown): boolean {
   return String(errors).includes('Vault is sealed');
 }
 
-/** Whether this body of an error of the doctor says that the cluster has no connection to check. */
+/** Whether `body`, an error response of the doctor, says that the cluster has no connection to check. */
 export function lacksConnection(body: string): boolean {
   return body.includes('"code":"no-target"') || body.includes('the doctor needs an activation token');
 }

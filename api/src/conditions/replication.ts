@@ -1,4 +1,8 @@
-/** The conditions that put a failover or a recovery at risk while the primary serves. */
+/**
+ * The conditions (reportable problems) that put a failover or a recovery at risk while the primary serves. Each has its status
+ * text, next step and Prometheus alerts. `variants` override the advice in special cases, and `causes` are conditions that
+ * explain it. Names in braces are filled in when it is reported.
+ */
 
 import { causesIn, type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import {
@@ -25,7 +29,7 @@ const OF_CHECK = {
   text: '{reason}',
   risk: 'A failover may fail, or lose data.',
 } as const;
-/** The check names the node, which may be one of the other site. */
+/** Advice for plugin checks. The check's remedy already names the node, which may belong to the other site. */
 const OF_PLUGINS = { ...OF_CHECK, next: '{remedy}', section: 'a-plugin-fails' } as const;
 const LINK_DOWN = {
   ...OF_SECONDARY,
@@ -77,7 +81,7 @@ export const REPLICATION_CONDITIONS = {
         next: 'Start the DR secondary or the witness, or repair the route to either. The primary then resumes by itself, unless it was replaced.',
       },
     },
-    // Only on a primary that is being replaced does it not matter.
+    // Blocked writes are expected only on a primary that is being replaced.
     causes: {
       ...causesIn('site', 'split-brain', 'fenced'),
       ...causesIn('peer', 'failover-pending', 'old-primary-away'),
@@ -89,7 +93,7 @@ export const REPLICATION_CONDITIONS = {
         '{node} refuses writes, because its write lease or synchronous mode lacks a DR secondary: {status}',
     }),
   },
-  /** No DR secondary is caught up. The next two apply while another one is. */
+  /** No DR secondary is caught up. `link-down` and `secondary-behind` apply while another secondary is caught up. */
   unprotected: {
     ...LINK_DOWN,
     variants: { behind: BEHIND, counted: COUNTED },

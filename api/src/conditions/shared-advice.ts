@@ -1,4 +1,7 @@
-/** The steps, risks and causes that several conditions share. */
+/**
+ * The steps, risks and causes that several conditions (reportable problems) share. A cause is another condition that explains
+ * one, and is reported in its place.
+ */
 import { type Causes, causesIn, type Step } from './condition.ts';
 
 export const NO_SERVICE = 'Clients get no secrets.';
@@ -31,20 +34,23 @@ export function statusStep(text: string): Step {
 /** Advice template for a check whose remedy depends on its finding. */
 export const REMEDY = 'On {address}: {remedy}';
 
-/** The other site has stopped, and has an alert that says why. */
+/** Causes for which the other site has stopped, and has its own alert that says why. */
 export const SITE_STOPPED = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node', 'secondary-down');
 
-/** The roles are changing, or the former primary has not rejoined yet. */
+/** Codes of the conditions in which the roles are changing, or the former primary has not rejoined yet. */
 export const ROLE_CHANGES = ['split-brain', 'failover-pending', 'primary-down', 'fenced', 'old-primary-away'];
 export const FAILING_OVER = causesIn('set', ...ROLE_CHANGES);
 
-/** Whatever interrupts replication as a whole. */
+/** All causes that interrupt replication as a whole. */
 export const NO_REPLICATION: Causes = { ...SITE_STOPPED, ...FAILING_OVER, 'writes-blocked': 'set' };
 
-/** If a stopped DR secondary makes the primary refuse writes, on-call is paged for that. */
+/** If a stopped DR secondary makes the primary refuse writes, on-call is paged for the blocked writes instead. */
 export const BLOCKING: Causes = { 'writes-blocked': 'stopped-consequence' };
 
-/** The expression of a primary that refuses writes. It also explains server errors while its own alert is hidden. */
+/**
+ * The PromQL expression that matches a primary that refuses writes. It also explains server errors while its own alert is
+ * inhibited.
+ */
 export const WRITES_BLOCKED =
   '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1';
 

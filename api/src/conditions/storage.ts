@@ -1,4 +1,8 @@
-/** The conditions of disks, stored data and audit devices. */
+/**
+ * The conditions (reportable problems) of disks, stored data and audit devices. Each has its status text, next step and
+ * Prometheus alerts. `variants` override the advice in special cases, and `causes` are conditions that explain it. Names in
+ * braces are filled in when it is reported.
+ */
 
 import { type Declaration, page, THRESHOLDS, warn } from './condition.ts';
 import { REMEDY } from './shared-advice.ts';
@@ -42,7 +46,8 @@ export const STORAGE_CONDITIONS = {
     next: FREE_SPACE,
     section: 'a-disk-is-full',
     variants: {
-      // It outlasts its cause, so it must not displace a step of an incident.
+      // A node keeps reporting this for 5 minutes after the cause is gone, so it ranks low and does not displace the next step of
+      // an incident.
       fault: {
         severity: 'warning',
         kind: 'alert',

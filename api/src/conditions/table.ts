@@ -1,4 +1,4 @@
-/** Every condition that the status, readiness, the doctor and the Web UI can name, by its stable code. */
+/** Every condition (reportable problem) that the status, readiness, the doctor and the Web UI can name, by its stable code. */
 import type { CheckPattern, Condition } from './condition.ts';
 import { FAILOVER_CONDITIONS } from './failover.ts';
 import { NODE_CONDITIONS } from './nodes.ts';
@@ -20,7 +20,10 @@ export type Variant<C extends Code> = C extends unknown
     : never
   : never;
 
-/** `Object.fromEntries` loses the type of the keys. */
+/**
+ * The table with the default severity and kind filled in. The cast is needed because `Object.fromEntries` loses the type of the
+ * keys.
+ */
 export const CONDITIONS = Object.fromEntries(
   Object.entries(TABLE).map(([code, one]): [string, Condition] => [
     code,
@@ -28,12 +31,15 @@ export const CONDITIONS = Object.fromEntries(
   ]),
 ) as Readonly<Record<Code, Condition>>;
 
-/** The most specific first. `Object.keys` loses the type of the keys. */
+/**
+ * The patterns that map a check to its condition, most specific first. The cast is needed because `Object.keys` loses the type of
+ * the keys.
+ */
 const PATTERNS = (Object.keys(TABLE) as Code[])
   .flatMap((code) => (CONDITIONS[code].checks ?? []).map((pattern) => ({ code, pattern })))
   .toSorted((one, other) => Object.keys(other.pattern).length - Object.keys(one.pattern).length);
 
-/** The condition of a check that has not passed. */
+/** Returns the condition code for a readiness or doctor check that has not passed. */
 export function codeOf(check: Partial<CheckPattern>): Code {
   const matches = ({ name, subject = check.subject, state = check.state }: CheckPattern) =>
     name === check.name && subject === check.subject && state === check.state;

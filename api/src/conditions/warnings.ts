@@ -1,4 +1,4 @@
-/** The conditions that only an alert names. None pages. */
+/** Problems that only a Prometheus alert reports, by condition code. All are warnings, and none pages. */
 import { type Alert, causesIn, warn } from './condition.ts';
 import { NO_REPLICATION } from './shared-advice.ts';
 
