@@ -1,4 +1,8 @@
-/** The edge of the self-initialization: variables, files, and the calls to the nodes of `retry_join`. */
+/**
+ * The I/O side of self-initialization, in which a new node initializes itself from the `initialize` blocks of its configuration.
+ * It reads the environment variables and files that the blocks refer to (their sources), and polls the nodes of `retry_join` to
+ * choose the founder: the one node that initializes the cluster.
+ */
 import { readFileSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '@holdfast/core/base/env';
@@ -32,7 +36,10 @@ export function checkNewNode(config: ServerConfig, env: Env, environment: Enviro
     : undefined;
 }
 
-/** Each file is read once, so that it can be a pipe. */
+/**
+ * Resolves the environment variables and files that the `initialize` blocks refer to. Each file is read once, so that it can be a
+ * pipe.
+ */
 export function sourcesOf({ initialize = [] }: ServerConfig, env: Env, environment: Environment): Sources {
   const files = new Map<string, string>();
   return checkedSources(initialize, env, {
@@ -46,7 +53,10 @@ export function sourcesOf({ initialize = [] }: ServerConfig, env: Env, environme
 }
 
 export class SelfInit {
-  /** See `CoreConfig.selfInit`. */
+  /**
+   * What this node reports to the other nodes while they choose a founder. Only a candidate has `sees`. See
+   * `CoreConfig.selfInit`.
+   */
   readonly shown: { readonly id: string; sees?: string };
   readonly #config: ServerConfig;
   readonly #env: Env;
@@ -66,7 +76,8 @@ export class SelfInit {
     const sources =
       vault.core.nodeState() === 'uninitialized' && checkNewNode(this.#config, this.#env, process.env);
     if (sources) await this.run(vault, sources);
-    // A shared storage may be unreachable now. No node becomes active on an unfinished one anyway.
+    // Shared storage may be unreachable now. Skipping the check is safe: no node becomes active on storage whose initialization
+    // is unfinished.
     if (storage.kind !== 'embedded' && initialize === undefined) return;
     const deadline = clock.monotonic() + (storage.kind === 'embedded' ? 0 : OTHER_NODE_MS_MAX);
     while (await isUnfinished(vault.core.barrier.ledger).catch(() => false)) {

@@ -1,4 +1,7 @@
-/** Starts and controls a server: its log, listeners and core, and their reload and shutdown. */
+/**
+ * Starts and controls a server: its log, listeners and core, and their reload and shutdown. The "front" is the HTTP layer that
+ * all listeners share, and the "edges" are the adapters through which core does I/O.
+ */
 
 import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -343,7 +346,7 @@ export async function startServer(options: {
     applied(RELOADED.seals);
     void vault.core.seal.checkNow();
     for (const mistake of next.unobeyed ?? []) log.write('warn', mistake);
-    // A stanza with a mistake reads as none, and must not take the node out of service.
+    // An invalid `service_registration` stanza is parsed as absent, which must not deregister the node.
     if (next.registration !== undefined || next.unobeyed === undefined) await register(next.registration);
     else if (registration)
       return log.write('warn', 'service registration is unchanged until these are corrected');

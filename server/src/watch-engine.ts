@@ -14,7 +14,10 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     failed(error.message);
   };
   const { folders } = engine;
-  /** A Raft member hits a failed disk here, and then never gets as far as a commit. It repairs damage without a restart. */
+  /**
+   * A Raft node meets a failed disk in these calls, before any commit. Damaged data is not reported, because the node repairs it
+   * without a restart.
+   */
   const watched = (generation: number, work: Promise<void>) =>
     work.catch((error: unknown) => {
       if (folders?.isOpen(generation) && !(error instanceof DamagedData)) note(error);

@@ -1,4 +1,7 @@
-/** The root component. It chooses the page from the cluster's state and the URL, and redirects when they do not match. */
+/**
+ * The root component. It chooses the page from the cluster's state and the URL, and redirects when they do not match. A "screen"
+ * is the group of pages for one state, such as uninitialized or logged out.
+ */
 import { type ReactNode, useEffect } from 'react';
 import { matchRoute, Route, Router, Switch, useLocation, useRouter, useSearchParams } from 'wouter';
 import { needsStatus, type RouteScreen, redirectFor, type Screen } from './cluster/screen.ts';
@@ -53,7 +56,10 @@ function Pages() {
   );
 }
 
-/** Pages of another screen are never rendered, not even for a moment. */
+/**
+ * Renders its children only if the route belongs to the current screen, and redirects otherwise. Pages of another screen are
+ * never rendered, not even for a moment.
+ */
 function Gate({ children }: { readonly children: ReactNode }) {
   const { screen: reached, dr, locked } = useCluster();
   const screen = useStore(initialisingStore) ? 'uninitialized' : reached;
@@ -102,13 +108,13 @@ function useRedirect(screen: Screen, owner: RouteScreen | undefined): string | u
   const namespace = useNamespace();
   const home = useStore(homeStore);
   const { ended } = useSession();
-  // A login returns to the namespace of a link, but starts in its own.
+  // After a login, a link returns to the namespace that it names. The start page opens in the token's own namespace (`home`).
   const here = addressOf(inNamespace(`${path}?${search}`, path === '/' ? '' : namespace), '');
   const redirect = redirectFor(screen, owner, here, search.get('next') ?? undefined);
   if (redirect !== undefined)
     return screen === 'login' && ended !== 'never' ? inNamespace(redirect, home) : redirect;
   if (screen !== 'app' || owner === 'unsealed' || isWithin(namespace, home)) return undefined;
-  // The same path in another namespace is another secret.
+  // Outside the root namespace, go to the start page, because the same path in another namespace is a different secret.
   return inNamespace(namespace === '' ? here : '/', home);
 }
 

@@ -1,4 +1,7 @@
-/** Large files move in batches: under load, each call of the file system waits for a turn of the event loop. */
+/**
+ * Large files are read and written in batches of this size, because under load each file system call waits for a turn of the
+ * event loop.
+ */
 import type { FileHandle } from 'node:fs/promises';
 
 export const BATCH_BYTES: number = 4 * 1024 * 1024;
@@ -20,6 +23,7 @@ export async function* writeInBatches(
   if (bytes > 0) yield await writeWhole(file, batch, bytes);
 }
 
+/** Writes all of `batch`, whose total length is `bytes`, and returns `bytes`. */
 export async function writeWhole(
   file: FileHandle,
   batch: readonly Uint8Array[],

@@ -18,7 +18,7 @@ import { SNAPSHOT_ID } from './open.ts';
 import { type PackedFile, packSnapshot } from './pack.ts';
 
 const PIECE_BYTES = 256 * 1024;
-/** A volume has it at its top, and only root may read it. */
+/** A file system has this directory at its top level, and only root may read it. */
 const LOST_AND_FOUND = 'lost+found/';
 
 /** Packs the directory. Throws a Refusal with the cause for any other directory, and for a file that is unreadable or damaged. */
@@ -62,7 +62,7 @@ async function mustBeFileStorage(directory: string): Promise<void> {
   throw badRequest(`${directory} is not the file storage of an initialized Vault: it has no core/_keyring`);
 }
 
-/** In key order. */
+/** Yields the storage entries under `directory`, in key order. */
 function* entriesBelow(directory: string, prefix: string): Generator<Message> {
   const keys = reading(() =>
     readdirSync(directory, { withFileTypes: true }).flatMap((found) => {

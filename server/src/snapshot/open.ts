@@ -129,7 +129,7 @@ class Members {
       if (head === undefined) break;
       const size = givenSize ?? head.size;
       if (head.name === 'state.bin' && head.kind === 'file') return { ...head, size };
-      // With a name twice, the checksum could cover another member than the one that is used.
+      // A duplicate name is rejected, because the checksum could cover a different member than the one that is used.
       if (size > SMALL_BYTES_MAX || this.#small.has(head.name)) break;
       const content = await this.#input.take(size);
       if (head.kind === 'file') this.#small.set(head.name, content);

@@ -1,4 +1,4 @@
-/** Hashes the entries of large snapshots beside the main thread. */
+/** Hashes the entries of large snapshots on a worker thread. */
 import { availableParallelism } from 'node:os';
 import type { Env } from '@holdfast/core/base/env';
 import { Thread } from '../threads/thread.ts';

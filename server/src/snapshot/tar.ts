@@ -1,6 +1,6 @@
 /**
- * The few members of a snapshot file as a tar archive (POSIX.1-1988, "ustar"). Ours are plain files with short names, so two
- * functions do what a library would; files that were repacked by other programs are read, too.
+ * Reads and writes the tar headers of a snapshot file (POSIX.1-1988, "ustar"). Holdfast writes only regular files with short
+ * names, so it needs no library. Archives that other programs repacked can be read too.
  */
 
 const BLOCK_BYTES = 512;
@@ -72,7 +72,7 @@ export function readTarHeader(head: Buffer): TarMember | 'end' | undefined {
   };
 }
 
-/** Go gives the size of a member of 8 GiB or more in a PAX header (POSIX.1-2001). */
+/** Returns the size in a PAX header (POSIX.1-2001), which Go writes for a member of 8 GiB or more. */
 export function paxSize(attributes: Buffer): number | undefined {
   const size = /^\d+ size=(\d{1,15})$/m.exec(attributes.toString('latin1'))?.[1];
   return size === undefined ? undefined : Number(size);

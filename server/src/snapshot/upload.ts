@@ -33,18 +33,18 @@ export function hasSnapshotBody({ url = '' }: HttpRequest): boolean {
   try {
     return url.includes('snapshot') && SNAPSHOT_PATHS.has(readTarget(url).path);
   } catch {
-    // The front refuses such a path.
+    // The HTTP layer rejects a path that cannot be parsed.
     return false;
   }
 }
 
 /**
- * Reading throws Refusal when the client disconnects or stalls. A reader that stops early destroys its stream, so it gets one of
- * its own: the request must stay intact for the response.
+ * The body of a request as an async iterable. Reading throws Refusal when the client disconnects or stalls. A reader that stops
+ * early destroys its stream, so it gets a separate stream: the request must stay intact for the response.
  */
 export class Upload implements AsyncIterable<Uint8Array>, Disposable {
   readonly #request: HttpRequest;
-  /** The reader gets its error, if there still is one. */
+  /** The empty listener prevents an unhandled error. An active reader still receives the error. */
   readonly #body = new PassThrough().on('error', () => undefined);
 
   constructor(request: HttpRequest) {

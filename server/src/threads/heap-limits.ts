@@ -9,7 +9,7 @@ const SEMI_SPACES = 3;
 
 /** The `resourceLimits` of a worker that is about to start. */
 export function heapLimitsOf(kind: keyof typeof SEMI_SPACE): ResourceLimits {
-  // The flag would override them. V8 reads it only when it creates a heap, so the main thread keeps its size.
+  // Clear the flag, which would override the limits. V8 reads it only when it creates a heap, so the main thread keeps its size.
   setFlagsFromString('--max-semi-space-size=0');
   return { maxYoungGenerationSizeMb: SEMI_SPACES * SEMI_SPACE[kind] };
 }

@@ -12,10 +12,13 @@ export const THREAD_NAMES = ['libraries', 'databases', 'hsm', 'requests', 'sums'
 
 export type ThreadName = (typeof THREAD_NAMES)[number];
 
-/** The build defines it. */
+/** Defined only in the built program. */
 declare const HOLDFAST_BUILD: unknown;
 
-/** Reads from the beginning, since an earlier thread had the same descriptor. */
+/**
+ * The script that runs a program from an open file descriptor. It reads from offset 0, because an earlier thread may have used
+ * the same descriptor.
+ */
 const LOADER = `
 const { fstatSync, readSync } = require('node:fs');
 const { descriptor, code, filename } = require('node:worker_threads').workerData ?? JSON.parse(process.argv[1]);

@@ -14,6 +14,7 @@ export type Reply = {
   readonly failure?: { readonly message: string; readonly kind: FailureKind | undefined };
 };
 
+/** Runs `operations` for the calls that the parent thread posts, and posts each result back. */
 export function serve(operations: Operations): void {
   const send = (reply: Reply) => parentPort?.postMessage(reply);
   parentPort?.on('message', async ({ id, name, input }: Call) => {

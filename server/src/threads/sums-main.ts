@@ -5,7 +5,10 @@ import { sha256 } from '../crypto/symmetric.ts';
 import type { SumOperations } from '../snapshot/sum-thread.ts';
 import { serve } from './serve.ts';
 
-/** Beside one busy thread this leaves a quarter of a core, and requests go first. */
+/**
+ * How far the thread lowers its priority. Next to one busy thread it still gets a quarter of a core, and requests take
+ * precedence.
+ */
 const NICE_STEPS = 5;
 const NICE_MAX = 19;
 
@@ -14,7 +17,7 @@ if (process.platform === 'linux') {
   try {
     setPriority(Math.min(NICE_MAX, getPriority() + NICE_STEPS));
   } catch {
-    // A sandbox may deny it. The sums are the same.
+    // A sandbox may forbid the change. Hashing works without it.
   }
 }
 

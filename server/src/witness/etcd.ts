@@ -17,7 +17,10 @@ export async function etcdSessions(access: EtcdAccess): Promise<() => Session> {
   await loadTls(access.tls);
   const prefix = `${access.path}holdfast-witness/`;
   const options = { timeoutMs: access.requestTimeoutMs };
-  /** With `sync`. It outlasts a session, which may have ended with the only configured member. */
+  /**
+   * The members that etcd advertises, if `sync` is set. The list outlives a session, which may have ended because the only
+   * configured member failed.
+   */
   let synced: readonly Endpoint[] = [];
 
   const findMembers = async (client: EtcdClient): Promise<void> => {
@@ -34,7 +37,7 @@ export async function etcdSessions(access: EtcdAccess): Promise<() => Session> {
 
   return () => {
     const client = new EtcdClient([], { probeKey: prefix, ...(access.login && { login: access.login }) });
-    /** Linearizable. It also finds a member that responds, for a write, which can be sent to only one. */
+    /** A linearizable read. Before a write it also finds a member that responds, because a write can be sent to only one. */
     const get = async (name: string) => {
       if (client.endpoints.length === 0) await findMembers(client);
       const key = utf8(prefix + name);

@@ -4,6 +4,7 @@ import type { WitnessConfig } from '../config/witness-stanza.ts';
 /** What the configuration does not name: ARNs, AWS key IDs, service accounts, and the role behind a pooler. */
 const IDENTITIES = /\barn:[^\s"']+|\bA[KS]IA[A-Z\d]+|[\w.+-]{1,64}@[\w.-]+|(?<=\b(?:user|role) ")[^"]+/g;
 
+/** Replaces user names, key IDs and other identities in `message` with "[redacted]". */
 export function withoutIdentities(message: string, config: WitnessConfig): string {
   const names = namesIn(config).flatMap((name) => name?.replace(/\W/g, '\\$&') || []);
   const patterns = [IDENTITIES, ...names.map((name) => new RegExp(`(?<!\\w)${name}(?!\\w)`, 'g'))];

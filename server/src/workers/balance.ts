@@ -12,11 +12,14 @@ export type Loads = PerThread & {
 
 /** With fewer connections, the messages between threads cost more than another core gains. */
 export const CONNECTIONS_PER_THREAD_MIN = 4;
-/** From this share on, a worker's few connections are not worth their messages. */
+/** At or above this share of writes, a worker would get too few connections to justify the messages between threads. */
 const WRITE_SHARE_MAX = 0.75;
-/** The weight that a worker gains from one fetch for each request, or more. Both threads are then about equally busy. */
+/**
+ * The weight that a worker gains when each request needs at least one fetch (see `Loads.fetches`). Both threads are then about
+ * equally busy.
+ */
 const FETCH_WEIGHT = 6;
-/** The gain ends at this share of writes. */
+/** At or above this share of writes, fetches add no weight. */
 const FETCH_WRITE_SHARE_MAX = 0.1;
 
 /** Chooses the worker for a new connection, by index. Undefined keeps it on the main thread. */

@@ -1,4 +1,4 @@
-/** Core's port between the writer and a worker, over a `MessageChannel`. */
+/** Implements core's `Port` over a `MessageChannel`, between the main thread (the only writer) and a request worker. */
 import type { MessagePort } from 'node:worker_threads';
 import type { Port } from '@holdfast/core/requests/workers/port';
 import { waitingMessages } from './waiting-messages.ts';
@@ -22,7 +22,7 @@ export class CorePort implements Port {
     this.#port.on('message', receive);
   }
 
-  /** Delivers what the other side has sent first: the audit lines of a worker that died are still written. */
+  /** Delivers the pending messages and then closes the port, so that the audit entries of a worker that died are still written. */
   close(): void {
     for (const message of waitingMessages(this.#port)) this.#receive?.(message);
     this.#port.close();

@@ -1,8 +1,8 @@
-/** How many cores other processes leave to this one. */
+/** Measures how many CPU cores are not used by other processes. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 
-/** Times are in ms, and only grow. */
+/** Cumulative times in ms. `ofCores` is the busy time of the cores that this process may use, and `ofProcess` is its own CPU time. */
 export type CpuTimes = {
   readonly cores: number;
   readonly now: number;
@@ -24,7 +24,10 @@ export class FreeCores {
     this.#read = read;
   }
 
-  /** Call it in each tick with a demand for more threads. Undefined unless a measurement ends with it. */
+  /**
+   * Call this on each tick in which more threads are wanted. Returns the number of free cores when a measurement ends, and
+   * otherwise undefined.
+   */
   tick(): number | undefined {
     const before = this.#measuring;
     if (before !== undefined && --before.left > 0) return undefined;
@@ -37,17 +40,20 @@ export class FreeCores {
     return Math.floor(now.cores - Math.max(0, ofOthers) / (now.now - since.now) + TAKEN_FRACTION_MAX);
   }
 
-  /** The demand has ended. */
+  /** Discards the current measurement. Call this when no more threads are wanted. */
   reset(): void {
     this.#measuring = undefined;
   }
 }
 
-/** Work at a low priority gives way, and interrupts are mostly for this server's own traffic, so neither counts. */
+/**
+ * Reads the CPU times. Low-priority (nice) time is not counted, because that work yields. Neither are interrupts, which mostly
+ * serve this server's own traffic.
+ */
 function cpuTimes(): CpuTimes {
   const cores = availableParallelism();
   const allowed = allowedIn(cpus(), processStatus());
-  // Under a CPU quota, other processes run beside this one's share and not in it.
+  // Under a CPU quota, other processes do not consume this process's share, so they are not counted.
   const shared = allowed.length > cores ? [] : allowed;
   const { user, system } = process.cpuUsage();
   return {

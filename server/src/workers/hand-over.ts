@@ -88,7 +88,7 @@ export class HandOver {
     const gone = (): void => {
       if (this.#open.delete(id)) this.#outbox.add({ kind: 'client-gone', id });
     };
-    // The request runs without its client too, as it would on one thread.
+    // The request still runs if its client has disconnected, as it would on a single thread.
     if (response.destroyed) gone();
     else response.once('close', gone);
   }

@@ -99,7 +99,7 @@ class HandedResponse extends Writable implements HttpResponse {
     this.on('error', () => undefined);
   }
 
-  /** Throws as Node's does, while the front can still answer with an error. */
+  /** Validates the headers and throws as Node does, so that the HTTP layer can still send an error response. */
   writeHead(status: number, _reason: string | undefined, headers: string[]): void {
     for (let at = 0; at < headers.length; at += 2) {
       const name = headers[at] ?? '';

@@ -19,7 +19,7 @@ export type MetricsChannel = {
 
 /** A power of two, so that positions may wrap around. A request makes about ten measurements. */
 const RING_ENTRIES = 16_384;
-/** After this many the worker wakes the main thread. */
+/** The worker wakes the main thread after this many entries. */
 const WAKE_ENTRIES = RING_ENTRIES / 4;
 const ENTRY_NUMBERS = 3;
 const WRITTEN = 0;
@@ -31,7 +31,10 @@ type Series = {
   readonly labels: Labels | undefined;
 };
 
-/** With `isNew` the series gets the next number. */
+/**
+ * A measurement that is sent through the port instead of the ring. With `isNew`, it also registers its series under the next
+ * number.
+ */
 type Message = Series & { readonly value: number; readonly count: number; readonly isNew: boolean };
 
 export class MetricsReader {
@@ -107,7 +110,7 @@ export class MetricsWriter implements Metrics {
   }
 
   withdraw(): void {
-    // It has set no gauge.
+    // A worker sets no gauges, so there is nothing to withdraw.
   }
 
   #record(kind: Series['kind'], name: string, value: number, labels: Labels | undefined, count = 1): void {

@@ -17,9 +17,9 @@ export type Machine = { readonly cores: number; readonly memoryBytes: number; re
 
 /** The default limit of threads. Beyond it, the single writer limits the gain. */
 const DEFAULT_MAX = 8;
-/** Allowed for each worker, and once for the main thread. A busy worker uses about half of it. */
+/** The memory that is budgeted for each worker, and for the main thread. A busy worker uses about half of it. */
 const THREAD_BYTES: number = 256 * 1024 * 1024;
-/** Below this limit clients need the descriptors more. */
+/** With a lower file descriptor limit, no workers start by default: client connections need the descriptors. */
 const DESCRIPTORS_MIN = 1024;
 
 export function planWorkers(setting: number | undefined, machine: Machine): Plan {

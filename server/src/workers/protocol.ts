@@ -24,7 +24,10 @@ export type WorkerStart = {
   readonly core: MessagePort;
 };
 
-/** Indexes of `counts`. They wrap around, and only differences are used. */
+/**
+ * Indexes into `counts`: the connections that the worker has adopted, and those that it has closed. The counters wrap around, so
+ * only differences are used.
+ */
 export const ADOPTED = 0;
 export const CLOSED = 1;
 
@@ -68,6 +71,7 @@ export type ResponseMessage = { readonly id: number } & (
   | { readonly kind: 'cut' }
 );
 
+/** The message that the main thread sends to each worker periodically. */
 export type Tick = {
   readonly nodeHeaders: Readonly<Record<string, string>>;
   /** Connections to close after their next response. */
@@ -76,7 +80,7 @@ export type Tick = {
   readonly isCrowded: boolean;
 };
 
-/** The load is that since the last tick. */
+/** A worker's reply to a tick, with its load since the previous tick. */
 export type Report = Load & {
   /** `counts[ADOPTED]` at that moment. */
   readonly adopted: number;
@@ -104,7 +108,7 @@ export type ToMain =
       readonly message: string;
       readonly fields: LogFields | undefined;
     }
-  /** It has no connection left. */
+  /** The worker has closed its last connection. */
   | { readonly kind: 'idle' };
 
 /** Sends the messages of one turn of the event loop as one list. */

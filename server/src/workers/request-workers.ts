@@ -31,7 +31,7 @@ export type RequestWorkersDeps = Pick<WorkerStart, 'requestMsMax' | 'requestsInF
   /** The connections of the main thread, and the limit of the process. */
   readonly pool: ConnectionPool;
   readonly connectionsMax: number;
-  /** Complete by the time of `start`. */
+  /** The array is complete by the time `start` is called. */
   readonly listeners: readonly Listener[];
   readonly nodeHeaders: () => Tick['nodeHeaders'];
 };
@@ -46,7 +46,7 @@ type State =
 
 /** Workers are added when a thread is busy for this fraction of its time, in each tick of a measurement of the free cores. */
 const SATURATED = 0.7;
-/** Fewer requests in a tick say nothing about the load. */
+/** A tick with fewer requests than this is too small a sample of the load. */
 const ANSWERED_MIN = 32;
 /** A worker that has not responded for LATE_TICKS gets no connections, and after HUNG_TICKS it is replaced. */
 const LATE_TICKS = 4;
@@ -54,7 +54,7 @@ const HUNG_TICKS = 30;
 const START_TICKS_MAX = 240;
 /** The pause before a replacement doubles up to this while workers keep exiting, ms. */
 const RESTART_MS_MAX = 30_000;
-/** Less than a request waits for a server that starts. */
+/** How long `start` waits for the workers. It is shorter than the time that a request waits for a starting server. */
 const START_WAIT_MS_MAX = 1000;
 /**
  * Workers hold at most this fraction of the connection limit. With the rest, the main thread can evict connections for new
@@ -164,7 +164,8 @@ export class RequestWorkers {
     if (!this.#areUseful() || pool.isFull() || this.connections() >= WORKERS_FRACTION * connectionsMax)
       return undefined;
     const available = this.#available().filter((worker) => worker.hasCapacity());
-    // Of two with the same load the first is chosen, and idle connections may come back into use.
+    // `chooseWorker` picks the first of two equally loaded workers. Put the one with fewer connections first, because idle
+    // connections may become active again.
     available.sort((a, b) => a.connections() - b.connections());
     return available[chooseWorker(this.#plan, this.#loadsOf(available)) ?? -1];
   }

@@ -17,7 +17,7 @@ export class SharedChains extends RecentChains {
     this.#channel.postMessage(chain);
   }
 
-  /** A chain that another thread has seen. */
+  /** Stores a chain without broadcasting it, such as one that another thread has seen. */
   learn(chain: PresentedChain): void {
     super.remember(chain);
   }

@@ -156,7 +156,8 @@ export class WorkerEdge {
     const { counts } = this.#start;
     const served = this.#listeners[listener];
     assert(served !== undefined, 'a connection of an unknown listener');
-    // First: if the thread dies in between, a descriptor leaks. Otherwise both threads would close it.
+    // Count the connection before opening the socket. If the thread dies in between, one descriptor leaks. In the other order,
+    // both threads would close it.
     Atomics.add(counts, ADOPTED, 1);
     const socket = new Socket({
       fd,

@@ -68,7 +68,8 @@ export class WorkerThread {
     this.thread = given.thread;
     this.#deps = deps;
     const { port1, port2 } = new MessageChannel();
-    // An immediate gathers more replies, but would wait for a whole cohort of the main thread's own requests.
+    // `setImmediate` batches more replies, but if the main thread serves requests too, the replies would wait for a whole round
+    // of those.
     this.#core = new CorePort(
       port1,
       (task) => void (deps.mainServes ? process.nextTick(task) : setImmediate(task)),

@@ -99,7 +99,7 @@ async function exchange<T>(
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
   if (token) headers['X-Vault-Token'] = token;
   const namespace = namespaceHeader(options.namespace ?? namespaceStore.get());
-  // No valid name changes by this, and a header cannot hold every character.
+  // A header cannot hold every character. Encoding leaves valid namespace names unchanged.
   if (namespace !== '') headers['X-Vault-Namespace'] = encodeURI(namespace);
   if (options.wrapTtl !== undefined) headers['X-Vault-Wrap-TTL'] = options.wrapTtl;
   let status: number;

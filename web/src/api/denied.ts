@@ -31,6 +31,7 @@ export function deniedText(error: unknown, loggedIn: boolean): string | undefine
     : 'The token is invalid, or does not allow this. Use another token.';
 }
 
+/** The sentence that names the capabilities that the token lacks on `path`. */
 export function lackingText(path: string, ...missing: readonly string[]): string {
   return `Your token lacks the capability ${missing.map((name) => `"${name}"`).join(' and ')} on ${path}.`;
 }

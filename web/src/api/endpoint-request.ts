@@ -24,8 +24,8 @@ const FIXED_MOUNT: Partial<Readonly<Record<BackendName, string>>> = {
 };
 
 /**
- * @param mount path of the mount with its slash at the end (`secret/`, `auth/userpass/`); only for backends that
- *   can be mounted anywhere. Throws Error when it is missing.
+ * Returns the encoded path of an endpoint below `/v1/`. `mount` is the mount path with its trailing slash (`secret/`,
+ * `auth/userpass/`). It is needed only for backends that can be mounted anywhere, and an Error is thrown if it is missing there.
  */
 export function endpointPath(endpoint: Endpoint, values: FieldValues, mount?: string): string {
   const mountPath = FIXED_MOUNT[endpoint.backend] ?? mount;

@@ -56,7 +56,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
   );
 }
 
-/** @param margin a line break with the current indentation; empty for none. */
+/** Serializes `value`. `margin` is a line break followed by the current indentation, or empty for compact output. */
 function serialize(value: unknown, margin: string): string {
   if (value instanceof ExactNumber) return value.digits;
   const inner = margin && `${margin}  `;
@@ -97,7 +97,7 @@ class Scan {
     this.text = text;
   }
 
-  /** What `pattern` matches here; empty when nothing. */
+  /** Consumes and returns what `pattern` matches at the current position, or an empty string. */
   take(pattern: RegExp): string {
     pattern.lastIndex = this.at;
     const found = pattern.exec(this.text)?.[0] ?? '';
@@ -105,7 +105,7 @@ class Scan {
     return found;
   }
 
-  /** Whether `sign` comes next, after any whitespace. */
+  /** Skips whitespace, and consumes the punctuation character `sign` if it comes next. */
   sign(sign: string): boolean {
     this.take(BLANK);
     if (this.text[this.at] !== sign) return false;
@@ -113,6 +113,7 @@ class Scan {
     return true;
   }
 
+  /** Throws LineError for the current line unless the condition holds. */
   need(holds: boolean, fault = 'This is not valid JSON'): void {
     if (holds) return;
     const line = this.text

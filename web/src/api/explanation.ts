@@ -1,6 +1,6 @@
 /**
- * Explains a failed request: what it means, what to do, and where the manual says more. Pure. The text only refines a status,
- * because a refusal may quote a user's input or the error of another server.
+ * Explains a failed request: what it means, what to do, and where the manual says more. Pure. A rule must match the HTTP status
+ * as well as the message, because a message may quote a user's input or the error of another server.
  */
 import type { RunbookSection } from '@holdfast/api/manual';
 import { deniedText } from './denied.ts';
@@ -26,7 +26,7 @@ const DENIED: Topic = { runbook: 'permission-is-denied' };
 const ERRORS: Topic = { page: 'errors' };
 const IN_DOUBT = 'If you were making a change, it may have been applied: check before you repeat it.';
 
-/** The first that fits applies. */
+/** The first matching rule applies. */
 const RULES: readonly Rule[] = [
   [
     [0],
@@ -106,7 +106,7 @@ const RULES: readonly Rule[] = [
   ],
 ];
 
-/** @param loggedIn as for `deniedText`. */
+/** Explains an error. `loggedIn` means that the request used the session's token, not one that the user typed. */
 export function explain(error: ServerError, loggedIn: boolean): Explanation {
   const [, , topic, text] =
     RULES.find(([statuses, words]) => statuses.includes(error.status) && words.test(error.message)) ??

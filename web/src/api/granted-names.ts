@@ -10,10 +10,12 @@ export type Use = {
   readonly can: readonly string[];
 };
 
+/** The operation of reading the settings of an item below `path`. */
 export function viewing(path: string): Use {
   return { label: 'View settings', path, can: ['read'] };
 }
 
+/** Returns those of `uses` that the ACL allows on the item `name`. */
 export function usesOf<T extends Use>(acl: Json, uses: readonly T[], name: string): readonly T[] {
   return uses.filter(({ path, suffix = '', can }) =>
     capabilitiesOn(acl, path + name + suffix).some((one) => can.includes(one)),

@@ -27,7 +27,7 @@ export type Area = {
 /** The capabilities on a path that a rule names. The path may contain `ANY_SEGMENT`, and end with `ANY_SUFFIX`. */
 export type Grant = { readonly path: string; readonly capabilities: readonly string[] };
 
-/** They stand for a rule's `+` and `*`. No policy spells them out, so only wildcards match them. */
+/** Placeholders for a rule's `+` and `*`. No policy contains these characters, so only wildcards match them. */
 export const ANY_SEGMENT = '\u0001';
 export const ANY_SUFFIX = '\u0002';
 
@@ -41,6 +41,7 @@ type Rules = { readonly exact: ReadonlyMap<string, Rule>; readonly patterns: rea
 
 const parsed = new WeakMap<Json, Rules>();
 
+/** The areas for listing each of `paths`. */
 export function listing(...paths: readonly string[]): readonly Area[] {
   return paths.map((path) => ({ path, can: 'list' }));
 }
@@ -65,7 +66,7 @@ export function reaches(acl: Json, { path, without, except, change, can, sudo, a
   for (const grant of grantsBelow(acl, path)) {
     if (without !== undefined && grant.path.startsWith(without)) continue;
     if (except?.test(grant.path.slice(path.length))) continue;
-    // These open no page of the area: a recovery has its own.
+    // `recover` and `sudo` alone give access to no page of the area. Recovery has a page of its own.
     if (grant.capabilities.every((name) => name === 'recover' || name === 'sudo')) continue;
     if (sudo && !grant.capabilities.includes('sudo')) continue;
     if (!change || grant.capabilities.some((name) => CHANGING.includes(name))) return true;

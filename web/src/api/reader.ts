@@ -6,6 +6,7 @@ import { dataOf } from './use-typed-read.ts';
 
 const STATUS_MS_MAX = 6_000;
 
+/** Returns a read function whose requests are aborted by the signal `ended`. */
 export function readerUntil(ended: AbortSignal): Read {
   return async (path, query) => {
     const target = query ? `${path}?${new URLSearchParams(query)}` : path;

@@ -32,14 +32,14 @@ type State = {
 /** The most names that a tab holds: some tens of megabytes. */
 const NAMES_MAX = 1_000_000;
 
-/** A filter reads 100,000 names in ten requests. */
+/** The default batch size, with which a filter reads 100,000 names in ten requests. */
 const NAMES_PER_BATCH = 10_000;
 
 const NOTHING: Pick<Names, 'names' | 'infos'> = { names: [], infos: new Map() };
 
 /**
- * @param pageSize names in the first request; only for endpoints with `after` and `limit`, all at once when absent.
- * @param batchSize names in each further request.
+ * Lists the names at an endpoint. `pageSize` is the number of names in the first request, and `batchSize` in each further one.
+ * Give `pageSize` only for endpoints with `after` and `limit`. Without it, all names are read at once.
  */
 export function useNames(
   endpoint: Endpoint,

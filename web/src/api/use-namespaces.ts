@@ -4,7 +4,7 @@ import { childOf, homeStore } from '../session/namespace.ts';
 import { useStore } from '../session/use-store.ts';
 import { type ReadResult, useRead } from './use-read.ts';
 
-/** The descendants of the token's namespace in which it has any capability: from the root, sorted. */
+/** Returns the descendants of the token's own namespace (`home`) in which it has any capability, as sorted paths from the root. */
 export function useNamespaces(): ReadResult & { readonly names: readonly string[] } {
   const home = useStore(homeStore);
   const reading = useRead(sysInternalUiNamespaces, {}, { namespace: home });

@@ -22,7 +22,7 @@ export function useOwnRights(
   );
 }
 
-/** The path from `home` to `shown`. Undefined unless it is a descendant. */
+/** Returns the path of the namespace `shown` relative to `home`, the token's own namespace. Undefined unless it is a descendant. */
 export function descendantOf(home: string, shown: string): string | undefined {
   return (isWithin(shown, home) && shown.slice(home.length).replace(/^\//, '')) || undefined;
 }

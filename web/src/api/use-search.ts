@@ -8,7 +8,7 @@ export type Match = { readonly mount: string; readonly path: string };
 
 export type SearchState = {
   readonly matches: readonly Match[];
-  /** `full`: the page has as many as it shows, and there may be more. */
+  /** `full` means that the limit of matches is reached, and there may be more. */
   readonly state: 'idle' | 'searching' | 'done' | 'full';
   readonly error?: unknown;
 };

@@ -1,4 +1,7 @@
-/** Detects that the server has rejected a key share as not its own. The pages ask it to do so immediately. Pure. */
+/**
+ * Whether the server rejected a key share because it is not one of the current shares. The pages ask the server to check each
+ * share as it is submitted. Pure.
+ */
 import { errorLines, ServerError } from './server-error.ts';
 
 export function isWrongKey(error: unknown): boolean {
