@@ -1,4 +1,4 @@
-/** auth/<mount>/tidy/secret-id. */
+/** auth/<mount>/tidy/secret-id: deletes expired secret IDs, and those of deleted roles. */
 
 import { approleTidySecretId } from '@holdfast/api/endpoints/approle';
 import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
@@ -8,7 +8,7 @@ import { localPrefix } from '../../../model/mounts/mount.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { clearExpired, clearRemovedRole, expiredSecretIds } from './secret-id.ts';
 
-/** The number that the request deletes itself; the active node's job (expiry.ts) deletes the rest. */
+/** The number of secret IDs that the request deletes itself; the active node's job (expiry.ts) deletes the rest. */
 const SECRET_IDS_INLINE_MAX = 100;
 
 export const tidyRoute = route(approleTidySecretId, {

@@ -37,7 +37,7 @@ export function putAccessEntry(view: Tx, instanceId: string, entry: AccessEntry)
   putJson(view, ACCESS_LIST + instanceId, entry);
 }
 
-/** Refusal 400 unless the instance of `entry` may log in again with this nonce and document. */
+/** Throws Refusal 400 unless the instance of `entry` may log in again with this nonce and document. */
 export function checkReauthentication(
   entry: AccessEntry,
   given: { readonly nonce: string; readonly pendingTime: string },

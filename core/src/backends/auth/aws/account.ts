@@ -40,10 +40,13 @@ export type Instance = {
   readonly tags: ReadonlyMap<string, string>;
 };
 
-/** `keys` is undefined without an STS role. */
+/**
+ * Cached credentials for one account. `keys` is undefined without an STS role. `until` is when they stop being reused, on the
+ * monotonic clock.
+ */
 type Session = { readonly accountId: string; readonly keys: AwsKeys | undefined; readonly until: number };
 
-/** A session of AssumeRole lasts an hour. */
+/** How long a session is reused. A session of AssumeRole lasts an hour. */
 const SESSION_REUSE_MS = 10 * 60_000;
 const sessionsOf = pooledCache<Session>(1000);
 
@@ -54,6 +57,7 @@ const LOOKUPS = {
   'instance-profile': 'InstanceProfile',
 } as const;
 
+/** Reads the stored configuration and credentials with which the mount accesses the AWS account `id`. */
 export async function accountIn(view: ReadTx, id: string): Promise<Account> {
   const stsRole = /^\d+$/.test(id) ? await getStsRole(view, id) : undefined;
   return { id, config: await getClientConfig(view), root: await getRootKey(view), stsRole };
@@ -136,6 +140,7 @@ async function lookUp(external: FetchContext, account: Account, arn: Arn): Promi
   throw new Fault(`IAM returned a principal that is not in account ${arn.accountId}`);
 }
 
+/** Returns a client for a service in the account. Throws Fault if the credentials belong to another account. */
 async function clientIn(
   external: FetchContext,
   account: Account,
@@ -162,6 +167,7 @@ async function clientIn(
   return awsClient(external, { ...accessOf(config, service, region), keys });
 }
 
+/** Returns a client that signs with the mount's own access key, without assuming a role. */
 function ownClient(
   external: FetchContext,
   { config, root }: Account,

@@ -14,9 +14,9 @@ import { type FetchContext, fetchOnce } from '../jose/fetch.ts';
 import { type Arn, parseArn } from './arn.ts';
 
 export type Principal = Arn & {
-  /** As STS gave it. */
+  /** The ARN as STS returned it. */
   readonly arn: string;
-  /** `arn` lacks the path: the tokens that Vault issued keep no more. */
+  /** True if `arn` lacks the IAM path. Tokens that Vault issued store only that form. */
   readonly isCanonical?: boolean;
   /** The unique ID of the user, or of a session's role. */
   readonly uniqueId: string;

@@ -1,4 +1,4 @@
-/** auth/<mount>/config/client. */
+/** auth/<mount>/config/client: the credentials and endpoints with which the mount calls AWS. */
 
 import { awsAuthClient } from '@holdfast/api/endpoints/aws-auth';
 import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
@@ -62,6 +62,7 @@ export async function getClientConfig(view: ReadTx): Promise<ClientConfig> {
   return (await getJson<ClientConfig>(view, CLIENT_CONFIG)) ?? DEFAULTS;
 }
 
+/** Returns the endpoint, region and retry settings for calls to an AWS service. */
 export function accessOf(config: ClientConfig, service: AwsService, region: string): Omit<AwsAccess, 'keys'> {
   return {
     service,

@@ -12,7 +12,10 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { TAG_LENGTH_MAX, verifiedTag } from './role-tag.ts';
 
-/** ms since 1970. An entry denies its tag until a tidy removes it, also after it has expired. */
+/**
+ * An entry of the deny list, with times in ms since 1970. An entry denies its tag until a tidy removes it, also after it has
+ * expired.
+ */
 export type DeniedTag = Migrated & { readonly creationTime: number; readonly expirationTime: number };
 
 export const DENY_LIST = 'roletag-denylist/';

@@ -32,7 +32,7 @@ export type Ec2Login = {
   readonly type: 'ec2';
   readonly roleName: string;
   readonly document: IdentityDocument;
-  /** 0 sets no limit. */
+  /** The maximum TTL from the role tag. 0 sets no limit. */
   readonly tagMaxTtlMs: number;
   /** The mount's maximum TTL at the login. */
   readonly leaseMaxMs: number;
@@ -49,6 +49,7 @@ type Call = Pick<Context, 'view' | 'env' | 'maxLeaseTtlMs'>;
 
 const NONCE_LENGTH_MAX = 128;
 
+/** Verifies the identity document, and checks the instance against the role. It runs before the login's transaction. */
 export async function verifyEc2(input: Ec2LoginInput, external: ExternalContext): Promise<Ec2LoginResult> {
   const document = await verifiedDocument(external, input.signed);
   const roleName = input.roleName || document.imageId;
@@ -82,7 +83,7 @@ export function maxTtlOf({ token }: Role, { tagMaxTtlMs }: Ec2Login): number {
     : token.maxTtlMs || tagMaxTtlMs;
 }
 
-/** When the access list entry of a login or a renewal at `now` expires: not before the token. */
+/** Returns when the access list entry of a login or a renewal at `now` expires. It must not expire before the token. */
 export function entryExpiry({ token }: Role, { tagMaxTtlMs, leaseMaxMs }: Ec2Login, now: number): number {
   return now + Math.max(token.maxTtlMs, tagMaxTtlMs, leaseMaxMs);
 }
@@ -149,6 +150,7 @@ export async function grantEc2(
   };
 }
 
+/** Verifies the instance's role tag. Throws Refusal 400 if it is missing, denied, or not valid for this role and instance. */
 async function tagOf(
   { view, env }: Call,
   { roleName, document, role, tagValue }: Ec2LoginResult,

@@ -30,6 +30,7 @@ export type IamLoginResult = IamLogin & { readonly role: Role; readonly account:
 
 type Call = Pick<Context, 'view' | 'request'>;
 
+/** Validates the client's signed request, and builds the request to send to STS. */
 export async function prepareIam(
   { view, request }: Call,
   roleName: string,
@@ -40,6 +41,7 @@ export async function prepareIam(
   return { type: 'iam', roleName, remoteAddress, config, request: stsRequest(signed, config) };
 }
 
+/** Sends the request to STS, and checks its signer against the role. It runs before the login's transaction. */
 export async function verifyIam(input: IamLoginInput, external: ExternalContext): Promise<IamLoginResult> {
   const principal = await explained(
     'error making upstream request',
@@ -55,6 +57,7 @@ export async function verifyIam(input: IamLoginInput, external: ExternalContext)
   return { type: 'iam', roleName, principal, role, account };
 }
 
+/** Builds the token's grant inside the login's transaction. Throws Refusal 503 if the role or the configuration has changed. */
 export async function grantIam({ view }: Call, { role, account, ...login }: IamLoginResult): Promise<Grant> {
   const { principal, roleName } = login;
   await checkCurrent(view, roleName, role, account);

@@ -1,4 +1,7 @@
-/** auth/<mount>/config/identity: what names the entity alias of a login, and which facts become its metadata. */
+/**
+ * auth/<mount>/config/identity: which attribute of a login is the name of its entity alias, and which become the alias's
+ * metadata.
+ */
 import { awsAuthIdentity } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
@@ -15,7 +18,7 @@ export const IDENTITY_CONFIG = 'config/identity';
 
 const DEFAULT: Naming = { alias: 'role_id', metadata: ['account_id', 'auth_type'] };
 
-/** Vault accepts `inferred_hostname`, and never fills it. */
+/** The metadata fields that can be selected. Vault accepts `inferred_hostname`, and never fills it. */
 const AVAILABLE: { readonly [type in AuthType]: readonly string[] } = {
   iam: [
     ...DEFAULT.metadata,

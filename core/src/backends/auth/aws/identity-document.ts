@@ -70,7 +70,10 @@ function signedDataOf({ env }: ExternalContext, given: SignedDocument): SignedDa
   return { content, message: content, signature, kind: 'rsa-pkcs1v15', hash: 'sha2-256' };
 }
 
-/** The metadata service breaks its base64 into lines, and AWS's instructions put PEM lines around it. */
+/**
+ * Decodes base64, or throws Refusal 400 with the given message. The metadata service breaks its base64 into lines, and AWS's
+ * instructions put PEM lines around it.
+ */
 function decoded(base64: string, refusal: string): Bytes {
   const bytes =
     base64.length > FIELD_LENGTH_MAX

@@ -21,7 +21,7 @@ export async function roleForLogin(
   return role;
 }
 
-/** Refusal 503 when what a login was checked against has changed since. */
+/** Throws Refusal 503 if the settings that a login was checked against differ from the current ones. */
 export function checkUnchanged(checked: unknown, now: unknown): void {
   if (!sameJson(checked, now))
     throw new Refusal(503, 'role or configuration were changed during the login; try again');

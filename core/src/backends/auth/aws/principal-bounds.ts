@@ -8,7 +8,7 @@ import type { Principal } from './caller-identity.ts';
 import { checkInstance } from './instance-bounds.ts';
 import type { Role } from './role.ts';
 
-/** The ARN of an IAM role never changes while its unique ID exists. */
+/** Caches full ARNs by unique ID. The ARN of an IAM role never changes while its unique ID exists. */
 const roleArnsOf = pooledCache<string>(10_000);
 
 /** Whether the role admits the principal without a call to AWS. */
@@ -16,7 +16,7 @@ export function isAdmittedLocally(role: Role, principal: Principal): boolean {
   return role.inferredRegion === '' && isNamed(role, principal);
 }
 
-/** Refusal 400 unless the role admits the principal. */
+/** Throws Refusal 400 unless the role admits the principal. */
 export async function checkPrincipal(
   external: FetchContext,
   account: Account,
@@ -24,7 +24,7 @@ export async function checkPrincipal(
   name: string,
   role: Role,
 ): Promise<void> {
-  // Such a role has constraints on the instance.
+  // A role that binds no principal ARN and infers an EC2 instance admits any principal. Its constraints are on the instance.
   const admitsAll = role.boundPrincipalArns.length === 0 && role.inferredRegion !== '';
   if (
     !admitsAll &&
@@ -41,16 +41,18 @@ export async function checkPrincipal(
   await explained('error validating instance', checkInstance(external, account, instance, name, role));
 }
 
-/** STS gives a user's ARN with its path, and a role's without. */
+/** Whether the principal's ARN includes its IAM path. STS returns a user's ARN with the path, and a role's without. */
 function hasPath({ type, isCanonical }: Principal): boolean {
   return type === 'user' && !isCanonical;
 }
 
+/** Returns the part of the principal's full ARN that is known without an IAM lookup. */
 function knownPrefix(principal: Principal): string {
   if (hasPath(principal)) return principal.arn;
   return `${accountPrefix(principal)}${principal.type === 'user' ? 'user' : 'role'}/`;
 }
 
+/** Whether the role's bound ARNs or unique IDs match the principal, as far as that can be decided without an IAM lookup. */
 function isNamed(
   { boundPrincipalArns: arns, boundPrincipalIds, resolvesIds }: Role,
   principal: Principal,

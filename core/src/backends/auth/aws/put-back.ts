@@ -1,4 +1,8 @@
-/** Put-back rules of the AWS auth method. A lost nonce or denied tag would admit clients that the former primary refused. */
+/**
+ * Put-back for the AWS auth method: reapplies the writes to the client configuration and the identity access list that a failover
+ * lost. Without a lost nonce, this cluster would admit clients that the former primary refused. A "restriction" is a lost write
+ * that took access away.
+ */
 
 import {
   alwaysRestricts,
@@ -19,9 +23,13 @@ import { CLIENT_CONFIG } from './client-config.ts';
 const OTHER_NONCE =
   'the instance has logged in to this cluster with another nonce: one of the two logins may not have been its own';
 
-/** Even a first configuration counts as a restriction, because it may set the server ID. */
+/**
+ * The rule for config/client and its access key. Even a first configuration counts as a restriction, because it may set the
+ * server ID that logins must send.
+ */
 export const clientPutBack: PutBack = rootKeyRows(CLIENT_CONFIG, alwaysRestricts);
 
+/** The rule for entries of the identity access list. Every lost write but a deletion is a restriction. */
 export const accessListPutBack: PutBack = {
   ...namedRows('instance-nonce', ACCESS_LIST, ACCESS_LIST),
   plan: planAccessEntry,
@@ -29,7 +37,10 @@ export const accessListPutBack: PutBack = {
   restrictions: unlessDeleted,
 };
 
-/** Logins and renewals on both clusters change the times of an entry, which is no conflict. */
+/**
+ * Compares the lost entry (`lost`) with this cluster's (`here`). Logins and renewals on both clusters change an entry's times, so
+ * if the nonce is the same there is no conflict: the entry with the newer identity document wins.
+ */
 async function planAccessEntry(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const plan = await copyRows(at, rows);
   const [key, stored] = onlyRow(rows);

@@ -13,6 +13,7 @@ import { getRole, type Role } from './role.ts';
 
 const FAILED = 'failed to renew entry';
 
+/** Returns the check against AWS that must pass before a renewal, or undefined if no call to AWS is needed. */
 export const awsRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
   const { login, role } = await loginOf(view, token);
   if (login.type === 'iam' && isAdmittedLocally(role, login.principal)) return undefined;
@@ -31,6 +32,7 @@ export const awsRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view
   };
 };
 
+/** Returns the TTLs of a renewal. For an EC2 login it also extends the instance's access list entry. */
 export const awsRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { env }) => {
   const { login, role } = await loginOf(view, token);
   const { ttlMs, maxTtlMs, periodMs } = role.token;

@@ -17,9 +17,9 @@ import { getRole, type Role } from './role.ts';
 export type RoleTag = {
   /** In lower case. */
   readonly roleName: string;
-  /** Undefined for all of the role's. */
+  /** The policies that the tag grants. Undefined for all of the role's. */
   readonly policies: readonly string[] | undefined;
-  /** Empty for any. */
+  /** The only instance that may use the tag. Empty for any. */
   readonly instanceId: string;
   /** 0 sets no limit. */
   readonly maxTtlMs: number;
@@ -62,6 +62,7 @@ export async function verifiedTag(
   };
 }
 
+/** Whether the role grants each of `policies`. */
 export function isWithinRole(policies: readonly string[], { token }: Role): boolean {
   const granted = sanitizePolicies(token.policies, !token.noDefaultPolicy);
   return policies.every((policy) => granted.includes(policy));
@@ -117,7 +118,10 @@ function warningsOf({ policies = [], allowMigration, maxTtlMs }: RoleTag, role: 
   ].filter((warning) => warning !== false);
 }
 
-/** A path with "//" is redirected to one with "/", so a tag that has it could be denied only in base64. */
+/**
+ * Signs a tag, and retries with a new nonce until nonce and MAC contain no "//". A path with "//" is redirected to one with "/",
+ * so such a tag could be denied only in base64.
+ */
 function signedTag(env: Env, role: Role, claims: string): string {
   for (;;) {
     const nonce = toBase64(env.entropy.bytes(NONCE_BYTES));

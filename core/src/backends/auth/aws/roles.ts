@@ -15,6 +15,7 @@ import { getRole, INSTANCE_BOUNDS, putRole, ROLES, type Role } from './role.ts';
 import { INFERRED_TYPE, roleAfter } from './role-fields.ts';
 
 type Call = Context<typeof awsAuthRole>;
+/** Principal ARNs, and the unique IDs that IAM returned for them. */
 type Resolved = { readonly arns: readonly string[]; readonly ids: readonly string[] };
 
 export const rolesRoutes: readonly Route[] = routes(awsAuthRoles, () => ({ list: lowerCaseNamesIn(ROLES) }));
@@ -61,7 +62,10 @@ async function read({ view, fields }: Call): Promise<Response> {
   };
 }
 
-/** `unresolved` is undefined when the role keeps its unique IDs: only a write of the ARNs binds it to recreated principals. */
+/**
+ * Returns the role after the write, and the ARNs whose unique IDs must be looked up. `unresolved` is undefined when the role
+ * keeps its IDs: only a write of the ARNs binds it to principals that were deleted and recreated.
+ */
 async function planOf(call: Call): Promise<{ role: Role; unresolved: readonly string[] | undefined }> {
   const { view, fields } = call;
   const before = await getRole(view, fields.role);

@@ -6,7 +6,7 @@ import { CONTEXT_0, OCTET_STRING, SET } from '../../../base/der.ts';
 import type { HashAlgorithm } from '../../../base/keys.ts';
 import { latin, objectId, wellFormed } from '../../../base/x509/values.ts';
 
-/** `content` is authentic if `signature` is that of `message`. */
+/** A parsed SignedData. `content` is authentic if `signature` is a valid signature of `message`. */
 export type SignedData = {
   readonly content: Bytes;
   readonly message: Bytes;

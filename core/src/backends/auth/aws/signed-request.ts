@@ -68,7 +68,10 @@ const CONNECTION_HEADER = /^(?:connection|expect|keep-alive|proxy-.*|te|trailer|
 const PRESIGNED_PARAMETER =
   /^X-Amz-(?:Algorithm|Content-Sha256|Credential|Date|Expires|Security-Token|Signature|SignedHeaders|User-Agent)$/i;
 
-/** No digit before the last part: `sts.s3-us-west-2.amazonaws.com` is the address of a bucket. */
+/**
+ * Matches a region name. It allows no digit before the last part, because `sts.s3-us-west-2.amazonaws.com` is the address of an
+ * S3 bucket.
+ */
 const REGION = /^[a-z]{2,4}(?:-[a-z]{2,16}){1,3}-\d{1,2}$/;
 const STS_HOST = /^(?:vpce-[a-z\d-]+\.)?sts(?:-fips)?\.([a-z\d-]+)\.(?:vpce\.)?([a-z\d.-]+)$/;
 const DUAL_STACK_DOMAINS: readonly string[] = ['api.aws', 'api.amazonwebservices.com.cn'];
@@ -215,7 +218,10 @@ function endpointFor({ usesClientRegion, stsEndpoint }: ClientConfig, region: st
   return /^https?:\/\//i.test(endpoint) ? endpoint : `https://${endpoint}`;
 }
 
-/** The signature covers the Host header, so it is the client's. A proxy before STS must not route by it to another service. */
+/**
+ * Whether the signed host is an STS endpoint. The signature covers the Host header, so the client's is forwarded, and a proxy in
+ * front of STS must not route by it to another service.
+ */
 function isStsHost(given: string, endpoint: string): boolean {
   const bare = (host = '') => host.toLowerCase().replace(/:443$/, '');
   const host = bare(given);

@@ -21,6 +21,10 @@ import { ACCESS_LIST } from './access-list.ts';
 import { DENY_LIST } from './deny-list.ts';
 
 export type Settings = { readonly bufferMs: number; readonly isDisabled: boolean };
+/**
+ * One of the two lists: the storage prefix of its entries, the key of its tidy settings, and how long expired entries are kept by
+ * default.
+ */
 type List = { readonly entries: string; readonly settings: string; readonly defaultBufferMs: number };
 type SettingsEndpoint = (typeof awsAuthAccessListSettings)[0];
 type TidyCall = Context<(typeof awsAuthTidyAccessList)[0]>;

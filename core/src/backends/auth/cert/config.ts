@@ -9,8 +9,9 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 export type Config = {
   readonly disableBinding: boolean;
   readonly aliasMetadata: boolean;
-  /** The configured cache sizes, 0 where unset. `verdicts` is that of the OCSP status cache. */
+  /** The size of the OCSP status cache, 0 if unset. */
   readonly verdicts: number;
+  /** The size of the cache of the roles' parsed certificates: 0 if unset, -1 to disable it. */
   readonly roles: number;
 };
 

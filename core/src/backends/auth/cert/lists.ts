@@ -1,6 +1,6 @@
 /**
- * CRLs as they are stored in the mount's own storage: `crl/<name>` records where a CRL came from, and `serials/<group>/<name>`
- * holds one group of its serial numbers, each a DER INTEGER.
+ * Certificate revocation lists (CRLs, or "lists") as they are stored in the mount's own storage: `crl/<name>` records where a CRL
+ * came from, and `serials/<group>/<name>` holds one group of its serial numbers, each a DER INTEGER.
  */
 
 import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';
@@ -123,6 +123,7 @@ export async function putList(
   });
 }
 
+/** Splits the groups into batches of about STORED_BYTES_MAX, one for each transaction. */
 function partsOf(serials: Serials): readonly (readonly (readonly [string, Bytes])[])[] {
   const parts: (readonly [string, Bytes])[][] = [];
   let room = 0;
@@ -142,7 +143,10 @@ export function deleteList(view: Tx, name: string, { groups }: Origin): void {
   for (const group of groups) view.delete(serialsKey(group, name));
 }
 
-/** The low 32 bits of each serial number of a group, across all CRLs. They rule out a certificate without reading each CRL. */
+/**
+ * A cache of the low 32 bits of each serial number of a group, across all CRLs. They rule out a certificate without reading each
+ * CRL.
+ */
 const ENDINGS: DerivedKind<Int32Array> = {
   name: 'cert-serials',
   bytesOf: ({ byteLength }) => ARRAY_BYTES + byteLength,

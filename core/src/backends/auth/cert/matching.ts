@@ -21,6 +21,7 @@ import { certificatesIn, type Role } from './role.ts';
 
 export type NamedRole = { readonly name: string; readonly role: Role };
 
+/** The certificates that a client presented: its own, and the `others` that came with it. */
 export type Presented = {
   readonly certificate: Certificate;
   readonly others: readonly Certificate[];
@@ -88,7 +89,8 @@ export async function matchingRole(
   let status = 400;
   async function lets(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
     if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
-    // What only another role trusts does not count: the self-signed certificate of that role's client is often a CA too.
+    // Check the appended certificates only against the part of the chain that this role trusts. Trust by another role does not
+    // count, because the self-signed certificate of that role's client is often a CA too.
     const end = chain.findLastIndex((one) => named.some((trust) => isSameCertificate(trust, one)));
     const stranger = await findUnrelatedCertificate(env, appended, chain.slice(0, end + 1), named);
     if (stranger !== undefined) {
@@ -109,7 +111,7 @@ export async function matchingRole(
   for (const { name, role, certificates } of isSound ? read : []) {
     const [pinned, ...rest] = certificates;
     if (pinned === undefined || pinned.isAuthority || !isSameCertificate(pinned, certificate)) continue;
-    // Its issuer, which signs OCSP responses, is known if the role names it.
+    // The issuer of a pinned certificate, which signs OCSP responses, is known only if the role includes it.
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
     if (await lets(role, chain, certificates)) return { name, role, chain };

@@ -1,13 +1,13 @@
 /**
- * Finds the roles that may allow the names in a certificate. It may find too many, and never too few: `allowsNames` decides.
- *
- * A role needs a match in each of its lists of patterns, so any one list is enough to file it under. A key is `=` and a whole
- * name, `<` and the text before the first `*`, or `>` and the text after the last.
+ * An index that finds the roles whose name patterns may match a client certificate. It may find too many, and never too few:
+ * `allowsNames` decides. A role needs a match in each of its lists of patterns, so it is enough to index it by one list. An index
+ * key is `=` and a whole name, `<` and the text before a pattern's first `*`, or `>` and the text after its last.
  */
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { AllowedNames } from './role.ts';
 
 export type NameIndex = {
+  /** The numbers of the roles, by index key. */
   readonly roles: ReadonlyMap<string, number[]>;
   /** The lengths of the prefixes and suffixes among the keys. */
   readonly lengths: readonly number[];
@@ -16,7 +16,10 @@ export type NameIndex = {
 /** The empty prefix, which every certificate has. */
 const EVERY_NAME = '<';
 
-/** A client chooses the names, and they are looked up before its certificate is verified. Let's Encrypt allows 100. */
+/**
+ * The maximum number of names in a certificate that are looked up. A client chooses the names, and they are looked up before its
+ * certificate is verified. Let's Encrypt allows 100.
+ */
 const NAMES_MAX = 128;
 
 /** Indexes each role under the keys that the fewest roles share. */
@@ -64,7 +67,10 @@ export function mayAllow(
   return new Set([...keys].flatMap((key) => roles.get(key) ?? []));
 }
 
-/** A certificate that the role allows has a key of each of these lists. */
+/**
+ * Returns the alternative lists of keys under which a role can be indexed. A certificate that the role allows matches a key in
+ * each list.
+ */
 function keyChoices(allowed: AllowedNames): (readonly string[])[] {
   const { any, commonNames, dnsNames, emailAddresses, uris, organizations, organizationalUnits } = allowed;
   return [any, commonNames, dnsNames, emailAddresses, uris, organizations, organizationalUnits].flatMap(

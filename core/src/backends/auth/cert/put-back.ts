@@ -1,9 +1,13 @@
-/** Put-back of a lost CRL, with the serial numbers that it lists. */
+/**
+ * Put-back for the TLS certificate auth method: reapplies a CRL write that a failover lost. A CRL is stored as `crl/<name>` and
+ * as groups of serial numbers at `serials/<group>/<name>`, which are put back together.
+ */
 import { copyRows, type PutBack, unlessDeleted } from '../../../model/logical/lost-writes.ts';
 import { deleteList, getOrigin } from './lists.ts';
 
 const nameOf = (key: string) => /^(?:crl|serials\/[^/]+)\/(.+)$/.exec(key)?.[1];
 
+/** Copies the lost CRL over this cluster's. Every write but a deletion counts as a restriction, since it may revoke certificates. */
 export const crlPutBack: PutBack = {
   kind: 'crl',
   withMount: true,
@@ -18,7 +22,7 @@ export const crlPutBack: PutBack = {
     return {
       ...copy,
       async apply() {
-        // A list that this cluster has stored since may have groups that the lost one lacks.
+        // If this cluster has changed the CRL since, delete its version first: it may have groups that the lost one lacks.
         const here = at.untouched ? undefined : await getOrigin(at.view, name);
         if (here !== undefined) deleteList(at.view, name, here);
         await copy.apply();

@@ -1,4 +1,8 @@
-/** Recovery of roles and mounts from a snapshot. Without the latest CRLs a role would accept revoked certificates. */
+/**
+ * Recovery of a TLS certificate auth method's roles, or of the whole mount, from a snapshot. `later` holds the writes since the
+ * snapshot. Without the latest CRLs a role would accept revoked certificates, so a recovered mount gets its roles only if those
+ * writes are known.
+ */
 
 import {
   asLastStored,
@@ -15,7 +19,10 @@ import { ROLES, type Role } from './role.ts';
 
 const DENIALS = /^(?:crl|serials)\//;
 
-/** Under the former certificate's constraints, a new CA might admit every certificate that it has signed. */
+/**
+ * If a role's certificate was replaced after the snapshot, recovery keeps the new one together with its constraints. Under the
+ * old constraints, a new CA might admit every certificate that it has signed.
+ */
 const TRUSTED: CredentialFields<Role> = {
   credentials: ['certificate'],
   relatedFields: ['allowed', 'requiredExtensions', 'ocsp'],
@@ -29,6 +36,7 @@ export const recoverGroup: RecoverKey = async (at, key, value) => {
   if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
 };
 
+/** Recovers a role with its latest certificate, or leaves it out if later CRL writes may be missing. */
 export const recoverRole: RecoverKey = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TRUSTED)(at, key, value) : undefined;
 

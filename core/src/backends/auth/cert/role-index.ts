@@ -9,7 +9,10 @@ import type { Presented } from './matching.ts';
 import { mayAllow, type NameIndex, nameIndexOf } from './name-index.ts';
 import { type AllowedNames, certificatesIn, getRole, ROLES } from './role.ts';
 
-/** The roles that have the same PEM text, as positions in the names of all roles. */
+/**
+ * The roles that trust the same PEM text. `first` and `others` are positions in `RoleIndex.names`, and `byName` indexes `others`
+ * by their name patterns.
+ */
 type Trust = {
   readonly first: number;
   readonly others: readonly number[];
@@ -89,7 +92,7 @@ async function indexOf({ tx, instance, env }: IndexContext): Promise<RoleIndex> 
   return { names, trusts, byKey };
 }
 
-/** A role whose first certificate is no CA trusts only that one. */
+/** Returns the index keys of a role's certificates. A role whose first certificate is not a CA trusts only that one. */
 function keysOf(pem: string): readonly string[] {
   const certificates = certificatesIn(pem);
   if (!certificates[0]?.isAuthority) return certificates.slice(0, 1).map(ownKey);

@@ -21,10 +21,11 @@ export type AllowedNames = {
 
 export type OcspRules = {
   readonly enabled: boolean;
-  /** PEM. */
+  /** Further CA certificates for verifying OCSP responses, as PEM. */
   readonly authorities: string;
   readonly servers: readonly string[] | null;
   readonly failOpen: boolean;
+  /** Queries every responder, instead of stopping at the first that reports a status. */
   readonly askAll: boolean;
   /** ms; 0 sets no limit. */
   readonly ageMsMax: number;

@@ -75,7 +75,10 @@ export const configRoute = route(githubConfig, {
   }),
 });
 
-/** Terraform repeats the ID that it has read, also beside a new name. That is right only for a renamed organization. */
+/**
+ * Stores the configuration, and warns if the name changed but the ID did not. Terraform resends the ID that it has read, even
+ * with a new name, which is right only for a renamed organization.
+ */
 async function store({ view, given }: Call, config: Config): Promise<Response> {
   const before = await getConfig(view);
   putConfig(view, config);
@@ -93,7 +96,7 @@ async function changedConfig({ view, fields }: Call): Promise<Config> {
   if (!/^[\x20-\x7e]+$/.test(organization) || /^\.+$/.test(organization))
     throw badRequest("organization must be the name in the address of the organization's page");
   const baseUrl = fields.base_url === undefined ? before.baseUrl : parseBaseUrl(fields.base_url);
-  // Vault keeps the old ID, so that the members of the previous organization still log in.
+  // Another organization resets the ID. Vault keeps it, so that there the members of the previous organization still log in.
   const keptId = isSameOrganization(before, { organization, baseUrl }) ? before.organizationId : 0;
   const organizationId = fields.organization_id ?? keptId;
   if (organizationId < 0) throw badRequest('organization_id cannot be negative');
@@ -117,7 +120,10 @@ function parseBaseUrl(given: string): string {
   );
 }
 
-/** The call is anonymous: the server's own credentials never go to an address that a mount's administrator chose. */
+/**
+ * Looks up the organization's ID if it is unset. The call is anonymous: the server's own credentials never go to an address that
+ * a mount's administrator chose.
+ */
 async function withOrganizationId(config: Config, external: ExternalContext): Promise<Config> {
   if (config.organizationId !== 0) return config;
   try {

@@ -15,7 +15,7 @@ type Call = Context<typeof githubTeam>;
 export const TEAMS = 'map/teams/';
 export const USERS = 'map/users/';
 
-/** Applies to every login. */
+/** The name of the mapping that applies to every login. */
 const DEFAULT = 'default';
 const NAME = /^[\w-]+$/;
 
@@ -39,6 +39,7 @@ export async function mappedPolicies(
   return mappings.flatMap(policiesIn);
 }
 
+/** Returns the policy names of a mapping, in lower case. */
 export function policiesIn(mapping: Mapping | undefined): readonly string[] {
   const names = (mapping?.value ?? '').split(',');
   return names.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');

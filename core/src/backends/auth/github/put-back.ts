@@ -1,11 +1,14 @@
-/** Lost writes of a github mount. */
+/** Put-back for the GitHub auth method: decides whether a team or user mapping that a failover lost took access away. */
 
 import { onlyRow, type Restrictions } from '../../../model/logical/lost-writes.ts';
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { type Mapping, policiesIn } from './mappings.ts';
 
-/** A new mapping can restrict too: its users log in without it, and its policy may deny. */
+/**
+ * Returns one restriction (`{}` stands for the whole write), unless the lost mapping only grants more than this cluster's. A new
+ * mapping can restrict too: its users can log in without it, and its policy may deny.
+ */
 export const restrictions: Restrictions = async ({ tx, view }, rows) => {
   const [key, lost] = onlyRow(rows);
   const here = policiesIn(await getJson<Mapping>(view, key));

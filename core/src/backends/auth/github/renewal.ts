@@ -21,6 +21,7 @@ export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (v
     });
 };
 
+/** Returns the TTLs and group aliases of a renewal. Throws Refusal if the user's policies have changed. */
 export const githubRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, call) => {
   // The check above runs before every renewal.
   const member = call.checked as Membership;

@@ -57,6 +57,7 @@ export function fetchOnce(
   return within(external, ms, (signal) => sendRequest(external, { ...request, isRepeatable: true }, signal));
 }
 
+/** Repeats `attempt` with backoff while `isRetried` accepts its response, within `ms` in total. */
 function despiteStatus(
   external: FetchContext,
   ms: number,

@@ -1,4 +1,4 @@
-/** Keys that issuers publish as JSON Web Key Sets (RFC 7517). */
+/** Verifies tokens against the keys that issuers publish as JSON Web Key Sets (RFC 7517). */
 
 import { Outage } from '../../../base/outage.ts';
 import { redactedUrl } from '../../../base/outside.ts';

@@ -39,7 +39,9 @@ type Outcome<T> = { readonly value: T } | { readonly failure: unknown };
 type Entry<T> = {
   value: { readonly content: T; readonly readAt: number } | undefined;
   failedAt: number;
+  /** The request in flight, which concurrent callers share. */
   asking: Promise<Outcome<T>> | undefined;
+  /** The times of recent early refreshes. */
   renewals: readonly number[];
 };
 
@@ -123,7 +125,8 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
         entry.renewals = [...recent, now];
       }
       return refresh(external, page, entry).catch((failure: unknown) => {
-        // An outage does not count: at the limit, a token with a new key would be called invalid.
+        // An attempt that failed in an outage must not use up the rate limit: a token with a new key would then be reported as
+        // invalid.
         if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, RENEWALS_MAX - 1);
         throw failure;
       });

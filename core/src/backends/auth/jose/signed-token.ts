@@ -53,7 +53,7 @@ export function readToken(text: string): SignedToken | string {
   };
 }
 
-/** Large numeric IDs keep their digits. Times are numbers of any size. */
+/** Parses the payload. Large integers, such as IDs, keep their exact digits, but the time claims always become plain numbers. */
 function claimsIn(payload: string): Claims | undefined {
   const claims = jsonObject(payload, { ...JSON_BODY_LIMITS, exactNumbers: 'large-integers' });
   for (const name of ['exp', 'nbf', 'iat']) {

@@ -25,7 +25,7 @@ export type Config = {
   readonly boundIssuer: string;
   readonly defaultRole: string;
   readonly providerConfig: Json;
-  /** Follows from `providerConfig`. The version gate recognizes the entry by it. */
+  /** Set if `providerConfig` makes logins query the issuer's directory. The version gate recognizes such an entry by this field. */
   readonly usesDirectory?: true;
   readonly namespaceInState: boolean;
 };
@@ -50,6 +50,7 @@ export function putConfig(view: Tx, config: Config): void {
   putJson(view, CONFIG, config);
 }
 
+/** Returns where the configuration gets the issuer's keys: from PEM texts, from JWKS URLs, or by OIDC discovery. */
 export function keySourceOf(instance: MountInstance, config: Config): KeySource {
   if (config.publicKeys.length > 0) return { kind: 'static', pems: config.publicKeys };
   if (config.discoveryUrl !== '') return { kind: 'discovered', issuer: issuerOf(instance, config) };

@@ -58,7 +58,8 @@ function groupsOf(
   if (claim === '') return undefined;
   const found = claimAt(claims, claim);
   if (found === undefined) {
-    // With an overage the user is in groups, and their policies may hold denials.
+    // An overage means that the issuer omitted the claim because the user has too many groups. Their policies may deny something,
+    // so the claim is required then.
     const overage = overageOf(claims, claim);
     if (groupsClaimOptional && overage === '') return [];
     throw badRequest(`failed to fetch groups: "${claim}" claim not found in token${overage}`);

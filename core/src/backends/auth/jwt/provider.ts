@@ -4,6 +4,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { Claims } from '../jose/signed-token.ts';
 import { claimAt, withClaim } from './claims.ts';
 
+/** The settings for queries to the Google Workspace directory. */
 export type Workspace = {
   /** Secret: a key in JSON, or the path of one. Empty uses the server's own credentials. */
   readonly serviceAccount: string;
@@ -57,6 +58,7 @@ export function providerWarnings(config: Json, before: Json): readonly string[] 
   return warnings;
 }
 
+/** Whether a boolean setting is "true" or "1". */
 export function isOn(config: Json, name: Switch): boolean {
   return /^(?:true|1)$/i.test(scalarAt(config, name));
 }
@@ -86,6 +88,7 @@ export function workspaceOf(config: Json): Workspace | undefined {
   };
 }
 
+/** Returns the `gsuite_service_account` setting, which is secret. */
 export function serviceAccountIn(config: Json): unknown {
   return settingOf(config, SERVICE_ACCOUNT);
 }
@@ -110,16 +113,17 @@ export function withGroupList(claims: Claims, groupsClaim: string, config: Json)
   return withClaim(claims, groupsClaim, groups.split(separator));
 }
 
+/** Returns the names of the boolean settings that the configured provider supports. */
 export function switchesOf(config: Json): readonly Switch[] {
   return PROVIDERS.get(config['provider'])?.switches ?? [];
 }
 
-/** Vault ignores the case of these names. */
+/** Looks up a setting, ignoring the case of its name as Vault does. */
 function settingOf(config: Json, name: string): unknown {
   return config[name] ?? Object.entries(config).find(([other]) => other.toLowerCase() === name)?.[1];
 }
 
-/** Some clients can send only strings. */
+/** Returns a setting as text, because some clients can send only strings. */
 function scalarAt(config: Json, name: string): string {
   const value = settingOf(config, name) ?? '';
   return typeof value === 'string' ? value : JSON.stringify(value);

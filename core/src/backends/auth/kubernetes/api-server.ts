@@ -34,7 +34,7 @@ export async function apiServerOf(
   };
 }
 
-/** The result of a TokenReview. */
+/** The result of a TokenReview. "taken" means that the API server accepted the token. */
 export type Review =
   | { readonly kind: 'taken'; readonly groups: readonly string[] }
   | { readonly kind: 'rejected'; readonly reason: string };

@@ -24,7 +24,8 @@ export const kubernetesBackend: Backend = {
   routes: served(SERVING, kubernetesRoutes),
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: async (view, token, call) => {
-    // These follow from the account's namespace, so they need no token review. The others stay as the latest login left them.
+    // The built-in groups follow from the account's namespace, so they need no token review. Other groups stay as the latest
+    // login left them.
     const { service_account_namespace: namespace = '' } = token.metadata;
     const groupAliases = [...groupsOfNamespace(namespace), ...(await call.presentGroups())];
     return { ...(await timesByRole(view, token, call)), groupAliases };

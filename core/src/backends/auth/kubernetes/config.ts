@@ -62,7 +62,10 @@ function usesPodToken({ reviewerJwt, disableLocal }: Config): boolean {
   return reviewerJwt === '' && !disableLocal;
 }
 
-/** A write replaces everything, so the only secret that can follow a new host is the token of this server's pod. */
+/**
+ * Stores the configuration, and warns if a secret will now be sent to a new host. A write replaces all settings, so the only such
+ * secret is the token of this server's pod.
+ */
 async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
   const [before, config] = [await getConfig(call.view), configOf(call)];
   putJson(call.view, CONFIG, config);

@@ -34,7 +34,10 @@ import { GROUPS, USERS } from './mappings.ts';
 
 export type Config = Connection & {
   readonly token: TokenParameters;
-  /** From a snapshot whose entity aliases are the DN or UPN that each user binds as, instead of the value of userattr. */
+  /**
+   * Set by a migration from a Vault snapshot whose entity aliases are the DN or UPN that each user binds as, instead of the value
+   * of userattr.
+   */
   readonly aliasIsBindName?: true;
 };
 
@@ -43,12 +46,14 @@ type Call = Context<typeof ldapAuthConfig>;
 const ALIASES_MAY_COLLIDE =
   'userfilter configured does not consider userattr and may result in colliding entity aliases on logins';
 
+/** Sets `aliasIsBindName` in the stored configuration. */
 export async function nameAliasesByBind(view: Tx): Promise<void> {
   const config = await getConnection<Config>(view);
   assert(config !== undefined, 'the configuration is stored first');
   putJson(view, CONNECTIONS + DIRECTORY, { ...config, aliasIsBindName: true } satisfies Config);
 }
 
+/** Returns the stored configuration updated with the request's fields. Throws Refusal 400 for invalid settings. */
 async function changed(call: Call): Promise<Config> {
   const { fields, env } = call;
   const before = await getConnection<Config>(call.view);

@@ -16,6 +16,7 @@ const CHECK_INTERVAL_MS = 3_600_000;
 
 const LAST_CHECK: Slot<{ groupdn: string; time: number }> = { create: () => ({ groupdn: '', time: 0 }) };
 
+/** Returns the names of the groups of the user with this login name and DN. */
 export async function groupsOf(
   env: Env,
   session: DirectorySession,

@@ -65,10 +65,12 @@ export async function configFor(view: ReadTx, { settings }: AuthResult): Promise
   return config;
 }
 
+/** Returns the URLs of the directory servers. */
 export function urlsOf({ settings }: Config): readonly string[] {
   return urlsIn('url', settings.url);
 }
 
+/** Returns the name of the user's entity alias. Throws Refusal 400 if the entry has no usable one. */
 export function aliasOf(config: Config, person: Person): string {
   const { settings, aliasIsBindName } = config;
   const ofEntry = aliasIsBindName

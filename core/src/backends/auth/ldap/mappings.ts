@@ -27,6 +27,7 @@ type Call = Context<typeof ldapAuthGroup | typeof ldapAuthUser>;
 export const USERS = 'user/';
 export const GROUPS = 'group/';
 
+/** Returns the name under which a user or group is stored: lowercased, unless case_sensitive_names is set. */
 export function storedName(config: Config | undefined, name: string): string {
   return config?.settings.case_sensitive_names ? name : name.toLowerCase();
 }

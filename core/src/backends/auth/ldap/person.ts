@@ -31,6 +31,7 @@ export type Credentials = {
   readonly urls: readonly string[];
 };
 
+/** A user whose password the directory accepted. */
 export type Person = {
   readonly kind: 'accepted';
   /** The name of the login, as the directory spells it. */
@@ -40,7 +41,7 @@ export type Person = {
   readonly groups: readonly string[];
 };
 
-/** `isKnown`: a search has found the user. */
+/** A rejected login. `isKnown` is true if the user is known to exist. */
 export type Denied = { readonly kind: 'denied'; readonly isKnown: boolean };
 
 const PLAIN_NAME = /^[!-~]+(?: [!-~]+)*$/;
@@ -120,7 +121,8 @@ async function bindAndRead(
   const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
   const query =
     upndomain === '' ? { base: principal } : ({ base: userdn, scope: 'sub', filter: byName } as const);
-  // A reason shows that the password was right, so it is only for names whose wrong passwords the lockout counts together.
+  // A specific error reveals that the password was right. It is given only for plain names, whose failed attempts all count
+  // towards one lockout.
   const mayTell = upndomain !== '' && PLAIN_NAME.test(name);
   const entry = theOnly(
     await find(session, settings, { ...query, attributes }, mayTell ? missingUserDn : undefined),
@@ -128,7 +130,8 @@ async function bindAndRead(
   if (entry === undefined && mayTell)
     throw badRequest('ldap operation failed: userdn has no entry for this user, or several');
   if (entry === undefined) return { kind: 'denied', isKnown: true };
-  // An entry outside of userdn may have the principal name, and so the password that was accepted.
+  // The accepted password may belong to an entry outside of userdn that has this principal name, so confirm that it is this
+  // entry's.
   const isBound =
     upndomain === '' || textsOf(entry, 'userPrincipalName').some((one) => folded(one) === folded(principal));
   const isAllowed =

@@ -73,6 +73,7 @@ function endpointOf(source: string): string {
   return successor === undefined ? address.href : successor + address.pathname;
 }
 
+/** Fetches all pages of a list of group IDs. */
 async function listed(graph: Graph, url: string, body?: Json): Promise<readonly string[]> {
   const pages = await groupPages('id', async (link) => {
     if (link !== '' && parseAddress(link)?.origin !== parseAddress(url)?.origin)

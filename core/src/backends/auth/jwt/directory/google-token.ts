@@ -37,7 +37,8 @@ export async function withGoogleToken<T>(
   work: (token: string) => Promise<T>,
 ): Promise<T> {
   const { crypto, clock } = external.env;
-  // A mount that has moved to a namespace keeps its cache, but not the server's credentials.
+  // Throws if the mount may not use the server's credentials. It precedes the cache lookup, because a mount that has moved to a
+  // namespace keeps its cache but loses that right.
   if (!hasInlineKey(workspace)) ambientOf(external);
   const key = await serviceAccountKey(external, workspace);
   const name = toBase64Url(crypto.sha256(utf8(JSON.stringify([key, workspace.admin, workspace.principal]))));
@@ -74,6 +75,7 @@ export async function serviceAccountKey(
   );
 }
 
+/** Returns the server's own Google credentials and key files. Throws Fault if this mount may not use them. */
 function ambientOf({ outside }: FetchContext): AmbientGoogle {
   if (outside.google !== undefined) return outside.google;
   throw new Fault(

@@ -1,4 +1,7 @@
-/** Calls to Microsoft Graph and Google's APIs. A list is complete or a Fault, because a missing group may hold a `deny`. */
+/**
+ * Calls to Microsoft Graph and Google's APIs. A list of groups is either fetched completely or fails with a Fault, because the
+ * policy of a missing group may deny something.
+ */
 import { isTransientStatus } from '@holdfast/api/retry';
 import { isObject } from '@holdfast/api/values';
 import { JSON_FREE_FORM_LIMITS } from '../../../../base/json.ts';

@@ -1,6 +1,6 @@
 /**
- * Browser logins in progress. They are held in memory only, each for one use and a limited time: after a seal or a
- * failover users start again.
+ * Browser logins in progress, keyed by their OAuth `state`. They are held in memory only, each for one use and a limited time:
+ * after a seal or a failover users start again.
  */
 
 import { toBase64Url } from '../../../../base/bytes.ts';
