@@ -45,6 +45,7 @@ export class ArgumentError extends Error {
 
 type Kind = 'bool' | 'text' | 'list' | 'duration' | 'int';
 
+/** Every flag of `server`, by name. A flag without `help` is left out of the help page. */
 export const FLAGS: Readonly<
   Record<string, { readonly kind: Kind; readonly help?: string; readonly use?: 'ignored' }>
 > = {

@@ -22,6 +22,7 @@ import type { Release } from './release.ts';
 import { openSharedStorage, openStorage } from './storage/open-storage.ts';
 import { watchEngine } from './watch-engine.ts';
 
+/** The dependencies through which core performs I/O. The server implements them. */
 export type VaultEdges = Pick<
   VaultDeps,
   | 'seals'

@@ -24,7 +24,7 @@ export type FileRules = PathRules & {
   readonly metrics?: Metrics;
 };
 
-/** A file may have been replaced by one that is due for rotation. */
+/** How often one write may reopen the file. More than once, because the file found at the path may itself be due for rotation. */
 const REOPENS_MAX = 2;
 
 /** Opens in progress, by path. */
@@ -196,6 +196,7 @@ async function writeWhole(fd: number, text: string): Promise<void> {
 
 type OpenFile = {
   readonly handle: FileHandle;
+  /** The file's path, with symbolic links resolved. */
   readonly place: string;
   readonly rotation: Rotation | undefined;
   /** The file ends with a partial line, left by a full disk or a crash, and needs a line break first. */

@@ -9,6 +9,7 @@ const FOLDER = '/var/log/journal';
 /** journald grows its files by 8 MiB, and needs a new one to rotate. */
 const FREE_BYTES_MIN = 16 * 1024 * 1024;
 
+/** Whether systemd has connected this standard stream to journald. */
 export function isJournal(stream: 'stdout' | 'stderr'): boolean {
   const { dev, ino } = fstatSync(process[stream].fd);
   return process.env['JOURNAL_STREAM'] === `${dev}:${ino}`;

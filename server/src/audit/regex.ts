@@ -1,4 +1,8 @@
-/** Regular expressions for the filters of audit devices and subscriptions. The library loads when a filter first needs one. */
+/**
+ * Loads re2js and returns a function that compiles a regular expression. If that function is given `spend`, the matcher reports
+ * its steps to it. The expressions are for the filters of audit devices and subscriptions. The library loads when a filter first
+ * needs one.
+ */
 import type { CompileRegex } from '@holdfast/core/base/expression';
 import { meteredMatch } from './metered-match.ts';
 

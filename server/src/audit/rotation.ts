@@ -21,7 +21,10 @@ const MIB = 1024 * 1024;
 /** The limit is divided among about this many files. */
 const FILES = 16;
 const RESERVE = { part: 0.1, bytesMax: 2048 * MIB, besideDataBytes: 32 * MIB } as const;
-/** Other programs write to the file system too, so an allowance expires. */
+/**
+ * An allowance is the number of bytes that may be written before free space is measured again. It expires after this long,
+ * because other programs write to the file system too.
+ */
 const ALLOWANCE_MS = 1000;
 /** The suffix of a rotated file: a timestamp from this server, or a number or date from logrotate. */
 const ROTATED = /^(?:\.\d{8}T\d{9}Z|\.\d+|-\d{8,10})(?:\.gz)?$/;

@@ -11,6 +11,7 @@ type DrillRequest = { method: string; target: string; headers: Record<string, st
 
 export type DrillListener = Disposable & { readonly address: string };
 
+/** Listens on a free loopback port, and passes each HTTP request to `forward`. Returns status 502 if that throws. */
 export async function openDrillListener(
   forward: (drillRequest: DrillRequest) => Promise<DrillResponse>,
 ): Promise<DrillListener> {
@@ -30,7 +31,7 @@ export async function openDrillListener(
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
-    // A listener on TCP has such an address.
+    // The cast is safe, because the listener is on TCP.
     address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     [Symbol.dispose]: () => server.close().closeAllConnections(),
   };

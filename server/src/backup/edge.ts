@@ -1,4 +1,7 @@
-/** Provides core's backups and drills with folders, buckets and scratch storage. */
+/**
+ * Implements `BackupEdge`, the I/O that core needs for backups and drills: local folders, S3 buckets, snapshot archives, scratch
+ * storage, and parsing of the HTTP requests that are sent to a drill.
+ */
 
 import { join } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
@@ -28,7 +31,7 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
     async destination(settings, signal) {
       if (settings.storage_type === 'local')
         return folderDestination(settings.path_prefix, forbidden, signal);
-      // Not a static import: other servers start without its libraries.
+      // Imported on demand, so that a server without S3 backups does not load the AWS SDK.
       const { Bucket } = await import('./s3/bucket.ts');
       return new Bucket(settings, signal);
     },

@@ -19,6 +19,7 @@ const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 const STATS_AT_ONCE = 32;
 const READ_BYTES = 1024 * 1024;
 
+/** Returns the destination for the folder `path`. Throws Fault if it is inside one of the `forbidden` folders. */
 export async function folderDestination(
   path: string,
   forbidden: readonly string[],
@@ -69,7 +70,7 @@ async function list(folder: string, prefix: string): Promise<readonly StoredFile
     const facts = await stat(join(folder, name)).catch(unlessAbsent);
     if (facts?.isFile() !== true) return;
     if (!name.endsWith(PARTIAL)) files.push({ name, bytes: facts.size });
-    // A restore may read a folder in which it can delete nothing.
+    // Delete an abandoned partial file. Errors are ignored, because a restore may read from a read-only folder.
     else if (Date.now() - facts.mtimeMs > ABANDONED_MS) await rm(join(folder, name)).catch(() => undefined);
   };
   for (let at = 0; at < names.length; at += STATS_AT_ONCE) {

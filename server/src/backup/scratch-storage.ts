@@ -1,4 +1,7 @@
-/** The storage of a scratch server: beside the server's own data, or in the temporary directory if the server uses a database. */
+/**
+ * Storage for scratch servers, the temporary servers of restore tests and drills. It is beside the server's own data, or in the
+ * temporary directory if the server uses a database.
+ */
 
 import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
@@ -20,12 +23,19 @@ export const SCRATCH_FOLDER = 'scratch-servers';
  */
 const SPACE_FACTOR = 3;
 
-/** Servers share the temporary directory, so a folder names its process. In a container, each start has the same process ID. */
+/**
+ * Prefixes of folder names. Servers share the temporary directory, so a name includes the host and the process. It includes the
+ * start time too, because in a container each start has the same process ID.
+ */
 const OF_HOST = `holdfast-scratch-${hostname()}+`;
 const OF_PROCESS = `${OF_HOST}${process.pid}-${Math.floor(performance.timeOrigin)}-`;
 
 const remove = (path: string) => rm(path, { recursive: true, force: true });
 
+/**
+ * Returns a function that creates an empty storage engine for `bytes` of data. It throws Fault if the disk has too little free
+ * space.
+ */
 export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['scratch'] {
   return async (bytes, content = 'ledger') => {
     if (storage.kind === 'memory') {
@@ -52,7 +62,10 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
   };
 }
 
-/** Removes what a crash has left. The storage is open, so no other server uses its folder. */
+/**
+ * Deletes the scratch folders that a crashed process has left. Call it while the storage is open, which guarantees that no other
+ * server uses the storage's folder.
+ */
 export async function clearScratch(storage: StorageConfig, log: Log): Promise<void> {
   if (storage.kind === 'memory') return;
   const parent = parentOf(storage);

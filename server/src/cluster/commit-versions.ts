@@ -1,6 +1,6 @@
 /**
- * Commit versions over the cluster port: a standby node sends an empty frame, and the active node answers with its version
- * (docs/formats/forwarding.md).
+ * Lets a standby node fetch the active node's commit version, which identifies its latest write. Over the cluster port, the
+ * standby node sends an empty frame, and the active node answers with its version (docs/formats/forwarding.md).
  *
  * Invariant: a connection carries one query at a time, and is closed when its response is no longer awaited. So a late response
  * is never mistaken for that of a later query.

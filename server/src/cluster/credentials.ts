@@ -8,6 +8,7 @@ import type { TlsOptions } from '../outside/dial.ts';
 
 export type Credentials = { readonly cert: string; readonly key: string; readonly ca: string };
 
+/** Converts the certificate, private key and CA certificate to PEM. */
 export function credentials(material: TlsMaterial): Credentials {
   return {
     cert: pem('CERTIFICATE', material.identity.certificate),
@@ -39,6 +40,7 @@ function pem(label: string, der: Bytes): string {
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
 
+/** Whether both have the same certificate and the same CA. */
 export function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
   return (
     a === b ||
@@ -47,6 +49,7 @@ export function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
   );
 }
 
+/** The error code of a TLS handshake in which the server supports none of the offered ALPN protocols. */
 export const NO_PROTOCOL = 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL';
 
 /** Descriptions of error codes, which operators read in the status. */

@@ -6,7 +6,7 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import type { FrameBuffers } from '@holdfast/core/replication/link/network';
 import { PIECE_BYTES_MAX } from '@holdfast/core/storage/ledger/copy/by-files';
 
-/** A piece, and the other fields of its frame. */
+/** The size of a pooled buffer: the largest piece of a file that one frame can hold, plus the frame's other fields. */
 const BUFFER_BYTES: number = PIECE_BYTES_MAX + 64;
 const IDLE_MAX = 16;
 

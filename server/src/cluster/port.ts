@@ -31,7 +31,7 @@ export type Service = {
   readonly alpn: string;
   /** Its connections stay open after it is closed, until their callers end them. It must then refuse requests on them. */
   readonly keepsConnections?: boolean;
-  /** Called for each connection. Undefined refuses the connection. */
+  /** Returns the service's certificate, key and CA. Called for each connection. Undefined refuses the connection. */
   readonly material: () => TlsMaterial | undefined;
   /** Takes ownership of the socket. `certificate` is the caller's authenticated certificate, in DER. */
   readonly accept: (socket: TLSSocket, certificate: Bytes) => void;
@@ -63,7 +63,10 @@ export function clusterPort(
   const called = (name: string | undefined): Served | undefined =>
     name ? served.get(name) : [...served.values()].find(({ unnamed }) => unnamed);
 
-  /** In TLS 1.3, OpenSSL handles ALPN before it asks for the certificate. */
+  /**
+   * The ALPN protocols that each client has offered. SNICallback can read them, because in TLS 1.3 OpenSSL handles ALPN before it
+   * asks for the certificate.
+   */
   const offered = new WeakMap<object, readonly string[]>();
   const tls = createTlsServer({
     SNICallback(name, done) {
@@ -111,7 +114,7 @@ export function clusterPort(
   });
 
   let shown: TlsMaterial | undefined;
-  /** Node asks for a certificate by name only when the caller sends one. */
+  /** Sets the default certificate, for callers that send no server name. Node calls SNICallback only for callers that send one. */
   const showUnnamed = (): void => {
     const material = called(undefined)?.material();
     if (material === undefined || (shown !== undefined && sameMaterial(material, shown))) return;

@@ -32,6 +32,10 @@ const CAUSES: readonly (readonly [RegExp, TraceFailure['cause']])[] = [
   [/CERTIFICATE_REQUIRED|ALERT_BAD_CERTIFICATE|ALERT_UNKNOWN_CA/, 'client-certificate'],
 ];
 
+/**
+ * Returns the `Prober` that uses the real network. A trace runs the steps (hops) DNS lookup, address check, TCP connection and
+ * TLS handshake, and reports the first that fails.
+ */
 export function networkProber(calls: NetworkCalls = SYSTEM): Prober {
   return {
     async traceApi(access) {

@@ -26,6 +26,7 @@ const PERFORMANCE_NAME = 'performance.replication.holdfast.internal';
 const TLS_RECORD_BYTES = 16 * 1024;
 const OTHER_CA = /^(?:SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/;
 
+/** The TLS server name for a replication protocol: that of performance replication, or else that of the DR primary. */
 export function serverNameOf(alpn: string): string {
   return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
 }
@@ -61,6 +62,10 @@ export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material
   };
 }
 
+/**
+ * Opens a framed connection to the service `servername` on the cluster port at `address`. Throws NotServing if the node does not
+ * offer the protocol, UnknownAuthority if its certificate is from another CA, and Fault otherwise.
+ */
 export async function dial(
   address: string,
   servername: string,
@@ -91,7 +96,10 @@ export async function dial(
   return connection;
 }
 
-/** The side that dials receives the bulk, and a stream would allocate a buffer for each TLS record. */
+/**
+ * Socket options that read into one reused buffer. The dialing side receives most of the data, and a stream would allocate a
+ * buffer for each TLS record.
+ */
 function readsInto(feed: (chunk: Uint8Array) => void): { readonly onread: OnReadOpts } {
   const callback = (length: number, buffer: Uint8Array) => {
     feed(buffer.subarray(0, length));

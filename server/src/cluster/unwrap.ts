@@ -26,6 +26,7 @@ const CA_FILES_MAX = 200;
 
 type ApiReply = Omit<HttpReply, 'body'> & { readonly body: string };
 
+/** Returns the function that calls `sys/wrapping/unwrap` at the primary, with retries, and returns the response's `data`. */
 export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
   return async (call) => {
     const url = apiUrl(call.apiAddress);
@@ -44,7 +45,8 @@ export function unwrapOverHttp(log: Log): UnwrapAtPrimary {
       ),
     );
     const status = answer.status;
-    // Otherwise it would look as if an attacker had intercepted the token.
+    // An earlier attempt whose response was lost may have used up the token. Say so, or it would look as if an attacker had
+    // intercepted the token.
     if (status === 400 && lost !== undefined)
       throw new Fault(
         `${lost.message}; that attempt may have used the token, which is now refused: create a new one`,

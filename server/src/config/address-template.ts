@@ -57,7 +57,10 @@ const FLAGS: Table<Test> = {
   'link-local unicast': (one) => within(LINK_LOCAL)(one),
 };
 
-/** An address needs every flag of a list, and one of its types, networks, RFCs or sizes. */
+/**
+ * The selectors of `include` and `exclude`. In a list separated by `|`, an address must match every flag, but only one of the
+ * types, networks, RFCs or sizes.
+ */
 const SELECTORS: Table<(value: string) => Test> = {
   address: (value) => (one) => pattern(value).test(one.address),
   name: (value) => (one) => pattern(value).test(one.name),

@@ -16,7 +16,7 @@ import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Positioned, type SourcePosition, sourcePosition } from './findings.ts';
 import { type References, resolveReference } from './references.ts';
 
-/** `file` is the one that a reference has named. */
+/** A secret setting. `file` is set if the value came from a `file://` reference. */
 export type Secret = Positioned<string> & { readonly file?: string | undefined };
 
 /**
@@ -50,6 +50,7 @@ export function folded(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 
+/** Reads the settings of one block. Mistakes and warnings are recorded in `findings`, and are not thrown. */
 export class BlockReader {
   readonly #object: HclObject;
   readonly #where: string;
@@ -73,7 +74,7 @@ export class BlockReader {
     return new BlockReader(this.file, body, where, this.findings, this.#references);
   }
 
-  /** Reads a string that may be a reference to a secret. */
+  /** Reads a string that may be a reference to a secret: `env://`, `file://` or `string://`. */
   secret(name: string, kind: 'text' | 'url' = 'text'): Secret | undefined {
     const written = this.given(name);
     return written && this.resolved(name, written, kind);
@@ -81,7 +82,7 @@ export class BlockReader {
 
   /**
    * Resolves a reference. Earlier versions treated a reference as the secret itself, so an unresolvable one does not stop an
-   * initialized node. The exception is a URL, as which it was never valid.
+   * initialized node. For a URL setting it does, because a reference was never a valid URL.
    */
   resolved(name: string, written: Positioned<string>, kind: 'text' | 'url' = 'text'): Secret {
     const { place } = written;
@@ -242,13 +243,16 @@ export class BlockReader {
     for (const name of new Set(names)) if (folded(name).startsWith(folded(prefix))) this.ignored(name, why);
   }
 
-  /** A setting of Vault Enterprise that nothing here needs. */
+  /** Accepts a Vault Enterprise setting that is not needed here, such as a license path. It is mentioned in one note in the log. */
   needless(name: string): void {
     this.#known.set(folded(name), name);
     if (this.#items(name).length > 0) this.findings.needless(name);
   }
 
-  /** An ignored setting whose value may be a restriction. If it is, a new node refuses to start. */
+  /**
+   * Reports a setting that has no effect. If `restricts` says that its value asks for a restriction, which this server would not
+   * enforce, a new node refuses to start. Otherwise it is a warning.
+   */
   unobeyed<T>(
     name: string,
     given: Positioned<T> | undefined,

@@ -47,7 +47,7 @@ const CHECK_TTL_MS = 5000;
 const CHECK_TTL_MS_MIN = 200;
 const DNS_NAME = /^[a-z\d](?:[a-z\d-]*[a-z\d])?(?:\.[a-z\d](?:[a-z\d-]*[a-z\d])?)*$/i;
 
-/** Undefined with `disable_registration`. */
+/** Reads the stanza's settings. Returns undefined if `disable_registration` is set. */
 export function readConsul(reader: BlockReader) {
   const text = (name: string) => reader.given(name)?.value.trim();
   const stanza = {
@@ -69,6 +69,10 @@ export function readConsul(reader: BlockReader) {
   return reader.bool('disable_registration')?.value ? undefined : stanza;
 }
 
+/**
+ * Builds the registration from the stanza, the API address and the CONSUL_* variables. Returns `mistake`, the end of an error
+ * message, if they are invalid.
+ */
 export function consulOf(
   stanza: ConsulStanza,
   apiAddr: string,

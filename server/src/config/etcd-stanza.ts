@@ -54,6 +54,7 @@ const DEFAULT_ADDRESS = 'http://127.0.0.1:2379';
 const DEFAULT_PORT = 2379;
 const REQUEST_TIMEOUT_MS = 5000;
 
+/** Reads the settings of a `storage "etcd"` stanza. */
 export function readEtcd(reader: BlockReader): EtcdStanza {
   reader.ignored('lock_timeout', 'the leader lease has a fixed duration');
   for (const name of ['max_receive_size', 'max_send_size']) {
@@ -68,6 +69,7 @@ export function readEtcd(reader: BlockReader): EtcdStanza {
   };
 }
 
+/** Reads the connection settings, which the storage and the witness share. */
 export function readEtcdAccess(reader: BlockReader, defaults: Pick<EtcdAccess, 'sync'>): AccessStanza {
   const text = (name: string) => reader.string(name)?.value ?? '';
   const secret = (name: string) => reader.secret(name)?.value ?? '';
@@ -85,6 +87,7 @@ export function readEtcdAccess(reader: BlockReader, defaults: Pick<EtcdAccess, '
   };
 }
 
+/** Builds the storage configuration from the stanza and the ETCD_* variables. Mistakes go to `findings`. */
 export function etcdOf(
   { access, ...settings }: EtcdStanza,
   place: SourcePosition,
@@ -104,6 +107,7 @@ export function etcdOf(
   };
 }
 
+/** Applies the ETCD_* variables to the connection settings and validates them. Calls `problem` for each mistake. */
 export function etcdAccessOf(
   { texts, ...settings }: AccessStanza,
   environment: Environment,

@@ -82,6 +82,7 @@ export class Findings {
     return `these settings of Vault Enterprise are not needed and have no effect: ${[...this.#needless].join(', ')}`;
   }
 
+  /** The messages of all restrictions that this server cannot enforce. */
   get unobeyed(): readonly string[] {
     return this.#unobeyed.map(withInvisibleNamed);
   }

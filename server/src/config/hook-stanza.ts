@@ -1,4 +1,7 @@
-/** The `hook` stanzas. No message quotes a URL, a header, a variable or a secret. */
+/**
+ * Parses the `hook` stanzas, which call a URL or run a program on replication events. Error messages never quote a URL, a header,
+ * a variable or a secret.
+ */
 import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HookEventType } from '@holdfast/api/hooks';
 import { didYouMean } from '@holdfast/api/suggest';
 import { isObject } from '@holdfast/api/values';
@@ -61,7 +64,10 @@ export function readHooks(file: BlockReader): readonly HookConfig[] {
   });
 }
 
-/** Checks the hooks of all files together. The journal identifies a hook by its name. */
+/**
+ * Checks the number of hooks in all files, and that their names are unique. The stored delivery state identifies a hook by its
+ * name.
+ */
 export function checkHooks(hooks: readonly HookConfig[], findings: Findings): void {
   for (const [at, { name, place }] of hooks.entries()) {
     const other = hooks.slice(0, at).find((earlier) => earlier.name === name);
@@ -74,7 +80,10 @@ export function checkHooks(hooks: readonly HookConfig[], findings: Findings): vo
   }
 }
 
-/** `dr.promote`, `dr.*`, or `promote` for both kinds of replication. */
+/**
+ * Reads `events`. An entry is a full name (`dr.promote`), a wildcard (`dr.*`, `*`), or a bare name (`promote`) for both kinds of
+ * replication.
+ */
 function readEvents(reader: BlockReader, refuse: Refuse): readonly HookEventType[] {
   const wanted = reader.list('events')?.value.map((word) => word.toLowerCase()) ?? ['*'];
   const namesOf = (type: string) => ['*', type, type.replace(/\..*/, '.*'), type.replace(/.*\./, '')];

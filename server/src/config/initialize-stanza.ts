@@ -1,4 +1,7 @@
-/** OpenBao's `initialize` stanzas. Released versions ignored them, so a mistake stops only a new node. */
+/**
+ * Parses OpenBao's `initialize` stanzas, which list the API requests that a new cluster runs when it initializes itself. Released
+ * versions ignored them, so a mistake stops only a new node.
+ */
 import { checkStep, STEP_FIELDS, type Step, stepProblem } from '@holdfast/core/node/self-init/steps';
 import type { BlockReader } from './block-reader.ts';
 import type { Findings, Positioned } from './findings.ts';
@@ -6,6 +9,7 @@ import type { SealsConfig } from './seal-stanza.ts';
 
 const NAME = /^[A-Za-z_][\w-]*$/;
 
+/** Reads the stanzas of one file. Returns one step for each `request` block. */
 export function readInitialize(file: BlockReader): readonly Positioned<Step>[] {
   const { findings } = file;
   return findings.leniently(() =>
@@ -34,7 +38,7 @@ export function readInitialize(file: BlockReader): readonly Positioned<Step>[] {
   );
 }
 
-/** Checks the stanzas of all files together. */
+/** Checks the steps of all files together: they need an auto seal, and each must be valid and have a unique name. */
 export function checkInitialize(
   steps: readonly Positioned<Step>[],
   { seals }: SealsConfig,

@@ -89,7 +89,7 @@ export type ListenerConfig = {
   /** Absent when the stanza sets none. */
   readonly requestLimits?: RequestLimits | undefined;
   readonly headerTimeoutMs: number;
-  /** Timeout for reading the whole request, head and body, ms. */
+  /** Timeout for reading the whole request, headers and body, ms. */
   readonly readTimeoutMs: number;
   /** 0 is no limit. */
   readonly writeTimeoutMs: number;
@@ -113,11 +113,11 @@ export type ListenerConfig = {
   readonly raw: Readonly<Record<string, unknown>>;
 };
 
-/** Vault gives 10 s; five are plenty for a head of a few kilobytes and cost slow attackers more. */
+/** Vault's default is 10 s. Five seconds are enough for a few kilobytes of headers, and make slow-client attacks more expensive. */
 const HEADER_TIMEOUT_MS = 5_000;
 const READ_TIMEOUT_MS = 30_000;
 const IDLE_TIMEOUT_MS = 5 * 60_000;
-/** A head that may take longer than this is an attack surface, not a setting. */
+/** The upper limit of `http_read_header_timeout`. A longer timeout would let slow clients exhaust the connections. */
 const HEADER_TIMEOUT_MS_MAX = 60_000;
 
 type ListenerBlock = Block & { readonly place: SourcePosition };

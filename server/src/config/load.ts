@@ -76,7 +76,7 @@ export function parseConfig(
     }
     unread = true;
   }
-  // What follows from a file that could not be read would only distract.
+  // Stop here if a file could not be read or parsed: further errors would only be consequences of that.
   if (unread) findings.stopOnProblems();
   check?.(settings, environment, findings);
   const names = sources.map(({ file }) => file);

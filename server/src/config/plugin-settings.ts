@@ -15,9 +15,9 @@ export type PluginConfig = {
   /** The required owner and permissions of the directory and of each binary. */
   readonly uid?: number | undefined;
   readonly mode?: number | undefined;
-  /** What this node gives to each plugin. Secret. */
+  /** The environment variables that this node passes to each plugin. Secret. */
   readonly variables?: Readonly<Record<string, string>>;
-  /** The names among PROXY_VARIABLES that the server has. */
+  /** The names of the proxy variables (PROXY_VARIABLES) that are set in the server's environment. */
   readonly proxies?: readonly string[];
 };
 
@@ -26,6 +26,10 @@ const PROXY_VARIABLES = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy
 const RESERVED =
   /^(?:PLUGIN_(?:CLIENT_CERT|PROTOCOL_VERSIONS|MULTIPLEX_GRPC|UNIX_SOCKET_DIR)|(?:VAULT|BAO)_(?:(?:BACKEND|DATABASE)_PLUGIN|PLUGIN_(?:AUTOMTLS_ENABLED|METADATA_MODE)|UNWRAP_TOKEN|VERSION))$/;
 
+/**
+ * Builds the plugin configuration. Returns undefined if there is no `plugin_directory`, or if the required owner or mode is
+ * invalid.
+ */
 export function pluginsOf(
   settings: Settings,
   environment: Environment,
@@ -46,7 +50,7 @@ export function pluginsOf(
   if (mode && !/^0?[0-7]{1,3}$/.test(mode.value))
     return warn(mode, '"plugin_file_permissions" must be an octal mode such as "0750"');
   const directory = resolve(given.value);
-  // It may be created later.
+  // Only a warning, because the directory may be created later.
   if (!existsSync(directory)) warn(given, `"plugin_directory" ${directory} does not exist`);
   return {
     directory,

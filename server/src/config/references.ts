@@ -34,8 +34,9 @@ export function resolveReference(written: string, environment: Environment): Res
     : { kind: 'problem', problem: `refers to the variable ${rest}, which is not set` };
 }
 
+/** Reads a regular file of at most 1 MiB. A failure is returned as a `problem`. */
 export function readSecretFile(file: string): Resolved {
-  // Probably the content of the file, which the system's error would repeat.
+  // Such a value is probably the secret itself and not its path. The system's error message would repeat it.
   if (file.length > PATH_CHARACTERS_MAX || file.includes('\n'))
     return { kind: 'problem', problem: 'is not a file path' };
   try {

@@ -31,7 +31,7 @@ export function readSafety(reader: BlockReader): SafetySettings {
   };
 }
 
-/** Undefined for a lease that requires no secondary. */
+/** Reads a `fence` block, which configures the write lease. Returns undefined, for no write lease, if `require_secondaries` is 0. */
 export function readFence(reader: BlockReader): WriteLeaseSettings | undefined {
   const secondaries =
     reader.int('require_secondaries', 0, SECONDARIES_MAX)?.value ?? WRITE_LEASE_DEFAULTS.secondaries;

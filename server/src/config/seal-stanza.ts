@@ -1,4 +1,4 @@
-/** The `seal` stanzas (older names `hsm` and `kms`), and which seals they and the environment give a node. */
+/** Parses the `seal` stanzas (older names `hsm` and `kms`), and combines them with the environment into the node's seals. */
 import { didYouMean } from '@holdfast/api/suggest';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
@@ -47,6 +47,7 @@ const KEY_REPLACED =
 /** Seal types of Vault and OpenBao that are not supported, to distinguish them from a typo. */
 const UNSUPPORTED: readonly string[] = ['aead', 'alicloudkms', 'kmip', 'ocikms'];
 
+/** Reads the seal stanzas of one file. */
 export function readSeals(top: BlockReader): readonly SealStanza[] {
   const { file, findings } = top;
   return ['seal', 'hsm', 'kms'].flatMap((keyword) =>
@@ -71,6 +72,7 @@ export function readSeals(top: BlockReader): readonly SealStanza[] {
   );
 }
 
+/** Builds the node's seals from the stanzas of all files and the environment. Mistakes go to `findings`. */
 export function sealsOf(
   written: readonly SealStanza[],
   multiseal: boolean,
@@ -231,7 +233,8 @@ function serviceOf(
       const now = read();
       if (now.problems[0] !== undefined) return new SealError('key-unusable', now.problems[0].text);
       if (inUse.problems.length > 0 || now.files === inUse.files) return 'same';
-      // The active node would rewrap the root key with a file that may have been overwritten by mistake.
+      // Do not adopt a changed key: the active node would rewrap the root key with it, and the file may have been overwritten by
+      // mistake.
       if (now.service.keyDigest?.() !== inUse.service.keyDigest?.())
         return new SealError('wrong-key', KEY_REPLACED);
       inUse = now;

@@ -22,6 +22,10 @@ export type SealSources = {
   readonly sharesVariables: boolean;
 };
 
+/**
+ * Reads the settings of one seal, and collects their mistakes in `problems`. A variable with the suffix `_<seal name>` takes
+ * precedence over everything else.
+ */
 export class SealValues<Name extends string> {
   readonly problems: { readonly setting: Name; readonly text: string; readonly lacksFile: boolean }[] = [];
   readonly #settings: Readonly<Record<Name, SealSetting>>;

@@ -31,10 +31,13 @@ export type ServerConfig = {
   readonly sources: readonly string[];
   /** The files that `file://` references name, except those of seals. Absent when there are none. */
   readonly secretFiles?: readonly string[];
-  /** Absent unless it was read from files. A reload updates the settings that it applies. */
+  /**
+   * A digest of each setting as the files spell it, to detect changes. Absent unless the configuration was read from files. A
+   * reload updates the digests of the settings that it applies.
+   */
   readonly written?: SettingDigests;
   readonly storage: StorageConfig;
-  /** Absent for the default. */
+  /** The maximum size of a storage entry. Absent for the default. */
   readonly entryBytesMax?: number;
   readonly witness?: WitnessConfig;
   readonly listeners: readonly ListenerConfig[];
@@ -56,7 +59,7 @@ export type ServerConfig = {
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;
   readonly defaultMaxRequestMs: number;
-  /** Absent for the default, which follows the machine. */
+  /** The number of request worker threads. Absent for the default, which depends on the machine. */
   readonly requestWorkers?: number;
   readonly log: LogConfig;
   readonly auditLimit?: SizeLimit;
@@ -68,6 +71,7 @@ export type ServerConfig = {
   readonly strictParsing: boolean;
   /** `strict_parsing = false` is set explicitly. */
   readonly passesEmptySegments: boolean;
+  /** `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials: boolean;
   readonly responseHeaderHostname: boolean;
   readonly responseHeaderRaftNodeId: boolean;

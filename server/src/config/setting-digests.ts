@@ -1,6 +1,6 @@
 /**
- * Digests of the settings as the files spell them, so that two loads of a configuration can be compared by name, whichever
- * settings there are.
+ * Computes a digest of each setting in the configuration files, so that two loads can be compared setting by setting without a
+ * list of known settings.
  */
 import { hash } from 'node:crypto';
 import type { HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
@@ -10,11 +10,11 @@ import { resolveReference } from './references.ts';
 /** The digest of each value, by a name such as `storage.raft.path`. It must not leave the process, because a value may be a short secret. */
 export type SettingDigests = ReadonlyMap<string, string>;
 
-/** A block, its label and a setting. Deeper keys are the operator's data. */
+/** A name has at most three parts: block, label and setting. Deeper keys are the operator's data. */
 const NAME_PARTS_MAX = 3;
 /** Listeners are compared one by one, and `initialize` has no effect after the first start. */
 const LEFT_OUT = ['listener', 'initialize'];
-/** The server reads the files of these references again by itself. */
+/** Settings whose `file://` references the server rereads automatically. The content of those files is left out of the digest. */
 const REREAD = /^(?:seal|hsm|kms)\.|^hook\.http\.secret$/;
 
 /** Computes the digest of each setting in the parsed files. */
@@ -31,6 +31,7 @@ export function settingDigests(roots: readonly HclObject[]): SettingDigests {
   );
 }
 
+/** The sorted names of the settings that were added, removed or changed. */
 export function changedNames(
   before: SettingDigests = new Map(),
   after: SettingDigests = new Map(),
@@ -66,7 +67,10 @@ function leavesOf(value: HclValue, keys: readonly string[]): readonly Leaf[] {
     : value.items.flatMap((item) => leavesOf(item.value, [...keys, ...item.keys.map(({ text }) => text)]));
 }
 
-/** The environment of a process does not change, so only files count. */
+/**
+ * The content that a reference resolves to, or ''. `env://` references are ignored, because the environment of a process does not
+ * change.
+ */
 function referencedBy(text: string): string {
   const found = resolveReference(text, {});
   return found?.kind === 'value' ? found.bytes.toString().trim() : '';

@@ -45,7 +45,7 @@ export type StorageStanza = {
   readonly disableClustering: Positioned<boolean> | undefined;
 };
 
-/** `performance_multiplier`. */
+/** Raft's `performance_multiplier`, which scales its timeouts. 1 if it is not set, and for other storage types. */
 export function multiplierOf(storage: StorageConfig): number {
   return ('raft' in storage ? storage.raft.performanceMultiplier : undefined) ?? 1;
 }

@@ -1,6 +1,7 @@
 /**
- * The `witness` block. Each type has the settings of the storage or backup destination of its name. No environment variable
- * applies: ETCD_ADDR or PGHOST is meant for the storage, and would give each site a witness of its own.
+ * Parses the `witness` block. The types "etcd" and "postgresql" take the settings of the storage of that name, and "s3" those of
+ * an S3 backup. No environment variable applies: ETCD_ADDR or PGHOST is meant for the storage, and would give each site a witness
+ * of its own.
  */
 
 import { didYouMean } from '@holdfast/api/suggest';
@@ -30,7 +31,10 @@ export type WitnessConfig = {
 
 type Problem = (text: string) => void;
 
-/** As the default of etcd's `request_timeout`. Callers give up sooner, but a connection that opens late serves the next call. */
+/**
+ * The same as the default of etcd's `request_timeout`. Callers give up sooner, but a connection that opens late can be used by
+ * the next call.
+ */
 const REQUEST_TIMEOUT_MS = 5000;
 
 const S3_SECRETS = ['aws_access_key_id', 'aws_secret_access_key', 'aws_session_token'];
@@ -97,7 +101,7 @@ export function checkIndependence(
 }
 
 function readEtcd(reader: BlockReader, problem: Problem): WitnessConfig | undefined {
-  // What members advertise is rarely reachable from another site.
+  // `sync` is off by default, because the URLs that etcd members advertise are rarely reachable from another site.
   const stanza = readEtcdAccess(reader, { sync: false });
   if ((stanza.texts.address + stanza.texts.discovery_srv).trim() === '') {
     problem('"address" or "discovery_srv" is required');

@@ -30,6 +30,7 @@ const TAG_BYTES = 16;
 const GET_TAG = 0x10;
 const SET_TAG = 0x11;
 
+/** Whether `tasks` can share one cipher context. See `Uniform`. */
 export function isUniform(tasks: readonly CipherTask[]): tasks is Uniform {
   const [first] = tasks;
   if (first === undefined || first.kind === 'hmac') return false;
@@ -42,6 +43,7 @@ export function isUniform(tasks: readonly CipherTask[]): tasks is Uniform {
   );
 }
 
+/** Binds OpenSSL's cipher functions, and returns the function that runs a batch. */
 export function aeadBatches(node: NodeLibrary): AeadBatch {
   const openssl = {
     clearErrors: node.func('void ERR_clear_error()'),

@@ -26,6 +26,7 @@ const WRAP = 'id-aes256-wrap-pad';
 const operations = cipherOperations(crypto);
 let aeadBatch: AeadBatch | undefined;
 
+/** The ciphers of a running server. Batches above the inline limits are passed to `run`, which uses a worker thread. */
 export function threadCiphers(run: typeof onThread = onThread): Ciphers {
   return {
     ...directCiphers(),

@@ -23,7 +23,10 @@ export type KeyOperations = {
 };
 
 export type Signatures = {
-  /** The arguments for `sign` or `verify` of node:crypto. Undefined when these cannot do it alone. */
+  /**
+   * The arguments for `sign` or `verify` of node:crypto. Undefined if the key does not match the scheme, or if the message is
+   * already hashed, which node:crypto does not support.
+   */
   argumentsOf(
     key: KeyObject,
     scheme: SignatureScheme,
@@ -116,7 +119,10 @@ export function keyOperations(
     return raw;
   }
 
-  /** With `digest` OpenSSL requires the length of that hash. ECDSA takes the first bits of anything. */
+  /**
+   * OpenSSL's options for signing or verifying a precomputed hash. With the option `digest`, OpenSSL requires input of that
+   * hash's length. ECDSA needs no option: it uses the leading bits of any input.
+   */
   function keyOptionsOf(scheme: SignatureScheme, signs: boolean): KeyOptions {
     if (scheme.kind === 'ecdsa') return {};
     if (scheme.kind === 'rsa-pkcs1v15')
@@ -238,9 +244,9 @@ export function keyOperations(
           return undefined;
         }
       };
-      // For bad PKCS#1 v1.5 padding OpenSSL returns bytes that it derives from key and ciphertext (implicit rejection).
-      // A check of our own would tell bad padding from good, and Bleichenbacher's attack needs only that.
-      // The likeliest mistake is a ciphertext of the default scheme, and OAEP's own check gives nothing away.
+      // For bad PKCS#1 v1.5 padding, OpenSSL returns bytes that it derives from the key and ciphertext (implicit rejection). We
+      // must not add a padding check, which would be the oracle that Bleichenbacher's attack needs. The likeliest mistake is a
+      // ciphertext of the default scheme, OAEP, so reject that: OAEP's own check leaks nothing.
       if (padding === 'pkcs1v15' && opened({ hash: 'sha2-256' }) !== undefined) return undefined;
       return opened(padding);
     },

@@ -7,7 +7,7 @@ export type HostAndPort = { readonly host: string; readonly port: number; readon
 
 export async function connectUdp({ host, port, family }: HostAndPort): Promise<Connection> {
   const socket = await openUdp(host, port, family);
-  // "Port unreachable" arrives after the line that caused it has been acknowledged.
+  // Ignore errors: an ICMP "port unreachable" arrives only after the write that caused it has been reported as successful.
   socket.on('error', () => undefined);
   let isClosed = false;
   return {

@@ -8,7 +8,7 @@ import { isInTheClear } from '../../outside/aws/on-demand.ts';
 import { serverCredentials } from './credentials.ts';
 import { sdkTransport } from './transport.ts';
 
-/** With the SDK's pauses that is about 6 s of lost connections, or 45 s of SlowDown. */
+/** Attempts for each request. With the SDK's backoff they cover about 6 s of connection failures, or 45 s of SlowDown responses. */
 const ATTEMPTS_MAX = 9;
 const REASON_CHARACTERS_MAX = 300;
 
@@ -30,9 +30,9 @@ export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3
     region: settings.aws_s3_region,
     credentials: hasKeys
       ? { accessKeyId, secretAccessKey, ...(aws_session_token && { sessionToken: aws_session_token }) }
-      : // The client would hand its settings to a provider that takes an argument.
+      : // Wrapped, because the client would pass its own settings as the first argument.
         () => serverCredentials(),
-    // The endpoint in the server's environment belongs to the server's credentials.
+    // An endpoint from the server's environment is used only with the server's own credentials.
     ignoreConfiguredEndpointUrls: hasKeys,
     forcePathStyle: usesPathStyle(settings),
     requestHandler: sdkTransport(settings.aws_s3_ca_certificate),
@@ -40,7 +40,7 @@ export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3
     defaultsMode: 'standard',
     ...(!process.env['AWS_MAX_ATTEMPTS'] && { maxAttempts: ATTEMPTS_MAX }),
     expectContinueHeader: false,
-    // A file is read in ranges, which have no checksum at S3. It carries its own.
+    // Files are read in ranges, for which S3 has no checksum. A backup file contains its own checksum.
     responseChecksumValidation: 'WHEN_REQUIRED',
     ...(endpoint && {
       endpoint: endpoint.origin,
@@ -53,6 +53,7 @@ export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3
   });
 }
 
+/** The server-side encryption parameters of an upload. */
 export function encryptionOf(settings: Settings) {
   if (settings.aws_s3_server_side_encryption) return { ServerSideEncryption: 'AES256' } as const;
   if (!settings.aws_s3_enable_kms) return {};

@@ -14,7 +14,7 @@ import { METADATA_RETRIES_MAX, shortCalls } from './transport.ts';
 
 type Chain = ReturnType<typeof defaultProvider>;
 
-/** It keeps its credentials until shortly before they expire. */
+/** The provider chain. It caches its credentials until shortly before they expire. */
 let chain: Chain | undefined;
 
 /** The AWS credentials of this process. `login -method=aws` uses them too. */
