@@ -20,7 +20,7 @@ type PendingDeletion = {
   readonly path: string;
   /** ms since 1970. */
   readonly removedAt: number;
-  /** It has never been mounted (staging.ts). */
+  /** Set if the mount was being filled by a recovery and has never been in the mount table (staging.ts). */
   readonly isStaged?: true;
   /** The row of a plugin's mount, whose remaining leases only that plugin can revoke. */
   readonly mount?: MountEntry;
@@ -28,7 +28,10 @@ type PendingDeletion = {
 
 /** Maximum keys deleted in one transaction. */
 const DELETE_KEYS_MAX = 500;
-/** A call that is still running on a performance secondary may return a secret, which no lease shows yet. */
+/**
+ * How long the data of a removed plugin mount is kept. A call that is still running on a performance secondary may return a
+ * secret that has no lease yet.
+ */
 const PLUGIN_GRACE_MS = 600_000;
 
 export const SHARED_DELETIONS = 'shared/core/mount-deletions/';
@@ -65,7 +68,7 @@ export async function stagedMounts(tx: ReadTx): Promise<readonly string[]> {
 /** Whether the storage of a removed mount has to stay for now. */
 export type InUse = (tx: ReadTx, storage: string, path: string) => Promise<boolean>;
 
-/** One bounded step. True while keys are left that can be deleted now. */
+/** Deletes one batch of keys for the pending deletion at `key`. Returns true if keys are left that can be deleted now. */
 async function deleteSome(tx: Tx, key: string, inUse: InUse, now: number): Promise<boolean> {
   const deletion = await getJson<PendingDeletion>(tx, key);
   if (deletion === undefined) return false;
@@ -84,8 +87,8 @@ async function deleteSome(tx: Tx, key: string, inUse: InUse, now: number): Promi
 }
 
 /**
- * Deletes the data of all removed mounts. The active node runs it after it became active and after each
- * unmount; ends early when `signal` is aborted. What is `inUse` stays for a later run.
+ * Deletes the data of all removed mounts. The active node runs it after it became active and after each unmount; ends early when
+ * `signal` is aborted. Data for which `inUse` returns true is left for a later run.
  */
 export async function deleteRemovedMounts(
   store: Store,
@@ -100,7 +103,10 @@ export async function deleteRemovedMounts(
   }
 }
 
-/** A performance secondary gets the deletion of shared data from its primary. */
+/**
+ * Returns the key of the next pending deletion. A performance secondary skips the shared ones, because its primary replicates
+ * their effect.
+ */
 async function deletionAfter(tx: ReadTx, after: string): Promise<string | undefined> {
   const first = async (orders: string) =>
     (await tx.scan(orders, 1, after.startsWith(orders) ? after : undefined))[0];

@@ -1,7 +1,7 @@
 /**
  * Durability: how many secondaries hold a write on disk before it is acknowledged. `local` is none, `remote:k` is k.
  *
- *   shared/core/synchronous/<999 - k>/<path>   empty: the mounts that ask for secondaries, the most demanding first
+ *   shared/core/synchronous/<999 - k>/<path>   an index (empty values) of the mounts with `remote:k`, highest k first
  *   local/core/synchronous/…                    the same for the local mounts of a cluster in a performance replication set
  *
  * The durability of a shared mount counts the DR secondaries of the performance primary, and means nothing on other clusters.
@@ -72,7 +72,10 @@ export async function keepIndexed(tx: Tx, local: MountEntry): Promise<void> {
   if (key && (await tx.get(key)) === undefined) tx.put(key, EMPTY);
 }
 
-/** For a performance primary, whose data may be older than its set: no shared entry may name a local mount. */
+/**
+ * Moves the index entries of local mounts from the shared index to the local one. A performance primary may have such entries
+ * from before it joined a replication set.
+ */
 export async function localizeDurabilityIndex(tx: Tx): Promise<void> {
   for await (const key of eachKey(tx, SHARED_INDEX, PAGE_KEYS)) {
     const { path } = mountOfKey(SHARED_INDEX, key);
@@ -82,6 +85,7 @@ export async function localizeDurabilityIndex(tx: Tx): Promise<void> {
   }
 }
 
+/** Returns up to `limit` mounts whose writes wait for secondaries on this cluster, highest durability first. */
 export async function synchronousMounts(tx: ReadTx, limit: number): Promise<readonly SynchronousMount[]> {
   if (tx.isOutsideSet) return indexed(tx, SHARED_INDEX, limit);
   const found = await indexed(tx, LOCAL_INDEX, limit);

@@ -1,6 +1,7 @@
 /**
- * The catalog of external plugins (docs/formats/plugins.md). There is one for all namespaces and for the whole replication set.
- * Storing any of it, or a mount that names a plugin, needs the feature `plugins`.
+ * A pin forces all mounts and database connections of a plugin to run one version. The catalog of external plugins
+ * (docs/formats/plugins.md). There is one for all namespaces and for the whole replication set. Storing any of it, or a mount
+ * that names a plugin, needs the feature `plugins`.
  */
 import { howToInstall } from '@holdfast/api/known-plugins';
 import type { Signal } from '../../base/env.ts';
@@ -30,13 +31,13 @@ export type CatalogEntry = PluginId & {
   readonly reportedKind?: CatalogKind;
   /** Tokens of namespaces may enable it (plugin-admission.ts). */
   readonly isAllowedInNamespaces?: true;
-  /** It was registered here before a conversion replaced the data. A warm standby keeps it through every update. */
+  /** It was registered here before a migration from Vault replaced the data. A warm standby keeps it through every update. */
   readonly predatesConversion?: true;
 };
 
 /**
- * The stored type of every mount and lease that an external plugin serves, and the name of their two backends. So no test for a
- * built-in type matches them, whatever the plugin is called.
+ * The stored type of every mount and lease that an external plugin serves, and the name of their two backends. A check for a
+ * built-in type therefore never matches them, whatever the plugin is called.
  */
 export const EXTERNAL = 'external-plugin';
 
@@ -48,7 +49,7 @@ export const CATALOG_PREFIX = 'shared/core/plugins/catalog/';
 export const PINS_PREFIX = 'shared/core/plugins/pins/';
 const CATALOG_ENTRIES_MAX = 1000;
 
-/** A name becomes part of storage keys and of mount accessors. */
+/** Whether `name` is a valid plugin name. The rules are strict because it becomes part of storage keys and mount accessors. */
 export function isPluginName(name: string): boolean {
   return name.length <= 128 && /^\w[\w.+@-]*(?:\/\w[\w.+@-]*)*$/.test(name) && !name.includes('..');
 }
@@ -115,7 +116,7 @@ export function putCatalogEntry(tx: Tx, entry: CatalogEntry): void {
   putJson(tx, entryKey(entry), entry);
 }
 
-/** Refusal 400 for a pinned version. */
+/** Deletes a catalog entry. Refusal 400 if its version is pinned. */
 export async function deleteCatalogEntry(tx: Tx, entry: CatalogEntry): Promise<void> {
   if ((await pinnedVersion(tx, entry)) === entry.version)
     throw badRequest(
@@ -133,7 +134,7 @@ export function allPins(tx: ReadTx): Promise<readonly PluginId[]> {
   return documents<PluginId>(tx, PINS_PREFIX);
 }
 
-/** Refusal 400 unless that version is registered. */
+/** Returns the catalog entry that a new pin refers to. Refusal 400 unless that version is registered. */
 export async function entryToPin(tx: ReadTx, id: PluginId): Promise<CatalogEntry> {
   const entry = await catalogEntry(tx, id);
   if (entry !== undefined) return entry;

@@ -1,6 +1,7 @@
 /**
- * The revisions that the paths filter of a secondary has had. A filter with any other revision was written in a history that
- * this cluster lacks. The list outlasts the filter, so a deletion is told apart from a lost creation.
+ * The revision history of each paths filter, which selects the mounts that a performance secondary receives. A revision is a
+ * checksum. A filter whose revision is not listed was written in a history that this cluster lost in a failover or restore. The
+ * list outlasts the filter, so a deleted filter can be told apart from one whose creation was lost.
  */
 
 import { EMPTY, fromHex, text, toHex, utf8 } from '../../base/bytes.ts';
@@ -10,7 +11,10 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
 export const REVISIONS_PREFIX = 'shared/core/performance/filter-revisions/';
 
-/** An older revision counts as lost, which only withholds more. */
+/**
+ * The revisions kept for each filter. An older one is treated as lost, which is safe: the secondary then gets less data, never
+ * more.
+ */
 const REVISIONS_MAX = 1000;
 /** CRC-32 and CRC-32C. They guard only against accidental collisions: whoever can write a filter can remove it anyway. */
 const CHECKSUMS = [crcOf(0xedb88320), crcOf(0x82f63b78)] as const;
@@ -20,7 +24,7 @@ export function revisionFrom(content: unknown): string {
   return CHECKSUMS.map((sumOf) => sumOf(bytes).toString(16).padStart(8, '0')).join('');
 }
 
-/** Adds the revision that follows from the last one and `content`. */
+/** Derives a new revision from the last one and `content`, stores it, and returns it. */
 export async function nextRevision(tx: Tx, id: string, content: unknown): Promise<string> {
   const revision = revisionFrom([(await revisionsOf(tx, id)).at(-1), content]);
   await addRevision(tx, id, revision);

@@ -1,7 +1,8 @@
 /**
- * The shared mounts that do not exist on this cluster, although the table has them. The table of a performance replication
- * set is replicated whole. A mount is hidden where its data is not held, and where a local mount has its path or accessor:
- * the primary cannot know the local mounts of its secondaries. So the mounts that are not hidden never nest.
+ * The shared mounts that do not exist on this cluster, although the table has them. The table of a performance replication set is
+ * replicated whole. A shared mount is hidden on a cluster that does not hold its data (a paths filter withholds it), or that has
+ * a local mount with its path or accessor: the primary cannot know the local mounts of its secondaries. So the mounts that are
+ * not hidden never nest.
  *
  * In the same way a local mount hides a namespace whose name begins its path. So no path has two meanings.
  */
@@ -28,7 +29,7 @@ import {
 } from './part-search.ts';
 import { mountOfPart } from './stored-table.ts';
 
-/** A shared mount that is held, and the local mount that hides it. */
+/** A shared mount whose data this cluster holds, and the local mount that hides it. */
 export type MountConflict = {
   readonly shared: MountEntry;
   readonly local: MountEntry;
@@ -47,7 +48,7 @@ export async function isHidden(tx: ReadTx, mount: MountEntry): Promise<boolean> 
   );
 }
 
-/** `descend`, up to the first namespace that a local mount hides. */
+/** Like `descend`, follows `path` through nested namespaces, but stops at the first namespace that a local mount hides. */
 export async function descendShown(tx: ReadTx, from: Namespace | undefined, path: string): Promise<Descent> {
   const whole = await descend(tx, from, path);
   if (tx.isOutsideSet) return whole;
@@ -94,7 +95,10 @@ export async function lackingMounts(tx: ReadTx, pace: Pace): Promise<readonly Mo
   return sharedMountsIn(tx, complement(await heldMounts(tx)), pace);
 }
 
-/** For a secondary that becomes a writer: it continues to lack the mounts that it lacks now, and holds every new one. */
+/**
+ * Called when a performance secondary is promoted. Records that it still lacks the data of the mounts that it lacks now, and will
+ * hold that of every new mount.
+ */
 export async function holdNewMounts(tx: Tx, pace: Pace): Promise<void> {
   const uuids = (await lackingMounts(tx, pace)).map(({ uuid }) => uuid);
   storeHeldMounts(tx, mountSet('except', uuids));

@@ -1,4 +1,4 @@
-/** The settings of a mount that have no effect on it. Releases have accepted them, so they get a warning and no refusal. */
+/** Warnings about mount settings that have no effect. Earlier releases accepted them, so they are not rejected. */
 
 import { isSetIn } from '@holdfast/api/unsupported-fields';
 import { noEffect } from '../../base/no-effect.ts';
@@ -46,7 +46,7 @@ export function ignoredPluginName(type: string, ...given: readonly unknown[]): r
   return isIgnored ? ['plugin_name has no effect: the type names the plugin'] : [];
 }
 
-/** Warnings about what `mount` stores without effect, unless it did so `before`. */
+/** Returns warnings about the settings of `mount` that have no effect, except those that it already had `before` the change. */
 export function ineffectiveSettings(mount: MountEntry, before: MountEntry | undefined): readonly string[] {
   const known = before === undefined ? [] : warningsOf(before);
   return warningsOf(mount).filter((warning) => !known.includes(warning));

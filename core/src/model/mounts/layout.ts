@@ -1,5 +1,6 @@
 /**
- * Where the local paths of shared mounts are stored (docs/formats/performance-replication.md).
+ * Local paths are the storage keys of a shared mount that performance replication must not copy to other clusters. Where the
+ * local paths of shared mounts are stored (docs/formats/performance-replication.md).
  *
  *   joined     below the mount's `shared/` prefix, with the rest: this cluster has never been in a performance replication set
  *   migrating  each entry is below one of the two prefixes, and every write goes to `local/`
@@ -14,7 +15,7 @@ import type { MountId } from './mount.ts';
 
 export type LocalPathLayout = 'joined' | 'migrating' | 'split';
 
-/** How far the migration has got. */
+/** The progress of the migration from `joined` to `split`. */
 export type Migration = {
   /** The backend whose own entries are moving; absent while those of the mounts are. */
   readonly backend?: string;
@@ -31,7 +32,7 @@ export async function layoutOf(tx: ReadTx): Promise<LocalPathLayout> {
   return (await getFrozenJson<LocalPathLayout>(tx, LAYOUT_KEY)) ?? 'joined';
 }
 
-/** Does nothing on a cluster that has been in a set before. */
+/** Starts the migration from `joined` to `split`. Does nothing on a cluster that has been in a performance replication set before. */
 export async function beginMigration(tx: Tx): Promise<void> {
   if ((await layoutOf(tx)) !== 'joined') return;
   putJson(tx, LAYOUT_KEY, 'migrating');
@@ -47,7 +48,7 @@ export function storeMigration(tx: Tx, migration: Migration): void {
   putJson(tx, MIGRATION_KEY, migration);
 }
 
-/** Ends a migration. A new secondary begins with this layout. */
+/** Sets the layout to `split`, which ends a migration. A new secondary begins with this layout. */
 export function storeSplit(tx: Tx): void {
   putJson(tx, LAYOUT_KEY, 'split');
   tx.delete(MIGRATION_KEY);

@@ -43,7 +43,7 @@ export type MountDeps = {
   isStaged?(uuid: string): boolean;
   /** The index of the newest WAL entry. */
   walIndex?(): number;
-  /** Orders a move against the writes of a stranded set. */
+  /** Returns the current WAL position, which is recorded with a move so that put-back can order it against stranded writes. */
   position?(tx: ReadTx): Promise<MovePosition>;
 };
 
@@ -114,7 +114,7 @@ export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Prom
   return entry;
 }
 
-/** The row that `addMount` would store. */
+/** Validates `input`, and returns the mount table row that `addMount` would store. */
 export async function planMount(tx: ReadTx, deps: MountDeps, input: MountInput): Promise<MountEntry> {
   const path = mountPath(input.path);
   const config = parseMountConfig(input.config ?? {}, input.table, deps.maxLeaseTtlMs);
@@ -184,7 +184,10 @@ export async function mountToRemove(
   return entry;
 }
 
-/** A cluster that writes the shared table may disable a mount whose data it lacks. */
+/**
+ * Returns the shared mount at `path` whose data this cluster lacks. Unless it is a performance secondary, the cluster may still
+ * disable it.
+ */
 async function lackingMountAt(tx: ReadTx, table: MountTable, path: string): Promise<MountEntry | undefined> {
   const mount = await lackingMountOver(tx, table === 'auth' ? `auth/${path}` : path);
   return mount?.table === table && mount.path === path && !(await isSetReadOnly(tx)) ? mount : undefined;
@@ -220,8 +223,8 @@ export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promi
 }
 
 /**
- * A mount before and after a move. Paths as requests name them, `auth/`
- * included, and either may lead into a descendant namespace. Refusal 400 with Vault's texts.
+ * Validates a remount, and returns the mount before and after it. `from` and `to` are request paths, `auth/` included, and either
+ * may lead into a descendant namespace. Refusal 400 with Vault's texts.
  */
 export async function planMove(
   tx: Tx,
@@ -263,7 +266,7 @@ export async function planMove(
   return { entry, moved };
 }
 
-/** Moves a mount; its data stays where it is, its leases end. Refuses as `planMove`. */
+/** Moves a mount to another path. Its data stays in place, and its leases are revoked. Throws the same refusals as `planMove`. */
 export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
   const writing = tableWriteOptions(deps);
   const { entry, moved } = await planMove(tx, from, to);

@@ -9,7 +9,7 @@ export function locationOf({ namespace, table, path }: MountLocation): MountLoca
   return { ...(namespace && { namespace: { id: namespace.id, path: namespace.path } }), table, path };
 }
 
-/** A namespace that was deleted and created again is another one. */
+/** Whether both are the same path in the same namespace. A namespace that was deleted and created again counts as a different one. */
 export function sameLocation(a: MountLocation, b: MountLocation): boolean {
   return sameNamespace(a.namespace, b.namespace) && mountRequestPath(a) === mountRequestPath(b);
 }

@@ -22,7 +22,10 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 
 const UNCONVERTIBLE = 'unable to convert given user lockout config information';
 
-/** `before` with what `config` sets. Refusal 400 for a wrong value, and for an unknown name, which would limit nothing. */
+/**
+ * Returns `before`, overridden by the settings in `config`. Refusal 400 for an invalid value, and for an unknown name, so that a
+ * typo cannot silently leave logins unlimited.
+ */
 export function parseLockout(
   catalog: Catalog,
   type: string,

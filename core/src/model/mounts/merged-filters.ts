@@ -1,4 +1,11 @@
-/** Adapts paths filters that were resolved against another mount table to this one. The result passes nothing that they withheld. */
+/**
+ * Merges paths filters after a failover or restore. A paths filter lists the paths that a performance secondary may (allow) or
+ * may not (deny) receive, and stores the UUIDs that they resolved to. A mount "passes" if it is replicated, and is "withheld"
+ * otherwise.
+ *
+ * The inputs may have been resolved against another mount table than the current one. The result passes no mount that they
+ * withheld.
+ */
 
 import { sameJson } from '../../base/json.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -36,8 +43,9 @@ export function isOpen({ mode, paths, disabled }: PathsFilter): boolean {
 }
 
 /**
- * Widens a lost filter that its secondary may never have applied. That secondary may be serving mounts that were created at
- * allowed paths since, and no operator has requested their removal.
+ * Widens an allow filter that this cluster lost in a failover or restore, so that it also passes mounts that were created later.
+ * The secondary may never have applied the filter, and may be serving such mounts at allowed paths. No operator has requested
+ * their removal.
  */
 export function withNewMounts(lost: PathsFilter): PathsFilter {
   const { mode, mounts, disabled, movedOut = [] } = lost;
@@ -46,7 +54,7 @@ export function withNewMounts(lost: PathsFilter): PathsFilter {
     : { ...lost, mounts: union(mounts, mountSet('except', [...disabled, ...movedOut])) };
 }
 
-/** The mark of a filter that is narrowed at `since` without an operator. */
+/** Returns the `undecided` marker for a filter that was narrowed automatically at `since`. An existing marker is kept. */
 export function undecidedFrom({ mode, paths, undecided }: PathsFilter, since: number): Undecided {
   return undecided ?? { since, previous: { mode, paths } };
 }
@@ -56,8 +64,8 @@ export function sameRule(a: FilterRule, b: FilterRule): boolean {
 }
 
 /**
- * Merges two filters. The result withholds what either withholds: by UUID wherever the mount is here, and by path whichever mount
- * comes there.
+ * Merges two filters. The result withholds every mount that either withholds by UUID, wherever it is mounted now, and every path
+ * that either withholds, whatever is mounted there later.
  */
 export async function mergeFilters(
   tx: ReadTx,
@@ -98,7 +106,10 @@ async function denyList(
   return { mode: 'deny', paths: [...new Set([...paths, ...unlisted.map(withheldPath)])] };
 }
 
-/** An allow list has no exceptions, so a namespace with one is replaced by its other mounts and children, as far as they fit. */
+/**
+ * Builds an allow list of `paths` without the withheld mounts. An allow list cannot express exceptions, so a namespace that
+ * contains one is replaced by its other mounts and child namespaces, up to PATHS_MAX.
+ */
 async function allowList(
   tx: ReadTx,
   paths: readonly string[],
@@ -128,7 +139,7 @@ function commonPaths(first: readonly string[], second: readonly string[]): reado
   return [...kept, ...second.filter(within(first)).filter((path) => !isKept(path))];
 }
 
-/** A built-in mount is withheld only with its namespace. */
+/** The path to list in order to withhold `mount`. A built-in mount can be withheld only with its whole namespace. */
 function withheldPath(mount: MountEntry): string {
   return mount.namespace && SINGLETON_TYPES.has(mount.type) ? mount.namespace.path : mountRequestPath(mount);
 }

@@ -7,7 +7,10 @@ export type MountSet = { readonly kind: 'only' | 'except'; readonly uuids: reado
 
 export const ALL_MOUNTS: MountSet = { kind: 'except', uuids: [] };
 
-/** The shared mounts whose data this cluster has in full. Absent: all. A filter of performance replication narrows it. */
+/**
+ * The storage key of the "held" mounts: the shared mounts whose data this cluster has in full. Without the entry it has all. A
+ * paths filter of performance replication narrows the set.
+ */
 export const HELD_MOUNTS_KEY = 'local/core/held-mounts';
 
 export function mountSet(kind: MountSet['kind'], uuids: Iterable<string>): MountSet {

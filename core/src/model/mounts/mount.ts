@@ -52,7 +52,10 @@ export type MountEntry = {
   readonly runningVersion: string;
   /** kv only: ms since 1970 when a tune turned version 1 into 2; older entries are converted when first written. */
   readonly versionedSince?: number;
-  /** The UUIDs that it had before recoveries for the same tenant, oldest first. Their stranded writes are put back into it. */
+  /**
+   * The UUIDs that the mount had before it was recovered from backups for the same tenant, oldest first. Stranded writes to those
+   * UUIDs are put back into this mount.
+   */
   readonly formerUuids?: readonly string[] | undefined;
   /** Set by a conversion of Vault's data (closed.ts). A closed engine serves no request, and a closed auth method no login. */
   readonly closed?: { readonly reason: string } | undefined;
@@ -101,7 +104,10 @@ export function mountRequestPath(mount: Pick<MountEntry, 'namespace' | 'table' |
   return namespacePath(mount.namespace) + pathInNamespace(mount);
 }
 
-/** It sorts after every character that the path of a mount may have. */
+/**
+ * The first character of every slot (see `slotIn`) outside the root namespace. It sorts after every character that a mount path
+ * may have.
+ */
 export const FIRST_NAMESPACE_SLOT = '\uffff';
 
 /**
@@ -117,7 +123,7 @@ export function slotOf({ namespace, path }: MountEntry): string {
   return slotIn(namespace, path);
 }
 
-/** `auth/x/` as table and path. */
+/** Splits a request path into its mount table and the path there: `auth/x/` is `x/` in the table `auth`. */
 export function splitTable(path: string): { readonly table: MountEntry['table']; readonly path: string } {
   return path.startsWith('auth/')
     ? { table: 'auth', path: path.slice('auth/'.length) }

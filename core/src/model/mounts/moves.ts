@@ -1,6 +1,7 @@
 /**
- * The latest moves of each mount that this cluster has made. The mount table has only the present location, and a stranded set
- * has only what the former primary changed. Put-back needs these rows to tell where a mount was when the histories diverged.
+ * The latest remounts (moves) of each mount on this cluster. Put-back needs them to tell where a mount was when the former
+ * primary's history diverged: the mount table has only the present location, and a stranded set has only what the former primary
+ * changed.
  */
 
 import { toHex, utf8 } from '../../base/bytes.ts';
@@ -34,7 +35,7 @@ export async function movesOf(tx: ReadTx, env: Env, uuid: string): Promise<reado
   return (await getJson<readonly Move[]>(inNamespace(tx, undefined), keyOf(env, uuid))) ?? [];
 }
 
-/** Records that `moved` has left `from`. */
+/** Records that a mount was moved from `from` to its location in `moved`. */
 export async function recordMove(
   tx: Tx,
   env: Env,

@@ -18,7 +18,10 @@ type Page = { readonly height: number; readonly items: readonly Item[] };
 const ROOT = 0;
 /** A longer page is split. In characters of JSON: about 7 mounts or 100 children. A single longer item has a page to itself. */
 const PAGE_LENGTH_MAX = 4096;
-/** The limit for a leaf of bare keys. A mount changes three such leaves, and no request is routed by one. */
+/**
+ * The page limit for a leaf that has keys without values. It is smaller because each mount change rewrites three such leaves, and
+ * request routing reads none.
+ */
 const KEYS_LENGTH_MAX = 1280;
 /** A new tree leaves free space in its pages, so that the next item splits none. */
 const PAGE_LENGTH_FILLED = PAGE_LENGTH_MAX * 0.9;
@@ -53,8 +56,8 @@ export class PageTree<V, T extends ReadTx = Tx> {
   }
 
   /**
-   * The item with the greatest key at or before `key`, in an entry that `leafOf` once gave. Every stored page is in the
-   * tree, so the item is a current one.
+   * Returns the item with the greatest key at or before `key` in `leaf`, a storage key that `leafOf` returned earlier. Every
+   * stored page is in the tree, so the item is never stale.
    */
   async floorIn(leaf: string, key: string): Promise<Item<V> | undefined> {
     const page = await this.#tx.parsed(leaf, parsePage);
@@ -168,7 +171,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     return { height: parent.height, items: parent.items.toSpliced(from, ids.length, ...children) };
   }
 
-  /** The tree grows and shrinks at its root. */
+  /** Stores the root page. Adds a level to the tree if the root is too long, and removes one if it has a single child. */
   async #putRoot(this: PageTree<V>, root: Page, fresh: () => number): Promise<void> {
     if (root.height > 0 && root.items.length === 1) {
       const only = await this.#read(childAt(root, 0), root);
@@ -183,13 +186,13 @@ export class PageTree<V, T extends ReadTx = Tx> {
     this.#put(ROOT, root);
   }
 
-  /** Returns the item by which a branch names the page. */
+  /** Stores a page, and returns the item that points to it from its parent. */
   #put(this: PageTree<V>, id: number, page: Page, json: string = JSON.stringify(page)): Item {
     this.#tx.put(this.#prefix + id, utf8(json));
     return [keyAt(page.items, 0), id];
   }
 
-  /** A transaction that sees a concurrent change only in part fails here, and the barrier runs it again. */
+  /** Reads a page. A transaction that sees a concurrent change only in part fails here, and the barrier runs it again. */
   async #read(id: number, parent?: Page): Promise<Page> {
     const page = await this.#tx.parsed(this.#prefix + id, parsePage);
     if (page === undefined || (parent !== undefined && page.height !== parent.height - 1)) {

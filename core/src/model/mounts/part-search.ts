@@ -1,4 +1,7 @@
-/** Searches in one part of a mount table as it is stored, including hidden mounts. Paths are given as slots (mount.ts). */
+/**
+ * Searches one part of a mount table (its local mounts, or its shared ones) as it is stored, including mounts that are hidden on
+ * this cluster. Paths are given as slots: the sort keys of the table, which combine namespace ID and mount path (mount.ts).
+ */
 
 import type { Namespace } from '../../base/namespace.ts';
 import { inBatches, type Pace } from '../../base/pace.ts';
@@ -15,7 +18,10 @@ export const MOUNT_TABLES: readonly TablePart['table'][] = ['mounts', 'auth'];
 const BATCH_LENGTH_MAX: number = 256 * 1024;
 const WALKED_MOUNTS_MAX = 128;
 
-/** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
+/**
+ * Returns up to `limit` mounts of `selection` whose paths sort after `path`, in order. It may return fewer, but returns none only
+ * at the end.
+ */
 export async function partMountsAfter(
   tx: ReadTx,
   part: TablePart,
@@ -36,6 +42,7 @@ export async function partMountsAfter(
   return mounts;
 }
 
+/** Returns the mount with the given UUID or accessor. */
 export async function partMountBy(
   tx: ReadTx,
   part: TablePart,

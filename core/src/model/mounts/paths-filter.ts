@@ -1,5 +1,6 @@
 /**
- * The paths filters of performance secondaries. Each is stored under the ID of an activation token, and outlasts that token.
+ * The paths filters of performance secondaries. A mount "passes" a filter if it is replicated to that secondary, and is
+ * "withheld" otherwise. Each filter is stored under the ID of an activation token, and outlasts that token.
  *
  * Invariants
  *   -    A filter changes in the same commit as the mount table. A shared mount passes exactly when `paths` says so.
@@ -40,7 +41,10 @@ export type FilterRule = {
   readonly paths: readonly string[];
 };
 
-/** A paused filter: the secondary gets no data. One whose position is beyond `fork`, in that epoch of the WAL, needs no decision. */
+/**
+ * Marks a paused filter, whose secondary gets no data. A secondary whose WAL position is beyond `fork` in that epoch needs no
+ * operator's decision.
+ */
 export type Pause = { readonly fork?: { readonly epochId: string; readonly index: number } };
 
 /** Marks a filter that was narrowed or paused automatically, and awaits an operator's decision. */
@@ -88,12 +92,12 @@ export function revisionOf({ revision, mode, paths }: PathsFilter): string {
   return revision ?? revisionFrom([mode, paths]);
 }
 
-/** Stores `filter` as a new revision. Refuses as `storeFilter`. */
+/** Stores `filter` with a new revision. Throws the same refusals as `storeFilter`. */
 export async function reviseFilter(tx: Tx, filter: PathsFilter): Promise<void> {
   await storeFilter(tx, await revised(tx, filter));
 }
 
-/** Refusal 400 for too many paths or filters. */
+/** Stores `filter` as it is. Refusal 400 for too many paths or filters. */
 export async function storeFilter(tx: Tx, filter: PathsFilter): Promise<void> {
   if (filter.paths.length > PATHS_MAX) throw badRequest(`a paths filter has at most ${PATHS_MAX} paths`);
   const keys = await tx.scan(FILTERS_PREFIX, FILTERS_MAX);
@@ -103,8 +107,9 @@ export async function storeFilter(tx: Tx, filter: PathsFilter): Promise<void> {
 }
 
 /**
- * Resolves `rule` to the next filter of `id`, based on its current one. Refusal 400 for a path that is no mount, unless it is
- * among `vacant` or in the current filter: what a read returns can be written again.
+ * Builds the next filter of `id` from its current one and a new rule, by resolving the paths to mount UUIDs. Refusal 400 for a
+ * path that is no mount, unless it is in `vacant` or in the current filter, so that the result of a read can always be written
+ * back.
  */
 export async function resolveFilter(
   tx: ReadTx,
@@ -222,6 +227,7 @@ export function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): bo
   return isListed || (builtinOf !== undefined && paths.some((path) => path.startsWith(builtinOf.path)));
 }
 
+/** Returns `filter` after `mount` was created or moved. A mount that was withheld stays withheld, so the paths may change. */
 function withMountAt(filter: PathsFilter, mount: MountEntry, isNew: boolean): PathsFilter {
   const { uuid } = mount;
   const path = mountRequestPath(mount);
@@ -240,7 +246,7 @@ function withMountAt(filter: PathsFilter, mount: MountEntry, isNew: boolean): Pa
   return { ...filter, paths, mounts };
 }
 
-/** The path stays listed, for a mount that is created there again. */
+/** Returns `filter` after a mount was disabled. Its path stays listed, for a mount that is created there again. */
 function removed(filter: PathsFilter, { uuid }: MountEntry): PathsFilter {
   const isAllowList = filter.mode === 'allow';
   if (includesMount(filter.mounts, uuid))

@@ -18,13 +18,16 @@ import type { MountEntry } from './mount.ts';
 import { quoted } from './mount-path.ts';
 import { isBuiltinVersion, parsePluginVersion } from './plugin-version.ts';
 
-/** Undefined for a built-in backend, and while the plugin is not registered. */
+/** Returns the catalog entry that serves `mount`. Undefined for a built-in backend, and while the plugin is not registered. */
 export async function runningPlugin(tx: ReadTx, mount: MountEntry): Promise<CatalogEntry | undefined> {
   const id = pluginOfMount(mount);
   return id && resolvePlugin(tx, id);
 }
 
-/** Undefined unless an external plugin serves the new mount. Refusal 400 for a version that cannot run. */
+/**
+ * Returns the catalog entry for a new mount. Undefined unless an external plugin serves it. Refusal 400 for a version that cannot
+ * run.
+ */
 export async function pluginToMount(
   tx: ReadTx,
   catalog: Catalog,

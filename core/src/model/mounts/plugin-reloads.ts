@@ -1,10 +1,13 @@
-/** The latest global reloads. They replicate, and the active node of each cluster performs those that are new to it. */
+/**
+ * The latest requests to reload plugins on all clusters. They replicate, and the active node of each cluster performs those that
+ * are new to it.
+ */
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { CatalogKind } from './external-plugins.ts';
 
-/** An absent field selects all. */
+/** The plugins or mounts to reload. An absent field selects all. */
 export type ReloadSelection = {
   /** '' is the root namespace. */
   readonly namespaceId?: string;
@@ -25,7 +28,7 @@ export async function globalReloads(tx: ReadTx): Promise<readonly Reload[]> {
   return (await getFrozenJson<readonly Reload[]>(tx, KEY)) ?? [];
 }
 
-/** When the list is full, a namespace displaces its own oldest reload before that of another. */
+/** Appends a reload. When the list is full, the oldest reload of the same namespace is dropped, or else the oldest of all. */
 export async function addGlobalReload(tx: Tx, reload: Reload): Promise<void> {
   const kept = [...(await globalReloads(tx))];
   const own = kept.findIndex(({ namespaceId }) => namespaceId === reload.namespaceId);

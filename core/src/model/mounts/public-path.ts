@@ -14,7 +14,10 @@ export function publicPathIn(id: string, mountPath: string): string {
   return id === 'root' ? mountPath : `a mount in the namespace with ID ${id}`;
 }
 
-/** `path` is relative to the root namespace. Once its mount is gone, it may begin with the name of a deleted namespace. */
+/**
+ * Returns how an unauthenticated response may show `path`, which is relative to the root namespace. A path without a mount is not
+ * shown, because it may begin with the name of a deleted namespace.
+ */
 export async function publicPath(tx: ReadTx, path: string): Promise<string> {
   if (!path.includes('/') || (await tx.get(featureKey('namespaces'))) === undefined) return path;
   const mount = (await findMountInCluster(tx, path))?.mount;

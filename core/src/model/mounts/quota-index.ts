@@ -1,6 +1,7 @@
 /**
- * Which of one owner's quotas applies. As in Vault only the most specific does: a role, one path, the longest prefix, the mount,
- * the namespace, the nearest inheritable ancestor. A lookup does not go through them all.
+ * Finds the quota that applies to a request or lease, among the quotas that one namespace owns. As in Vault, only the most
+ * specific applies, in this order: a role, an exact path, the longest prefix, the mount, the namespace, the nearest inheritable
+ * ancestor. Quotas are indexed by path prefix (their "stem"), so a lookup does not scan them all.
  */
 import type { QuotaScope } from './quotas.ts';
 
@@ -18,7 +19,7 @@ export function isInheritable({ inheritable, path }: QuotaScope): boolean {
   return inheritable ?? path === '';
 }
 
-/** Whether it is about a path or a prefix below a mount. */
+/** Whether the quota targets a path or prefix below a mount, rather than a whole mount or namespace. */
 export function hasSuffix({ path }: QuotaScope): boolean {
   return path !== '' && !path.endsWith('/');
 }
@@ -57,7 +58,7 @@ export class QuotaIndex<Q extends QuotaScope> {
   }
 }
 
-/** The one of `covering` that applies. `role` is '' when there is none. */
+/** Returns the most specific quota in `covering` that applies to `role`, which is '' when there is none. */
 export function applying<Q extends QuotaScope>(covering: readonly Q[], role: string): Q | undefined {
   return covering.find(
     (quota) => quota.role === undefined || quota.role.toLowerCase() === role.toLowerCase(),
@@ -73,7 +74,7 @@ function isExact(quota: QuotaScope): boolean {
   return hasSuffix(quota) && !quota.path.endsWith('*');
 }
 
-/** `folder` begins with the stem of `quota`, in some case. */
+/** Whether `quota` covers `subject`. The caller has checked that `folder` begins with the quota's stem, ignoring case. */
 function covers(quota: QuotaScope, subject: QuotaSubject, folder: string): boolean {
   if (quota.namespace?.id !== subject.namespaceId && !isInheritable(quota)) return false;
   const stem = stemOf(quota);

@@ -35,7 +35,7 @@ export type QuotaScope = {
   readonly inheritable?: boolean;
   /** Limits the quota to logins with this role. `path` is an auth mount then. */
   readonly role?: string;
-  /** The auth mount of `path`, below which a lease's path may be in any case. */
+  /** The auth mount of `path`, if lease paths below it are matched case-insensitively. */
   readonly caselessIn?: string;
   /** The UUID of the mount of `path`, if that is local. A version that ignores it limits the path on every cluster. */
   readonly localMount?: string;
@@ -52,7 +52,7 @@ export type Grouping = 'ip' | 'none' | 'entity_then_ip' | 'entity_then_none';
 export type RateLimit = Quota & {
   readonly rate: number;
   readonly intervalMs: number;
-  /** 0 refuses a client until the interval ends. */
+  /** How long a client that exceeds the rate is blocked. With 0 it is refused only until the interval ends. */
   readonly blockMs: number;
   /** Absent: by client address. */
   readonly groupBy?: Exclude<Grouping, 'ip'>;
@@ -126,7 +126,10 @@ export async function quotaNames(tx: ReadTx, type: QuotaType): Promise<readonly 
   return local.length === 0 ? shared : [...new Set([...local, ...shared])].sort();
 }
 
-/** The primary does not know the names of local quotas, so two may have one name. It then means the local one. */
+/**
+ * Returns the quota with that name. The primary does not know the names of local quotas, so a local and a shared one may have the
+ * same name. The local one then wins.
+ */
 export async function getQuota<T extends QuotaType>(
   tx: ReadTx,
   type: T,
@@ -168,7 +171,10 @@ export async function isOfOtherCluster(tx: ReadTx, { localMount }: Quota): Promi
   return true;
 }
 
-/** The ID of the namespace below the root whose quotas of `type` change with the stored `key`, or which may be gone. */
+/**
+ * Returns the ID of the non-root namespace that a write to the storage key `key` affects, because it changes that namespace's
+ * quotas of `type` or may delete the namespace.
+ */
 export function namespaceChangedBy(key: string, type: QuotaType): string | undefined {
   if (key.startsWith(IDS)) return key.slice(IDS.length);
   const mayOwn = key.startsWith(OF_NAMESPACES) || key.startsWith(LOCAL_OF_NAMESPACES);
@@ -216,7 +222,8 @@ async function quotasBelow(
   isSecondary: boolean,
 ): Promise<readonly Quota[]> {
   const local = await storedQuotas(tx, type, true);
-  // A local mount and a namespace may have one path, and so may a lost namespace and a new one.
+  // The namespace is compared too: a local mount and a namespace may have the same path, and so may a lost namespace and a new
+  // one.
   const isBelow = (quota: Quota) => sameNamespace(quota.namespace, namespace) && quota.path.startsWith(path);
   const found: Quota[] = local.filter(isBelow);
   for (const quota of await storedQuotas(tx, type, false)) {

@@ -1,7 +1,7 @@
 /**
  * Which mounts and child namespaces were deleted. The transaction of a deletion writes its row, so the row marks its WAL entry.
- * Each namespace has its own list, which passes to the parent when the namespace is deleted. The lists are local to the cluster and
- * its DR secondaries, so no name passes a paths filter.
+ * Each namespace has its own list, which passes to the parent when the namespace is deleted. The lists are local to the cluster
+ * and its DR secondaries, so they reveal no name that a paths filter withholds from a performance secondary.
  */
 import { type Namespace, namespaceId } from '../../base/namespace.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -31,7 +31,7 @@ export type DeletedItem = DeletionDetails & {
   readonly within: string;
 };
 
-/** The row of a namespace has the list that the namespace had, in `inside`. */
+/** A stored row. For a deleted namespace, `inside` holds that namespace's own list of deletions. */
 export type DeletionRow = DeletionDetails & { readonly inside?: readonly DeletedItem[] };
 
 const DELETED = 'local/core/recently-deleted/';
@@ -39,6 +39,7 @@ const KEPT_MAX = 200;
 /** Characters of JSON: enough for a full list with ordinary paths. */
 const INSIDE_LENGTH_MAX = 32 * 1024;
 
+/** Appends a deletion to the list of the namespace of `tx`, and drops the oldest rows beyond the limit. */
 export async function noteDeleted(tx: Tx, row: DeletionRow): Promise<void> {
   const numbers = await tx.list(DELETED);
   putJson(tx, rowKey(Number(numbers.at(-1) ?? 0) + 1), row);
@@ -100,7 +101,7 @@ function rowKey(number: number): string {
   return DELETED + String(number).padStart(12, '0');
 }
 
-/** The lock with which a namespace was deleted, as far as the bounded lists of its ancestors tell. */
+/** Returns the API lock that a namespace had when it was deleted, if the bounded lists of its ancestors still have its row. */
 export async function lockAtDeletion(
   whole: ReadTx,
   { id, originId = id, path }: NamespaceEntry,

@@ -1,4 +1,7 @@
-/** A restore keeps the present paths filters. They were resolved against another mount table than the restored one. */
+/**
+ * A restore keeps the current paths filters, which select the mounts that each performance secondary receives. Their paths were
+ * resolved to UUIDs against the mount table from before the restore, so they must be resolved again.
+ */
 
 import type { Pace } from '../../base/pace.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';

@@ -1,6 +1,7 @@
 /**
- * The version gate for restrictions inside a mount: `token_strictly_bind_ip` of auth methods, the directory of a JWT auth method,
- * and `metadata_cas_required` of KV. A local mount has features of its own, which a performance secondary can start.
+ * Version gating for security settings ("restrictions") that are stored inside a mount: `token_strictly_bind_ip` of auth methods,
+ * the directory of a JWT auth method, and `metadata_cas_required` of KV. Each needs a feature: a flag that marks data that older
+ * versions do not understand. Local mounts use separate `local-` features, which a performance secondary can turn on itself.
  */
 import type { Endpoint } from '@holdfast/api';
 import type { Bytes } from '../../base/bytes.ts';
@@ -27,6 +28,7 @@ const STORED: readonly (readonly [Restriction, keys: RegExp, field: readonly str
 /** The key of a database connection. Version 0.3.0 would pass one with an external plugin to the built-in plugin of that name. */
 const CONNECTION = /^(?:shared|local)\/logical\/[^/]+\/config\/[^/]+$/;
 
+/** Whether the request sets a version-gated field of `endpoint` to true. */
 export function setsGatedField(
   endpoint: Endpoint,
   {
@@ -44,6 +46,7 @@ export function setsGatedField(
   return false;
 }
 
+/** Turns on the feature that `restriction` needs in this mount. */
 export function useMountFeature(
   { mount, useFeature }: MountFeatureContext,
   restriction: Restriction = ofGatedField(mount.table === 'auth'),

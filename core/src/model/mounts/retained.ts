@@ -1,6 +1,8 @@
 /**
- * The list of local data whose shared parent is absent without a tombstone. The data stays where it is, inaccessible, and is
- * served again when the parent returns. Each cleanup job lists what it retains, and removes what an operator has discarded.
+ * The list of retained data on a cluster with performance replication. Local data can belong to a shared object, its parent, such
+ * as a namespace or an auth mount. If the parent is absent and has no tombstone, it may have been lost rather than deleted. The
+ * data then stays where it is, inaccessible, and is served again when the parent returns. Each cleanup job lists what it retains,
+ * and deletes what an operator has discarded.
  */
 import type { RetainedKind } from '@holdfast/api/performance-status';
 import type { Env } from '../../base/env.ts';
@@ -47,6 +49,7 @@ export async function listRetained(tx: ReadTx, limit: number, after = ''): Promi
   return (await Promise.all(ids.map((id) => findRetained(tx, id)))).flatMap((item) => item ?? []);
 }
 
+/** Adds an item to the list, or updates its path, and logs a warning. */
 export async function retain(tx: Tx, env: Pick<Env, 'clock' | 'log'>, item: Retainable): Promise<void> {
   const id = retainedId(item);
   const listed = await findRetained(tx, id);

@@ -1,6 +1,6 @@
 /**
  * The sort orders (indexes) by which a mount table is searched. A key begins with the name of its order and ends with the mount's
- * slot.
+ * slot (its namespace ID and path, see mount.ts).
  */
 import { SINGLETON_TYPES } from './catalog.ts';
 import { type MountEntry, slotOf } from './mount.ts';
@@ -20,11 +20,11 @@ export const EVERY_MOUNT: MountSelection = { order: 'path', value: '' };
 /** The mounts that are shown without a token. */
 export const PUBLIC_MOUNTS: MountSelection = { order: 'visibility', value: 'unauth' };
 
-/** Undefined leaves the mount out of the order. No value has a colon. */
+/** The value under which each order indexes a mount. Undefined leaves the mount out of the order. No value has a colon. */
 const VALUE_OF: { readonly [order in SortOrder]: (mount: MountEntry) => string | undefined } = {
   accessor: (mount) => mount.accessor,
   path: () => '',
-  // Jobs follow this order, and have no work in an idle namespace.
+  // Background jobs iterate by type, so leaving out the built-in mounts of namespaces makes an idle namespace cost them nothing.
   type: ({ type, namespace }) => (namespace !== undefined && SINGLETON_TYPES.has(type) ? undefined : type),
   uuid: (mount) => mount.uuid,
   visibility: (mount) => (mount.config.listingVisibility === 'unauth' ? 'unauth' : undefined),

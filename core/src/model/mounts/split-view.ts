@@ -1,5 +1,7 @@
 /**
- * The storage of a mount whose local paths are stored apart from the rest. The backend sees one tree in every layout.
+ * The storage view of a shared mount that has local paths: keys that performance replication must not copy. In a replication set
+ * they are stored below `local/`, and the rest below `shared/`. The backend sees a single tree before, during and after that
+ * migration (layout.ts).
  *
  * Invariant: an entry is never below both prefixes.
  */
@@ -55,7 +57,7 @@ export async function relocatedView(tx: ReadTx, relocation: Relocation): Promise
   return new SplitView(withoutWrites(tx), relocation, layout === 'migrating');
 }
 
-/** Whether other clusters may have this mount too, each with local paths of its own. */
+/** Whether `view` stores its local paths separately, which means that other clusters may have this mount too. */
 export function isSplit(view: ReadTx): boolean {
   return view instanceof SplitView;
 }

@@ -1,10 +1,10 @@
 /**
- * A mount whose storage is filled before it enters the table.
+ * Staging: a recovery fills the storage of a mount before the mount enters the table.
  *
  * Invariants
- *   -    Its deletion is scheduled before its first entry is written, and only the memory of the active node holds that back.
- *        So after a crash or a failover any version purges what is there.
- *   -    Its entries reach no performance secondary whose filter would withhold the mount.
+ *   -    The mount's deletion is scheduled before its first entry is written, and only in-memory state on the active node (`STAGED`) delays it.
+ *        So after a crash or a failover, any version deletes the partial data.
+ *   -    Its entries reach no performance secondary whose paths filter would withhold the mount.
  */
 
 import type { Env } from '../../base/env.ts';
@@ -41,7 +41,10 @@ export async function endStaging(tx: Tx, mount: MountEntry): Promise<void> {
     await storeFilter(tx, { ...filter, disabled: filter.disabled.filter((uuid) => uuid !== mount.uuid) });
 }
 
-/** Refusal 400 when `mount` would bring a secondary the data of one of `origins` that is withheld from it. */
+/**
+ * Refusal 400 if a paths filter would replicate `mount` to a secondary but withholds one of `origins`, the mounts that its data
+ * is copied from.
+ */
 export async function refuseFilterEscape(
   tx: ReadTx,
   mount: MountEntry,

@@ -1,6 +1,6 @@
 /**
- * Whether this node can start a registered plugin. A trial ends after the handshake and one health check. The plugin is never set
- * up, so it gets no storage and no configuration with which to call an external system.
+ * Whether this node can start a registered plugin. A trial starts its process, and kills it after the handshake and one health
+ * check. The plugin is never set up, so it gets no storage and no configuration with which to call an external system.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '../../base/env.ts';
@@ -17,7 +17,7 @@ const PING_MS_MAX = 5000;
 /** How long a successful trial is trusted. A library or a file beside the binary can disappear while its hash stays the same. */
 const SUCCESS_MS = 3_600_000;
 const FAILURE_MS = 60_000;
-/** Short, so that an operator who has repaired the cause need not wait. */
+/** How long `verify` reuses a failed trial. It is short, so that an operator who has repaired the cause need not wait. */
 const FRESH_FAILURE_MS = 3000;
 const TRIALS_MAX = 4096;
 
@@ -32,14 +32,14 @@ export class StartChecks {
     this.#plugins = plugins;
   }
 
-  /** Waits for a trial, unless the last one is recent. */
+  /** Returns why the plugin cannot start, if so. Waits for a new trial, unless the last one is recent. */
   verify(entry: CatalogEntry): Promise<StartProblem | undefined> {
     return this.#withFile(entry, (last) =>
       this.#holds(last, FRESH_FAILURE_MS) ? last.problem : this.#try(entry),
     );
   }
 
-  /** Waits only for the first trial. Later ones run in the background. */
+  /** Returns the problem that the last trial found. Waits only for the first trial; later ones run in the background. */
   known(entry: CatalogEntry): Promise<StartProblem | undefined> {
     return this.#withFile(entry, (last) => {
       if (last === undefined) return this.#try(entry);
@@ -70,7 +70,7 @@ export class StartChecks {
     );
   }
 
-  /** Never rejects. */
+  /** Runs a trial and caches its result. Never rejects. */
   #try(entry: CatalogEntry): Promise<StartProblem | undefined> {
     return this.#flights.share(keyOf(entry), async () => {
       const problem = await this.#start(entry).then(

@@ -8,8 +8,8 @@
  *
  * In a performance replication set each part has its own form, because a secondary writes only the local one.
  *
- * A cluster that does not replicate has no such reader, and switches to pages much earlier, because each change rewrites a whole
- * list.
+ * A cluster that does not replicate has no secondary that could run version 0.1.0, and switches to pages much earlier, because
+ * each change rewrites a whole list.
  */
 
 import { type Bytes, concat, text, utf8 } from '../../base/bytes.ts';
@@ -47,7 +47,10 @@ export const LIST_BYTES_MAX: number = 1024 * 1024;
 /** The largest part, in the bytes of its list: some 200,000 mounts. sys/mounts holds one and a half times that in memory. */
 export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
 
-/** Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20 characters in full. */
+/**
+ * The notice that replaces a list in format 2. Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20
+ * characters in full.
+ */
 const NOTICE = 'mounts v2: upgrade';
 /** Items of a list that `itemsAfter` returns at a time. */
 const LIST_ITEMS_MAX = 128;
@@ -62,14 +65,20 @@ type List = {
   /** Each order is sorted when it is first searched. The barrier forgets it together with the entry. */
   readonly sorted: Map<SortOrder, readonly MountItem[]>;
 };
-/** `leaves` says by path where a mount was last found. That is a hint: the leaf itself proves it, or the tree is searched. */
+/**
+ * A part that is stored as a tree. `leaves` caches, by path, the leaf in which a mount was last found. It is only a hint: if the
+ * leaf no longer has the mount, the tree is searched.
+ */
 type Pages = { readonly kind: 'pages'; readonly leaves: Map<string, string> };
 type Form = List | Pages;
 
-/** Only changes read it, so a new mount does not make requests to other mounts run again. */
+/**
+ * The size and the last page number of a tree. Only changes read it, so adding a mount does not conflict with requests to other
+ * mounts.
+ */
 type Head = { readonly bytes: number; readonly lastPage: number };
 
-/** A list is its opening bracket, and each mount with the comma or bracket after it. */
+/** The empty list. A list's size counts its opening bracket, and each mount with the comma or bracket after it. */
 const NO_MOUNTS: List = {
   kind: 'list',
   mounts: [],
@@ -77,7 +86,7 @@ const NO_MOUNTS: List = {
   sorted: new Map(SORT_ORDERS.map((order) => [order, []])),
 };
 
-/** The mount at or above `path`, a slot that ends with a slash. */
+/** Returns the mount at or above `path`, which is a slot (namespace ID and path, see mount.ts) that ends with a slash. */
 export async function mountOfPart(
   tx: ReadTx,
   part: TablePart,
@@ -102,7 +111,7 @@ export async function mountOfPart(
   return mount;
 }
 
-/** Mounts never nest, so one that matches the path is the only one. */
+/** Returns the mount of `item` if it is at or above `path`. Mounts never nest, so there is no other match. */
 function over(path: string, item: MountItem | undefined): MountEntry | undefined {
   const mount = item?.[1];
   return mount && path.startsWith(slotOf(mount)) ? mount : undefined;

@@ -1,8 +1,9 @@
 /**
- * The shares of namespaces in a mount table. A tree of pages has one item for each namespace, whose key says how many bytes it
- * and its descendants hold (docs/formats/mount-table.md). A list is too small to need them.
+ * Limits each namespace to a share of the mount table's size. The "weight" of a namespace is the bytes that its mounts and those
+ * of its descendants take. A table that is stored as a tree of pages has one item for each namespace, with the weight in its key
+ * (docs/formats/mount-table.md). A table that is stored as a list is too small to need limits.
  *
- * Only growth is refused, so a table that is beyond a limit opens, serves and shrinks.
+ * Only growth is refused, so a table that is beyond a limit still opens, serves and shrinks.
  */
 
 import { utf8 } from '../../base/bytes.ts';
@@ -43,7 +44,7 @@ export function checkMountSize({ before, after }: MountChange): void {
   );
 }
 
-/** The items of a new tree, sorted. They follow those of every order. */
+/** Returns the weight items for a new tree, sorted. They sort after the items of every index. */
 export function weightItems(mounts: readonly MountEntry[]): readonly MountItem[] {
   const weights = new Map<string, number>();
   for (const mount of mounts) addWeight(weights, mount, 1);
@@ -53,7 +54,7 @@ export function weightItems(mounts: readonly MountEntry[]): readonly MountItem[]
     .map((key) => [key, null]);
 }
 
-/** Counts a change in a tree that had `freeBytes` left. Throws OverShare. */
+/** Updates the weights for a change to a tree that had `freeBytes` left. Throws OverShare if a namespace would exceed its share. */
 export async function changeWeights(
   tree: PageTree<MountEntry | null, Tx>,
   { before, after }: MountChange,

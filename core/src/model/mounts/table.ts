@@ -90,7 +90,7 @@ export async function mountByAccessor(tx: ReadTx, accessor: string): Promise<Mou
   return sameNamespace(mount?.namespace, tx.namespace) ? mount : undefined;
 }
 
-/** No two mounts of a cluster have the same accessor. */
+/** Like `mountByAccessor`, in all namespaces. No two mounts of a cluster have the same accessor. */
 export async function mountByAccessorInCluster(
   tx: ReadTx,
   accessor: string,
@@ -107,7 +107,10 @@ export async function mountByUuid(tx: ReadTx, part: TablePart, id: string): Prom
   return mount === undefined || (await isHidden(tx, mount)) ? undefined : mount;
 }
 
-/** The next selected mounts whose paths follow `path`, sorted: at most `limit`, and none only at the end. */
+/**
+ * Returns up to `limit` mounts of `selection` whose paths sort after `path`, in order. It may return fewer, but returns none only
+ * at the end.
+ */
 export async function mountsAfter(
   tx: ReadTx,
   table: MountTable,
@@ -176,7 +179,8 @@ export async function dropMount(
   await indexDurability(tx, entry);
   await filtersFollowMount(tx, { before: entry });
   if (!entry.local && !tx.isOutsideSet) {
-    // Secondaries that have the data of a mount that their primary lacks delete it when the primary holds its UUID.
+    // A secondary may still have the data of a mount that this primary lacks. Marking the UUID as held makes the secondary delete
+    // it.
     const held = await heldMounts(tx);
     if (!includesMount(held, entry.uuid)) storeHeldMounts(tx, withMount(held, entry.uuid));
   }
@@ -191,7 +195,7 @@ export function newAccessor(entropy: Entropy, type: string): string {
 /** Attempts to generate a free accessor. Even in a full table only one in 10,000 is taken. */
 const ACCESSOR_DRAWS_MAX = 8;
 
-/** An accessor that no mount has. Among 100,000 draws of 32 bits, two are more likely equal than not. */
+/** Generates an accessor that no mount has. It has only 32 random bits, so a collision is likely among 100,000 mounts. */
 export async function freeAccessor(tx: ReadTx, entropy: Entropy, type: string): Promise<string> {
   for (let draw = 0; draw < ACCESSOR_DRAWS_MAX; draw++) {
     const accessor = newAccessor(entropy, type);

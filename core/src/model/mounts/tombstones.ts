@@ -24,7 +24,7 @@ type Tombstone = {
 
 export const TOMBSTONES = 'shared/core/tombstones/';
 
-/** A secondary that is away for longer retains its data until an operator discards it. */
+/** How long a tombstone is kept. A secondary that is offline for longer retains its data until an operator discards it. */
 const KEPT_MS = 90 * 24 * 3_600_000;
 const KEYS_PER_STEP_MAX = 200;
 
@@ -46,7 +46,7 @@ export async function isNamespaceDeleted(tx: ReadTx, id: string): Promise<boolea
   return entry === undefined ? hasTombstone(tx, 'namespace', id) : entry.isDeleting === true;
 }
 
-/** One pass over all tombstones. A wrong clock can only make a secondary retain more. */
+/** Deletes old tombstones, in one pass over all. A wrong clock can only make a secondary retain more data. */
 export async function expireTombstones(
   store: Store,
   env: Pick<Env, 'clock' | 'timers'>,
