@@ -98,7 +98,10 @@ async function isShown(live: ReadTx, permits: Permits, deleted: DeletedItem): Pr
   return permits.allow([namespacePermit(namespace, gone.slice(0, gone.indexOf('/')))]);
 }
 
-/** Splits the path into the innermost namespace that exists, the namespaces below it that are gone, and the rest. */
+/**
+ * Splits a deleted item's path into the innermost namespace that still exists, the path of the deleted namespaces below it
+ * (`gone`), and the item's path in its own namespace (`own`).
+ */
 async function locate(top: ReadTx, { path, within }: DeletedItem) {
   const { chain } = await descend(top, top.namespace, within);
   const namespace = chain.findLast(({ isDeleting }) => !isDeleting) ?? top.namespace;
@@ -106,6 +109,7 @@ async function locate(top: ReadTx, { path, within }: DeletedItem) {
   return { namespace, gone, own: path.slice(within.length) };
 }
 
+/** Whether a mount or a namespace now occupies the path of the deleted item. */
 async function isInUse(top: ReadTx, deleted: DeletedItem): Promise<boolean> {
   const { namespace, gone, own } = await locate(top, deleted);
   if (gone !== '') return false;

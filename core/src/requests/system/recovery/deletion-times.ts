@@ -1,4 +1,7 @@
-/** When the items of a list of changes were deleted. A time is given only if a stored row or a WAL entry has it. */
+/**
+ * Finds out when the items in a list of changes were deleted. A `DeletionTrace` is either a known time, or a storage key whose
+ * deletion is looked up in the WAL.
+ */
 
 import type { Namespace } from '../../../base/namespace.ts';
 import type { DeletionTrace } from '../../../model/logical/recovery.ts';
@@ -23,7 +26,10 @@ export async function recordedDeletion(
   return undefined;
 }
 
-/** Returns the deletion time of each trace, whose key is a storage key. A time before the snapshot belongs to another deletion. */
+/**
+ * Returns the deletion time of each trace, if it is known. A time before the snapshot belongs to an earlier deletion and is
+ * dropped.
+ */
 export async function deletionTimes(
   comparison: Comparison,
   traces: readonly (DeletionTrace | undefined)[],
@@ -35,7 +41,10 @@ export async function deletionTimes(
     .map((time) => (time !== undefined && time >= comparison.snapshot.time ? time : undefined));
 }
 
-/** Steps backwards through the WAL, so that a search that ends early has still found only the last write of each key. */
+/**
+ * Returns, for each key whose last write is found, the time of that write if it was a deletion. Steps backwards through the WAL,
+ * so that a search that ends early has still found only the last write of each key.
+ */
 async function lastRemovals(
   { core, snapshot, pace }: Comparison,
   keys: ReadonlySet<string>,

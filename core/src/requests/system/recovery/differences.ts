@@ -1,6 +1,7 @@
 /**
  * Lists the differences between a snapshot and the live data, by API path. Ciphertexts are compared first, so an unchanged entry
- * costs little.
+ * costs little. A `Tenant` is one namespace, and a `Pair` one mount or namespace, as it is in the snapshot (`past`) and in the
+ * live data (`now`).
  */
 
 import type { RecoveryChange } from '@holdfast/api/recovery';
@@ -37,7 +38,7 @@ import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
 
-/** One difference. `path` is relative to the root namespace. */
+/** One difference, with either the `tasks` that undo it or the reason why it `stays`. `path` is relative to the root namespace. */
 export type Difference = Omit<RecoveryChange, 'recoverable'> & {
   /** The permission that is needed to see it. */
   readonly permit: Permit;
@@ -270,7 +271,7 @@ async function traceOf(
   owner: KeyOwner,
   { path, key, writer }: EntryChange,
 ): Promise<DeletionTrace | undefined> {
-  // The entry of a collection may have outlived this item.
+  // A collection stores many items in one entry, which may have outlived this item.
   if (writer && 'collection' in writer) return undefined;
   const item = itemAt(core, mount, path.slice(mountRequestPath(mount).length));
   const place = { view: await viewFor(core, live, mount), mount, time: core.env.clock.now() };
@@ -293,7 +294,10 @@ function whyItStays({ family, change, kind }: EntryChange): Stays {
   return kept(STAYS_REVOKED);
 }
 
-/** The keys, without their prefixes, whose stored bytes differ; and undefined after each page. */
+/**
+ * Yields the keys, without their prefixes, whose stored bytes differ between the snapshot and the live data. Yields undefined
+ * after each page.
+ */
 async function* unequalKeys(
   { core, snapshot, pace }: Comparison,
   pastPrefix: string,
@@ -303,7 +307,7 @@ async function* unequalKeys(
     const then: Map<string, Bytes> = await pageOf(snapshot.rows, pastPrefix, from);
     const here: Map<string, Bytes> =
       livePrefix === undefined ? new Map() : await pageOf(core.barrier.ledger.begin(), livePrefix, from);
-    // Beyond the end of a full page, the keys of its side are unknown.
+    // If a page is full, the keys after its last one have not been read yet, so the comparison stops there.
     const [end] = [then, here]
       .flatMap((page) => [...page.keys()][PAGE_ENTRIES_MAX - 1] ?? [])
       .sort(compareKeys);

@@ -1,4 +1,7 @@
-/** Compares two values of a storage entry, and names the changes by API path, using the put-back rules of the key table. */
+/**
+ * Compares two values of a storage entry, and names the changes by API path. It uses the put-back rules of the backend's key
+ * table, which declares the backend's storage keys in groups called families.
+ */
 
 import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
@@ -17,15 +20,19 @@ import { apiPath, PutBackRules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { ownerFor } from './comparison.ts';
 
-/** `path` is relative to the root namespace. */
+/** A change to a storage entry, or to one item in it. `path` is relative to the root namespace. */
 export type EntryChange = Omit<RecoveryChange, 'recoverable'> & {
   readonly key: string;
   /** Undefined for an undeclared key. */
   readonly family: KeyFamily | undefined;
-  /** What would write it. Absent for an entry that no rule writes by itself. */
+  /**
+   * The put-back rule that would write the entry, or the collection that holds the item. Absent if no rule writes the entry by
+   * itself.
+   */
   readonly writer?: { readonly rule: PutBack } | { readonly collection: Collection; readonly id: string };
 };
 
+/** Returns the changes between two values of the entry at `key`. */
 export type EntryChanges = (
   key: string,
   before: Bytes | undefined,
@@ -42,7 +49,10 @@ export const COMPARED: readonly KeyClass[] = [
   'revocation',
 ];
 
-/** The families of these classes. A namespace lacks those that the cluster has once. */
+/**
+ * Returns the mount's key families that have one of `classes`. In a child namespace, families that exist only once per cluster
+ * are left out.
+ */
 export function familiesOf(
   { backends }: Core,
   mount: MountEntry,
@@ -79,7 +89,7 @@ export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): E
       const { rule } = ruling;
       const rows = new Map([[key, after ?? before]]);
       const located = await rule.locate?.(putBackContextFor(place, rows, related), rows);
-      // Put-back takes the local aliases of an entity for a write of their own.
+      // Put-back treats the local aliases of an entity as a separate write. Here they count as part of the entity.
       const path = rule.kind === 'entity' ? ruling.path.replace(/\/local-aliases$/, '') : ruling.path;
       return [
         { ...entry, path: located ? apiPath(mount, located) : path, kind: rule.kind, writer: { rule } },

@@ -1,6 +1,7 @@
 /**
- * Entities and groups as items, with their IDs. A deletion also takes them out of their groups, so they join again those that
- * the caller may recover. An alias that belongs to somebody else by now stays there.
+ * Recovers entities and groups from a snapshot, with their original IDs. A deletion also removed them from their groups, so they
+ * rejoin the groups that the caller may recover. An alias that now belongs to another entity or group stays with it. `past` is
+ * the value in the snapshot, and `here` the live value.
  */
 
 import { lastMfaSecret, wasDisabledLater } from '../../../backends/engines/identity/recovery.ts';
@@ -54,6 +55,7 @@ type MemberList = 'memberEntityIds' | 'memberGroupIds';
 const ALIAS_IS_TAKEN = 'The alias was replaced, or belongs to somebody else now.';
 const ALIAS_IS_DENIED = 'This token may not write the alias.';
 
+/** Returns the recovery rules for entities and groups, by ID and by name. */
 export function identityItems(core: Core): readonly Recoverable[] {
   return [
     ...byIdOrName('entity', getEntity, entityByName, planEntity),
@@ -79,7 +81,7 @@ function byIdOrName<T extends Entity | Group>(
       const [here, namesake] = [await byId(at.tx, past.id, pace), await byName(at.tx, past.name, pace)];
       if (namesake !== undefined && namesake.id !== past.id)
         throw badRequest(`another ${kind} has the name ${quoted(past.name)} now: rename or delete it first`);
-      // A policy on the former name does not cover it any more.
+      // The item was renamed, so a policy for its former name no longer covers it.
       if (lookup === byName && here !== undefined && namesake === undefined)
         throw badRequest(`it was renamed: recover identity/${kind}/id/${past.id}`);
       return plan(at, past, here);
@@ -156,7 +158,10 @@ function settingsOf({ id, mountAccessor, name, customMetadata }: Alias) {
   return { id, mountAccessor, name, customMetadata };
 }
 
-/** The present aliases and those of the snapshot. `successors` are the entities that logins have created in place of a deleted one. */
+/**
+ * Returns the aliases that the recovered entity gets: its current ones and those in the snapshot. `successors` are the entities
+ * that logins have created in place of a deleted one.
+ */
 async function aliasesOf(at: RecoveryContext, past: Entity, here: Entity | undefined, remarks: Remark[]) {
   const aliases = new Map(here?.aliases.map((alias) => [alias.id, alias]));
   const successors: Entity[] = [];
@@ -228,8 +233,8 @@ async function storeMfaSecrets({ tx, past, later }: RecoveryContext, entityId: s
 }
 
 /**
- * Returns the step that puts a deleted member back into its groups. One that still exists was removed on purpose, so those are
- * only named.
+ * Returns the step that adds a deleted member to its former groups again. A member that still exists was removed on purpose, so
+ * its former groups are only reported.
  */
 async function rejoining(
   at: RecoveryContext,
@@ -253,7 +258,7 @@ async function rejoining(
     if (group === undefined || !isDeleted)
       remark('kept', `${name} is no longer in this group: recover the group.`);
     else if ((await rights.mayRecover(path)) || (await rights.mayRecover(`group/name/${group.name}`))) {
-      // A group that is recovered after its entities takes them all in one write.
+      // If the group is also being recovered, it adds all its entities in one write.
       if (list === 'memberGroupIds' || !at.isPlanned(path)) joined.push(groupId);
       remark('regains', `${name} is in ${quoted(group.name)} again.`);
     } else remark('unrecoverable', `${name} was in this group, which this token may not recover.`);
@@ -306,7 +311,8 @@ async function planGroup(
     parents,
     remarks,
   );
-  // Deleted groups join it when they are recovered, perhaps just before it. That is no write of a client.
+  // Deleted member groups rejoin this group when they are recovered, perhaps just before it. That must not count as a conflicting
+  // client write.
   const returning = new Set(
     past.memberGroupIds.filter(
       (id) => !at.later.isKnown || at.later.writes.get(groupKey(id))?.some(({ value }) => !value),
@@ -371,7 +377,10 @@ async function groupAliasOf(
   return alias;
 }
 
-/** The members of the snapshot that exist. A merged entity counts as its successor. */
+/**
+ * Returns the group's members in the snapshot that still exist. A merged entity is replaced by the entity that it was merged
+ * into.
+ */
 async function presentMembers(
   at: RecoveryContext,
   kind: 'entity' | 'group',

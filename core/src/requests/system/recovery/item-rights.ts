@@ -1,6 +1,7 @@
 /**
- * The recovery of an item stores nothing that the caller's own write could not. Parameter constraints judge requests, and a
- * recovery sends none. So the write that would have the same result is tried in a transaction that is rolled back.
+ * Authorizes the recovery of one item, which must not store anything that the caller could not write directly. A policy's
+ * parameter constraints apply to a request body, and a recovery has none. So an equivalent write is tried in a transaction that
+ * is rolled back.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -55,7 +56,7 @@ export async function checkItemRights(
   const origins = [{ ...mounts.past, namespace: mounts.now.namespace }];
   await admitRecovery(requester, { origins, destination: mounts.now, below: rule.folder + from });
   if (caller.acl.root) return;
-  // The paths of plugin entries have a version or an escaped name, so the policies on their endpoints would not match.
+  // The path of a plugin entry contains a version or an escaped name, so policies for its endpoint would not match.
   if (rule.kind === 'plugin' || rule.kind === 'plugin-pin')
     throw deniedByPolicy('only a root token recovers an entry or a pin of the plugin catalog');
   const mount = recovery.mounts.now;
@@ -129,13 +130,13 @@ async function isWritable(
       fields[name]?.in !== 'path' &&
       !(isEmpty(value) && isEmpty(present?.[name])),
   );
-  // No write generates the same key again, so only its settings are checked.
+  // No write can generate the same key again, so only the key's settings are checked.
   const isChosen = ([name, value]: [string, unknown]) =>
     constraints.requiredParameters.includes(name) ||
     (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));
   if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
-  // The same applies to a deleted role whose write calls an external system. A read shows all of a role, but not all of a
-  // configuration.
+  // Likewise, only the settings are checked for a deleted role whose write calls an external system. This does not work for a
+  // configuration, because a read does not show all its fields.
   if (match.route.handlers.update?.externalSteps && rule.trialResult === undefined)
     return (
       from === to &&
@@ -143,7 +144,8 @@ async function isWritable(
       rule.kind.endsWith('role') &&
       takes(Object.fromEntries(shown.filter(isChosen)))
     );
-  // No read shows these fields. A recovery restores no old password, and is checked against the dry run as a write is by `cas`.
+  // Add the fields that no read shows. A recovery never restores an old password, so a random one is used. A recovery is checked
+  // against its dry run, which is equivalent to a write with `cas`.
   if ('password' in fields && present === undefined) shown.push(['password', uuid(core.env.entropy)]);
   const { metadata } = present ?? {};
   if (rule.kind === 'secret') shown.push(['options', { cas: isObject(metadata) ? metadata['version'] : 0 }]);

@@ -1,4 +1,7 @@
-/** Recovery of one item of a mount that exists: one transaction, by the rule of its backend. */
+/**
+ * Recovers one item of an existing mount from a snapshot, in one transaction, by the recovery rule of its backend. A `Pair` holds
+ * the mount as it is in the snapshot (`past`) and in the live data (`now`).
+ */
 
 import { toBase64 } from '../../../base/bytes.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -29,6 +32,7 @@ import { admitLaterWrites } from './provenance.ts';
 import { systemRecovery } from './system-items.ts';
 import type { Outcome, RecoveryRun, Task } from './task.ts';
 
+/** An item's recovery rule, and its name below the rule's folder. */
 export type Item = { readonly rule: Recoverable; readonly name: string };
 
 /** The item to recover, by its rule, its name in the snapshot (`from`) and its name in the live data (`to`). */
@@ -39,8 +43,10 @@ export type ItemRecovery = {
   readonly to: string;
 };
 
+/** The reason reported for an item that `missing_only` skips. */
 export const EXISTS = 'It exists, and only missing items are recovered.';
 
+/** Returns the recovery rules of a mount's backend, or undefined if it has none. */
 export function recoveryOf(core: Core, mount: MountEntry): Recovery | undefined {
   if (mount.type === 'system') return systemRecovery(core);
   const own = backendAt(core.backends, mount)?.recovery;
@@ -188,8 +194,8 @@ export function remarksOf(
 }
 
 /**
- * Creates the task for one item. With `isDifferent` the item is known to differ from the snapshot, so it is named even if there
- * is nothing to write.
+ * Creates the task for one item. With `isDifferent` the item is known to differ from the snapshot, so it is reported even if
+ * there is nothing to write.
  */
 export function itemTask(order: ItemRecovery, isDifferent = false): Task {
   const { mounts, rule, from, to } = order;
@@ -199,7 +205,10 @@ export function itemTask(order: ItemRecovery, isDifferent = false): Task {
     needs,
   });
   const follows = rule.needsLater && mounts.past;
-  /** A digest of what the dry run found at the target. Until it has found something, only an absent item is written. */
+  /**
+   * A digest of the live value that the dry run found, or '' if it found none. The real run reports a conflict if the value has
+   * changed since.
+   */
   let seen: string | undefined;
   let staysDifferent = false;
   const kept = (reason: string) =>
@@ -248,7 +257,8 @@ export function itemTask(order: ItemRecovery, isDifferent = false): Task {
       };
       if (!run.isDry) return core.store.transact(work);
       return rolledBack(core, work).catch((error: unknown) => {
-        // It may lack only an item that the recovery writes before it, so what it would grant is named all the same.
+        // The dry run may have failed only because it lacks an item that the real run writes first. So the report still lists
+        // what this item would grant.
         if (isDifferent && error instanceof Refusal && error.status === 400)
           return { result: 'refused', reason: error.message, remarks };
         throw error;

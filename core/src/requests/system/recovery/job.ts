@@ -1,4 +1,7 @@
-/** A recovery or its dry run. It runs on the active node beyond its request, and ends with its snapshot or its caller's token. */
+/**
+ * A background job that runs a recovery from a snapshot, or its dry run, on the active node. It outlives its request, and ends
+ * early if the snapshot is unloaded or the caller's token ends.
+ */
 
 import type { Recovery } from '@holdfast/api/recovery';
 import { Throttle, TIME_SHARES, WriteLoad } from '../../../base/budget.ts';
@@ -23,11 +26,12 @@ export type JobOrigin = Pick<Context, 'request' | 'mount'>;
 /** The number of secrets whose transactions share a commit. Other items may share a storage entry, so they run one at a time. */
 const SECRETS_PER_BATCH = 32;
 
-/** Few writes count as full load, because the recovery's own commits hold their rate down. */
+/** Client write rate that counts as full load. It is low because the recovery's own commits slow the clients down. */
 const CONTENDED_WRITES_PER_SECOND = 10;
 
 export class RecoveryJob {
   readonly id: string;
+  /** The parameters of the recovery request. */
   readonly order: RecoveryRequest;
   readonly caller: Caller;
   readonly namespace: Namespace | undefined;
@@ -111,7 +115,7 @@ export class RecoveryJob {
   async #perform(comparison: Comparison, { tasks, isWhole }: TaskPlan): Promise<void> {
     const { core } = comparison;
     const { guard } = core.replication;
-    // The first steps assume that clients write.
+    // Until the load has been measured, assume that clients are writing.
     const writes = new WriteLoad(core.env.clock, core.barrier.ledger, CONTENDED_WRITES_PER_SECOND, 1);
     const run: RecoveryRun = {
       ...comparison,
@@ -143,7 +147,7 @@ export class RecoveryJob {
         this.#count(task, await attempt(run, permits, task, isWhole && at === 0), run),
       );
       await allEnded(attempts);
-      // A mount or a namespace pauses between its own steps.
+      // The recovery of a whole mount or namespace throttles itself between its own steps.
       if (!run.isDry && !isWhole && at + batch.length < tasks.length)
         await run.throttle.pause(core.env.clock.monotonic() - begun);
       if (!run.isDry) await guard.confirm(demands);
@@ -181,7 +185,7 @@ export class RecoveryJob {
   }
 }
 
-/** Runs one task. Its refusal stops no other task, unless it `isEssential`. */
+/** Runs one task. A refusal becomes the task's outcome and the job continues, unless `isEssential` is set. */
 async function attempt(
   run: RecoveryRun,
   permits: Permits,

@@ -1,4 +1,4 @@
-/** The recoveries that the active node remembers. */
+/** The active node's in-memory list of running and recently finished recovery jobs. */
 
 import { equalConstantTime, utf8 } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
@@ -26,6 +26,7 @@ const RUNNING_MAX = 16;
 /** Maximum number of tasks in all dry runs that wait for their recovery. */
 const PLANNED_TASKS_MAX = TASKS_MAX;
 
+/** Returns the owner for a request. Throws Refusal 403 if it has no caller. */
 export function jobOwnerOf({ core, caller, tx }: Pick<SystemContext, 'core' | 'caller' | 'tx'>): JobOwner {
   if (caller === undefined) throw permissionDenied();
   return { core, caller, namespace: tx.namespace };
@@ -42,6 +43,7 @@ export function isSameJobOwner(a: Omit<JobOwner, 'core'>, b: Omit<JobOwner, 'cor
   );
 }
 
+/** Returns the job with this ID if it belongs to `owner`. */
 export function findJob(owner: JobOwner, id: string): RecoveryJob | undefined {
   const job = owner.core.memory.of(JOBS).get(id);
   return job && isSameJobOwner(job, owner) ? job : undefined;

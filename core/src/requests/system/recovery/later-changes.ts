@@ -1,7 +1,7 @@
 /**
- * Reports what the recovery of a whole mount does to the changes that followed the snapshot. It compares three values of each
- * entry: that of the snapshot, the last one, and the recovered one. So a rule that undoes a restriction is reported whether it
- * means to or not.
+ * Reports how the recovery of a whole mount affects the changes made after the snapshot. It compares three values of each entry:
+ * the snapshot's, the last one written, and the one that the recovery would store. So a recovery rule that undoes a restriction
+ * is reported even if that is unintended. A remark with the effect `regains` means that some access works again.
  */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -27,10 +27,10 @@ import type { RecoveryRun } from './task.ts';
 
 type Remarks = AsyncGenerator<Required<Remark>>;
 
-/** The classes that decide who has access. */
+/** The storage key classes that determine who has access. */
 export const ACCESS_CLASSES: readonly KeyClass[] = ['setting', 'grant', 'credential', 'key-material'];
 
-/** Kinds that only restrict: their return gives nobody access. */
+/** Kinds of items that only restrict access, so recovering one grants nothing. */
 export const RESTRICTING_KINDS: readonly string[] = ['quota', 'mfa-enforcement', 'mfa-method'];
 
 export const RETURNS = 'It was deleted after the snapshot, and applies again.';
@@ -52,9 +52,9 @@ const MAY_BE_REPLACED =
 const UNVERIFIED_NAMED_MAX = 1000;
 
 /**
- * Returns the remarks for a whole mount. Throws Refusal 403 if access would return at a path that the caller is denied, or may
- * write only under constraints. Under a new name, the recovery undoes no deletion that the caller was entrusted with, so it needs
- * the right to write each such path.
+ * Returns the report's remarks for a whole mount. Throws Refusal 403 if access would be restored at a path that the caller is
+ * denied, or may write only under parameter constraints. If the mount is recovered under a new name, the caller needs the right
+ * to write each such path, because the right to undo a deletion does not cover a copy.
  */
 export async function laterChanges(
   run: RecoveryRun,
@@ -106,6 +106,7 @@ export async function laterChanges(
   return remarks;
 }
 
+/** Reports later changes to the mount's settings, grants, credentials and keys, and whether the recovery keeps or undoes each. */
 async function* guardingChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
   const { mount, later } = at;
   const table = keyTableOf(run.core.backends, mount);
@@ -119,7 +120,7 @@ async function* guardingChanges(run: RecoveryRun, at: MountRecoveryContext): Rem
     const family = familyOf(table, key);
     if (family === undefined || !ACCESS_CLASSES.includes(family.class)) continue;
     const [past, last] = [await at.past.view.get(key), writes.at(-1)?.value];
-    // The rule of another family stores these, and is named in their place.
+    // `readByOthers` marks keys that another family's rule stores. They are reported with that family.
     if (sameEntry(past, last) || family.recover === readByOthers) continue;
     const recovered = await recoveredValue(at, family, key);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
@@ -190,7 +191,10 @@ async function* escapedEntities({ pace }: RecoveryRun, { tx, mount, past }: Moun
   }
 }
 
-/** What returns although its later writes are unknown, credentials first. The settings of an auth method hold the keys that it trusts. */
+/**
+ * Yields the entries that are recovered although their later writes are unknown, credentials first. The settings of an auth
+ * method are included, because they hold the keys that it trusts.
+ */
 async function* unverified(run: RecoveryRun, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
   const { mount, past } = at;
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
@@ -214,7 +218,7 @@ async function* grantingPaths(
 ): AsyncGenerator<string> {
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   for (const family of familiesOf(run.core, mount, mount.table === 'auth' ? ACCESS_CLASSES : ['grant'])) {
-    // Such as secret IDs, which do not return without their later writes.
+    // Skip families such as secret IDs, which are not recovered when their later writes are unknown.
     if (family.revokes) continue;
     for await (const key of keysBelow(past.view, family.keys)) {
       for (const { path } of await changesOf(key, await past.view.get(key), undefined)) yield path;

@@ -1,6 +1,7 @@
 /**
- * Collects the writes to some mounts after a snapshot, including those after an earlier recovery of them. One pass over the WAL
- * serves all mounts.
+ * Collects the writes made after a snapshot to the mounts that are being recovered, so that a recovery does not undo later
+ * revocations and rotations. One pass over the WAL serves all mounts. A recovered mount gets a new UUID with the same prefix (its
+ * stem), so writes after an earlier recovery are found too.
  */
 
 import type { WalReader } from '../../../backup/wal-since.ts';
@@ -47,7 +48,7 @@ import { readStranded, undoneKeys, type WriteConsumer } from './stranded-writes.
 import { restrictionLacking } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
-/** With `isStaged` a recovery wrote it, before the mount served. */
+/** A write after the snapshot. `isStaged` means that a recovery wrote it, before the mount served requests. */
 type Write = LaterWrite & {
   readonly uuid: string;
   readonly isStaged: boolean;
@@ -69,7 +70,7 @@ export type RuleChange = Pick<Write, 'firstIndex' | 'value'> & {
 };
 
 type TrackedMount = {
-  /** The mount as the snapshot has it. */
+  /** The mount's entry in the snapshot. */
   readonly past: MountEntry;
   readonly keys: KeyTable | undefined;
   readonly writes: Map<string, Write[]>;
@@ -82,9 +83,12 @@ type TrackedMount = {
   readonly homes: Map<string, Namespace | undefined>;
   /** The UUIDs that have moved out of that namespace. */
   readonly moved: Set<string>;
-  /** The first keys of plain data that were written. In the system mount of a namespace, the paths of its mounts and children. */
+  /**
+   * The first `NAMES_MAX` keys of ordinary data that were written. For the system mount of a namespace, the paths of its mounts
+   * and child namespaces.
+   */
   readonly names: Set<string>;
-  /** As the mount table had it last. */
+  /** The mount's latest entry in the mount table. */
   last: MountEntry;
 };
 
@@ -118,17 +122,21 @@ const QUOTA = /^\w+\/(?:core|logical\/[^/]+)\/quotas\//;
 /** Thrown if a restore has discarded the encryption key of a WAL entry. */
 class LostKey extends Error {}
 
+/** Reads the WAL and the stranded sets on demand, and keeps the writes to the mounts given to its constructor. */
 export class LaterWrites {
-  /** Filled by `readAll`. */
+  /** The MFA passcodes used since the snapshot. Filled by `readAll`. */
   readonly passcodes: UsedPasscodes;
   /** The last value of each quota that was written, by its stored key. */
   readonly quotas: Map<string, Bytes> = new Map();
-  /** By the ID of a namespace in the snapshot, the lock that it had last. */
+  /** The latest API lock of each namespace, by its ID in the snapshot. */
   readonly locks: Map<string, NamespaceEntry['lock']> = new Map();
   readonly reusedPolicies: ReusedPolicies;
   readonly #locations = new LocationHistory();
   readonly #comparison: Comparison;
-  /** By the stem of the UUID. A built-in mount is there by its type and the ID of its namespace, and those of its recoveries. */
+  /**
+   * The tracked mounts, by UUID stem. A built-in mount is keyed by its type and namespace ID, once for each ID that the namespace
+   * has had.
+   */
   readonly #followed = new Map<string, TrackedMount>();
   /** UUIDs of the mounts whose data is scheduled for deletion. */
   readonly #purged = new Set<string>();
@@ -140,7 +148,7 @@ export class LaterWrites {
   #openStranded: ReturnType<Core['barrier']['openerOf']>;
   /** Set once a restore has undone the snapshot: the mounts that were written to after it, whose two histories cannot be merged. */
   #forked: Set<TrackedMount> | undefined;
-  /** Later WAL entries may be those of this recovery. */
+  /** The WAL index when this recovery started. Later entries may be its own writes. */
   readonly #startIndex: number;
   #readingUndone: Promise<void> | undefined;
   #lacks: Promise<string | undefined> | undefined;
@@ -203,7 +211,7 @@ export class LaterWrites {
     return { isKnown, writes, elsewhere, notes };
   }
 
-  /** Names a restriction that governed the snapshot's data and is not in force here, if any. */
+  /** Describes a restriction that protected the snapshot's data and that a failover or restore has lost, if there is one. */
   lacks(): Promise<string | undefined> {
     this.#lacks ??= restrictionLacking(this.#comparison);
     return this.#lacks;
@@ -269,10 +277,12 @@ export class LaterWrites {
     return this.#followed.get(followedAs(mount))?.last ?? mount;
   }
 
+  /** Returns the data keys that were written in the mount after the snapshot. See `TrackedMount.names`. */
   namesOf(mount: MountEntry): Iterable<string> {
     return this.#followed.get(followedAs(mount))?.names ?? [];
   }
 
+  /** Returns the mount's access-related keys that had a later write which a restore has undone. */
   async undoneOf(mount: MountEntry): Promise<Iterable<string>> {
     this.#readingUndone ??= this.#readUndone();
     await this.#readingUndone;
@@ -354,10 +364,10 @@ export class LaterWrites {
         continue;
       if (index <= this.#startIndex) this.#forked?.add(followed);
       const known = writes.get(below) ?? [];
-      // A change of the layout deletes an entry below one prefix and stores it below the other.
+      // A storage layout migration deletes an entry under one prefix and stores it under another, in one WAL entry.
       const last = known.at(-1);
       const moved = last?.index === index && last.uuid === uuid ? known.pop() : undefined;
-      // A login may write its entity anew, and a large group is large each time. Only their last values count.
+      // A login may rewrite its entity, and each write of a large group is large. Keep only their last values.
       const isOutdated = !moved && value && last?.value && last.uuid === uuid;
       const outdated =
         isOutdated && (!family.needsLaterWrites || below.startsWith(ENTITIES)) ? known.pop() : undefined;
@@ -376,7 +386,7 @@ export class LaterWrites {
     for (const uuid of removedBy(ops)) this.#purged.add(uuid);
   }
 
-  /** The mount of a stored key, and the key as its table has it. */
+  /** Returns the tracked mount that owns a storage key, and the key relative to that mount. */
   #locate(key: string): {
     readonly followed: TrackedMount | undefined;
     readonly uuid: string;
@@ -396,7 +406,10 @@ export class LaterWrites {
     return { followed: this.#followed.get(uuidStem(uuid)), uuid, below };
   }
 
-  /** A namespace that was recovered under its own name continues that of the snapshot. What its deletion removes is no revocation. */
+  /**
+   * Records a write to a namespace entry. A namespace that was recovered under its own name counts as the snapshot's namespace.
+   * Entries removed by its deletion do not count as revocations.
+   */
   async #seeNamespace(now: NamespaceEntry): Promise<void> {
     addName(this.#followed.get(`system ${now.parentId}`), `${nameOf(now)}/`);
     const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
@@ -449,7 +462,10 @@ function followedAs({ type, uuid, namespace }: MountEntry): string {
   return SINGLETON_TYPES.has(type) ? `${type} ${namespaceId(namespace)}` : uuidStem(uuid);
 }
 
-/** A namespace that was recovered under another name may have another owner, whose writes stay there. */
+/**
+ * Splits the writes into those that apply to this recovery and those made `elsewhere`. A namespace that was recovered under
+ * another name may have another owner, so its writes are not copied.
+ */
 function writesFor(
   { writes, writers, homes }: TrackedMount,
   source: MountEntry,

@@ -24,7 +24,7 @@ import { rulesBelow } from '../../kernel/provenance.ts';
 import type { Match } from '../../kernel/routing/path-router.ts';
 import { policyPathOf, routeAt } from '../capabilities-on.ts';
 
-/** `path` is inside `namespace`. */
+/** A request path, relative to `namespace`. */
 export type PolicyPath = { readonly namespace: Namespace | undefined; readonly path: string };
 
 /** The capabilities that are needed on one path. */
@@ -39,6 +39,7 @@ type Recovered = {
 
 const WHOLE_RECOVERY_NEEDS: Permit['needs'] = ['recover', 'sudo'];
 
+/** Returns the capabilities needed to recover a whole mount. */
 export function mountPermit(
   namespace: Namespace | undefined,
   { table, path }: Pick<MountEntry, 'table' | 'path'>,
@@ -46,13 +47,14 @@ export function mountPermit(
   return { namespace, path: `sys/${table}/${path.slice(0, -1)}`, needs: WHOLE_RECOVERY_NEEDS };
 }
 
+/** Returns the capabilities needed to recover a whole child namespace of `parent`. */
 export function namespacePermit(parent: Namespace | undefined, name: string): Permit {
   return { namespace: parent, path: `sys/namespaces/${name}`, needs: WHOLE_RECOVERY_NEEDS };
 }
 
 /**
- * Throws for a locked namespace. A copy would serve what the API lock of its original withholds, or change what its own lock
- * protects.
+ * Throws Refusal 400 if the namespace or an ancestor is locked. A copy from it would expose the data that its API lock withholds,
+ * and a copy into it would change locked data.
  */
 export async function refuseLocked(tx: ReadTx, namespace: Namespace | undefined): Promise<void> {
   if ((await liveChain(tx, namespace))?.some(({ lock }) => lock !== undefined))
@@ -90,6 +92,7 @@ export class Permits {
     return new Permits(core, caller);
   }
 
+  /** Whether the caller has all of these capabilities. */
   async allow(permits: readonly Permit[]): Promise<boolean> {
     for (const permit of permits) {
       const isAllowed = await this.#checkAcl(permit, (acl, path) =>
@@ -105,7 +108,7 @@ export class Permits {
     return true;
   }
 
-  /** Names the rules that the caller lacks, as a policy of its namespace would have them. */
+  /** Returns a 403 refusal that lists the missing capabilities, with paths relative to the token's namespace. */
   async refusal(permits: readonly Permit[]): Promise<Refusal> {
     const rules = new Set<string>();
     for (const permit of permits) {
@@ -116,7 +119,10 @@ export class Permits {
     return deniedByPolicy(`it needs ${[...rules].join(', and ')}`);
   }
 
-  /** Whether the policies of `grantor` and its ancestors alone allow a recovery that includes this. Those of a group below do not count. */
+  /**
+   * Whether the policies of the namespace `grantor` and its ancestors alone allow recovering this item, or a mount or namespace
+   * that contains it. Policies from a group in a descendant namespace do not count.
+   */
   async areGrantedBy(
     grantor: Namespace | undefined,
     { namespace, mount, item }: Recovered,

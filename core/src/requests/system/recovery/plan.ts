@@ -20,7 +20,7 @@ export type RecoveryRequest = Required<
 
 export type TaskPlan = {
   readonly tasks: readonly Task[];
-  /** Whether the other tasks depend on the first one. */
+  /** Whether the first task is an item, a mount or a namespace that all other tasks depend on. False for a folder. */
   readonly isWhole: boolean;
   readonly total: number;
   /** The differences that have no task. */
@@ -37,6 +37,7 @@ export const TASKS_MAX = 200_000;
 
 const HIDDEN = 'It has further differences, at paths that this token may neither read nor recover.';
 
+/** Returns the tasks for a request. Anything larger than one item can be planned only by a dry run. */
 export async function planRecovery(comparison: Comparison, input: PlanInput): Promise<TaskPlan> {
   const { path, to, dry_run } = input.order;
   const permits = new Permits(comparison.core, input.caller);

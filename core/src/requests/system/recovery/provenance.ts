@@ -1,4 +1,8 @@
-/** Applies the rule of kernel/provenance.ts to the data that a recovery brings back. */
+/**
+ * Authorization checks that keep a recovery from exposing data to anyone who could not access it where and when it was stored
+ * (the provenance rule, see kernel/provenance.ts). Each `admit` function throws if the caller may not proceed. `lacks` describes
+ * a restriction that protected the data and would not be in force after the recovery.
+ */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { namespacePath } from '../../../base/namespace.ts';
@@ -36,7 +40,10 @@ const OF_REUSED = 'give that policy another name, or ask an administrator';
 const OF_EARLIER = 'choose the time of that recovery, or ask an administrator';
 const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
 
-/** Checks the provenance rule for a recovery, whose path names its destination unless it is the path that the snapshot has. */
+/**
+ * Checks the provenance rule for recovered data. By default the caller counts as having chosen the destination; `more` overrides
+ * that and the remedy that the error suggests.
+ */
 export function admitRecovery(
   { core, caller }: CallerContext,
   data: ReturningData,
@@ -64,7 +71,10 @@ export async function admitSnapshot(run: HistoryContext, now: MountEntry, below?
   await admitRecovery(run, { ...data, lacks: await recoveredEarlier(run, now) }, { remedy: OF_EARLIER });
 }
 
-/** See `ReturningData.lacks`. Names a namespace around the mount that was recovered after the snapshot, as of a time before it. */
+/**
+ * Describes an enclosing namespace that was itself recovered after the snapshot, to an earlier state. It may have policies or
+ * logins that were removed before the snapshot.
+ */
 async function recoveredEarlier(
   { live, past, snapshot }: Comparison,
   { namespace }: MountEntry,
@@ -178,7 +188,10 @@ async function admitPolicyNames(
   await admitRecovery(run, data, { remedy: OF_REUSED });
 }
 
-/** The policies that an item has after its recovery, and lacks now. Also those that returning members of a group get again. */
+/**
+ * Returns the policies that an item lacks now and would have after its recovery, including those that it gets by rejoining
+ * groups.
+ */
 function policiesGiven(
   { core, past }: Comparison,
   mounts: Pair<MountEntry>,
@@ -191,7 +204,7 @@ function policiesGiven(
     const held = policiesIn(here);
     const own = policiesIn((await planIn(tx)).here).filter((name) => !held.includes(name));
     if (rejoinedGroups.length === 0) return own;
-    // A name that somebody has added to a group since is meant for all its members.
+    // A policy that was added to a group since the snapshot is meant for all its members, so it is not counted.
     const former = await policiesOfGroups(inNamespace(past, mounts.past.namespace), rejoinedGroups);
     const present = await policiesOfGroups(inNamespace(tx, mounts.now.namespace), rejoinedGroups);
     return own.concat(present.filter((name) => former.includes(name)));

@@ -1,4 +1,4 @@
-/** sys/recovery/recover. */
+/** sys/recovery/recover: starts a job that recovers a path from a loaded snapshot, and responds with its status. */
 
 import { sysRecoveryRecover } from '@holdfast/api/endpoints/sys-recovery';
 import type { Route } from '../../../model/logical/context.ts';

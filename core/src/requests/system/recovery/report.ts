@@ -14,6 +14,10 @@ const NOTES_MAX = 200;
 /** The remarks on one path are joined up to about this length. */
 const REASON_CHARACTERS_MAX = 400;
 
+/**
+ * Collects the result of each item, free-text notes, and remarks. A remark says that a path grants access again (`regains`), or
+ * why it was left out. The lists are capped, but the counts are complete.
+ */
 export class Report {
   readonly #namespace: Namespace | undefined;
   readonly #counts = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
@@ -23,7 +27,7 @@ export class Report {
   /** The remarks that are shown, by effect and path. */
   readonly #remarks = new Map<string, Required<Remark>>();
 
-  /** It begins with the remarks of `earlier`. */
+  /** The new report starts with the remarks of `earlier`. */
   constructor(namespace: Namespace | undefined, earlier?: Report) {
     this.#namespace = namespace;
     if (earlier === undefined) return;

@@ -1,4 +1,7 @@
-/** Resolves the `path` and `to` of a recovery to an item, a folder, a mount or a namespace. */
+/**
+ * Resolves the `path` and `to` of a recovery to an item, a folder, a mount or a namespace. `past` and `then` refer to the
+ * snapshot, and `now` and `here` to the live data.
+ */
 
 import { utf8 } from '../../../base/bytes.ts';
 import { PATH_BYTES_MAX } from '../../../base/limits.ts';
@@ -137,8 +140,8 @@ async function selectInMount(
 }
 
 /**
- * Returns the canonical path below `mount`, and refuses any other, so that no copy of an item leaves its tenant or its paths
- * filter.
+ * Returns the canonical path below `mount`. Refuses a path outside the mount, so that a copy of an item cannot leave its
+ * namespace or escape its paths filter.
  */
 export function inSameMount(comparison: Comparison, mount: MountEntry, path: string): Promise<string> {
   const base = pathInNamespace(mount);
@@ -146,7 +149,10 @@ export function inSameMount(comparison: Comparison, mount: MountEntry, path: str
   return canonicalPath(comparison, mount, path.slice(base.length));
 }
 
-/** The setting at a path, unless that names an item: `config` is also the name of a secret, if the snapshot has one. */
+/**
+ * Returns the recovery of the mount setting at a path, unless the snapshot has an item there. For example, `config` can also be
+ * the name of a secret.
+ */
 async function settingFor(
   comparison: Comparison,
   mounts: Pair<MountEntry>,

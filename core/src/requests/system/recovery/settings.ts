@@ -1,4 +1,8 @@
-/** Each setting and grant of a key table is an item. One without a recovery rule of its own is written by its put-back rule. */
+/**
+ * Recovers a single setting or grant of a mount from a snapshot. One that has no recovery rule of its own is written by its
+ * put-back rule. A key family is a group of storage keys that a backend declares; `past` is the value in the snapshot, and `here`
+ * the live value.
+ */
 
 import { type Bytes, EMPTY, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
@@ -55,12 +59,15 @@ export function settingRecovery(
   return { mounts, rule, from: name, to: name };
 }
 
-/** Whether removing its entry only brings the defaults back. One that holds a credential is never removed. */
+/**
+ * Whether deleting the family's entry only resets a setting to its defaults. False for a setting that holds a credential, which
+ * is never deleted.
+ */
 export function hasDefaults({ keys, class: of, needsLaterWrites: isFollowed }: KeyFamily): boolean {
   return of === 'setting' && !keys.endsWith('/') && !isFollowed;
 }
 
-/** The setting that the snapshot has at a path below the mount. */
+/** Returns the recovery of the setting that the snapshot has at a path below the mount, if any. */
 export async function settingAt(
   { core, past, live, pace }: Comparison,
   mounts: Pair<MountEntry>,
@@ -74,7 +81,7 @@ export async function settingAt(
     for await (const key of keysBelow(view, family.keys)) {
       const value = (await view.get(key)) ?? (hasDefaults(family) ? await present.get(key) : undefined);
       for (const change of await changesOf(key, value, undefined)) {
-        // The large families have rules of their own.
+        // A family with a recovery rule of its own may be large, so stop scanning it.
         if (itemAt(core, mounts.now, change.path.slice(base.length))) return undefined;
         if (change.path === base + below) return settingRecovery(core, mounts, change);
       }
@@ -105,7 +112,7 @@ async function planEntry(
   const value = (await recoveredValue(await withPresent(at, key), family, key)) ?? here;
   if (value === undefined) return undefined;
   const rows = new Map<string, Bytes | undefined>([[key, value]]);
-  // A password or an access key beside the settings is always the last one.
+  // A password or an access key that is stored next to the settings always keeps its latest value.
   for (const { keys } of familiesOf(core, at.mount, ['credential', 'key-material'])) {
     if (keys.endsWith('/') || rule.pathOf(keys, at.mount, () => undefined) === undefined) continue;
     const last = here ? await at.view.get(keys) : lastStored(at.later, keys, await at.past.view.get(keys));
@@ -116,7 +123,7 @@ async function planEntry(
     if (!needed.endsWith('/')) related.set(needed, await at.past.view.get(needed));
   const plan = await rule.plan(putBackContextFor(at, rows, related), rows);
   const remarks = keptRemarks(sameEntry(past, value), KEEPS_CREDENTIAL);
-  // The absence of a cluster's setting is a choice too, such as CORS turned off.
+  // The absence of a cluster setting is itself a setting, such as CORS turned off.
   const isChosen = at.mount.type === 'system' && rule.kind === 'config';
   return (
     plan && {

@@ -1,4 +1,7 @@
-/** Fills the storage of mounts that are not in the table yet, in bounded transactions (model/mounts/staging.ts). */
+/**
+ * Staging for the recovery of whole mounts: fills their storage in bounded transactions before they enter the mount table
+ * (model/mounts/staging.ts). A background purge deletes the storage of a staging that failed.
+ */
 
 import { Refusal } from '../../../base/refusal.ts';
 import { allEnded } from '../../../base/scope.ts';
@@ -11,7 +14,7 @@ import { roleChangeRefusal } from '../../kernel/bulkheads/external-runner.ts';
 import { demandOfMount } from '../../kernel/durability/mount-demands.ts';
 import type { RecoveryRun } from './task.ts';
 
-/** Runs a transaction, unless the purge may have begun. */
+/** Runs one staging transaction. Throws if the node's role has changed, because the purge may then have begun. */
 export type StagedWrite = <T>(work: (tx: Tx) => Promise<T>) => Promise<T>;
 
 /**
@@ -45,7 +48,7 @@ export async function stage(
       if ((await layoutOf(tx)) !== layout)
         throw new Refusal(409, 'performance replication was enabled during the recovery; try again');
       const result = await work(tx);
-      // A change of role empties the memory.
+      // A role change clears `core.memory`, and with it the set of staged mounts.
       if (core.memory.of(STAGED) !== staged) throw roleChangeRefusal();
       return result;
     });
@@ -115,7 +118,7 @@ export async function copyKeys(
     const lanes = open
       .splice(0, isBusy ? 1 : PAGE_KEYS_MAX / WRITES_MAX)
       .map((some) => write((tx) => step(tx, some)));
-    // No write may follow the start of the purge.
+    // Wait for all transactions even if one fails, so that none commits after the purge has started.
     open.unshift(...(await allEnded(lanes)).filter((left) => left.length > 0));
     await throttle.pause(env.clock.monotonic() - begun);
   }

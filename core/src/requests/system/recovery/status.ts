@@ -1,4 +1,4 @@
-/** sys/recovery/status/<id>. */
+/** sys/recovery/status/<id>: reads the status of a recovery job, or cancels it. */
 
 import { sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import { Refusal } from '../../../base/refusal.ts';

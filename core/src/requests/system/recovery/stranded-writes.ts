@@ -1,4 +1,7 @@
-/** The writes that a failover or a restore took out of the WAL. Older ones count too: the snapshot may lack them as well. */
+/**
+ * Reads stranded writes for a recovery, so that it honors revocations that a failover or a restore lost. Writes from before the
+ * snapshot count too, because the snapshot may also lack them.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
@@ -26,8 +29,8 @@ export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenera
 }
 
 /**
- * Passes the stranded writes to their consumers. Returns false if there may be more than any cluster has reported. Throws Refusal
- * 503 if a known stranded set cannot be read.
+ * Passes each stranded write to the consumer that `takerOf` returns for its key. Returns false if there may be more than any
+ * cluster has reported. Throws Refusal 503 if a known stranded set cannot be read.
  */
 export async function readStranded(
   core: Core,

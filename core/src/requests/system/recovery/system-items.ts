@@ -26,6 +26,7 @@ import { counterpart } from '../../kernel/snapshots/counterparts.ts';
 const ACL_FOLDER = 'policies/acl/';
 const PASSWORD_POLICY = recoverableDocuments('policy', PASSWORD_POLICIES, 'policies/password/');
 
+/** Returns the recovery rules of the `sys/` mount. */
 export function systemRecovery(core: Core): Recovery {
   return {
     items: () => [aclPolicy(core), PASSWORD_POLICY, ...MOUNT_TABLES.map((table) => tuning(core, table))],
@@ -33,7 +34,7 @@ export function systemRecovery(core: Core): Recovery {
   };
 }
 
-/** A policy that has expired since does not return. */
+/** The recovery rule for ACL policies. A policy that has expired since the snapshot is not recovered. */
 function aclPolicy(core: Core): Recoverable {
   return {
     kind: 'policy',
@@ -70,7 +71,7 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
   return {
     kind: 'tune',
     folder: `${table}/`,
-    // Version and options stay, so no plugin needs to be started.
+    // The plugin version and the options do not change, so the trial write needs no plugin to be started.
     trialResult: {},
     async plan({ tx, past }, from, to) {
       requireSameName(from, to, 'it is a setting');
@@ -96,4 +97,5 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
   };
 }
 
+/** The remark for the settings of a mount that a recovery does not restore. */
 export const MOUNT_KEEPS = 'The mount keeps its present path, options and durability.';

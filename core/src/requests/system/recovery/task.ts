@@ -44,14 +44,14 @@ export type Outcome = {
 
 export type Task = {
   readonly kind: string;
-  /** Relative to the root namespace. */
+  /** The source path. It and the destination `to` are relative to the root namespace. */
   readonly path: string;
   readonly to: string;
   /** The permissions that it needs. The first is that of `path`. */
   readonly permits: readonly [Permit, ...Permit[]];
-  /** The mount that it writes, whose durability counts. */
+  /** The mount that the task writes to. Its durability setting applies to the task's writes. */
   readonly target: MountEntry;
-  /** The mounts of the snapshot whose later writes it needs. */
+  /** The mounts in the snapshot for which the task needs the writes made after the snapshot. */
   readonly follows: readonly MountEntry[];
   /** Runs the task. After a Refusal, none of its data is visible to clients. */
   readonly perform: (run: RecoveryRun, permits: Permits) => Promise<Outcome>;

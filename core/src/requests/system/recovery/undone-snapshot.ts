@@ -1,4 +1,7 @@
-/** A snapshot from after the point where a failover or a restore cut the history holds lost writes, as a stranded set does. */
+/**
+ * Detects a snapshot that contains writes which a failover or a restore has since discarded. Such a snapshot may hold data whose
+ * protecting restrictions were lost too.
+ */
 
 import { legsFrom } from '../../../backup/wal-since.ts';
 import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
@@ -10,8 +13,8 @@ const UNDONE = 'a failover or a restore has undone the chosen time';
 const ITEM_KINDS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', 'revocation'];
 
 /**
- * Names a lost restriction that governed the snapshot's data (see `ReturningData.lacks`). Undefined for a snapshot of this
- * cluster's history, and once the lost restrictions are in force.
+ * Describes a lost restriction that protected the snapshot's data (see `ReturningData.lacks`). Returns undefined if the snapshot
+ * is part of this cluster's current history, or if the lost restrictions are in force again.
  */
 export async function restrictionLacking(comparison: Comparison): Promise<string | undefined> {
   const { core, snapshot } = comparison;

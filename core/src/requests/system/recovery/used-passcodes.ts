@@ -1,4 +1,7 @@
-/** The MFA passcodes that were used after a snapshot. The ID of a secret is the same in every recovery of its namespace. */
+/**
+ * Collects the MFA passcodes that were used after a snapshot, so that they cannot be replayed after a recovery. An MFA secret
+ * keeps its ID in every recovery of its namespace.
+ */
 
 import { UNUSED, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { currentPeriod } from '../../../backends/engines/totp/periods.ts';
@@ -17,6 +20,7 @@ export class UsedPasscodes {
     this.#env = env;
   }
 
+  /** Returns a function that records writes to the storage key, or undefined if the key does not hold passcode uses. */
   takerOf(stored: string): WriteConsumer | undefined {
     const key = logicalKey(stored)?.key;
     if (!key?.startsWith(USES)) return undefined;

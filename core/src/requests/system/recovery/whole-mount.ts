@@ -1,6 +1,7 @@
 /**
- * Recovery of a whole mount. It gets a new UUID, so no token, lease or purge of the former one concerns it, on any cluster.
- * Unless it is a copy it keeps the stem of that UUID, and its accessor, by which aliases, MFA enforcements and policies name it.
+ * Recovers a whole mount from a snapshot. The mount gets a new UUID, so no token, lease or purge of the former mount affects it,
+ * on any cluster. If the original mount still exists, the result is a copy. Otherwise it keeps the prefix (stem) of its former
+ * UUID, and its accessor, by which aliases, MFA enforcements and policies refer to it.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -71,7 +72,10 @@ import { recoverQuotas } from './quotas.ts';
 import { copyKeys, pagesOf, type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type RecoveryRun, type Task } from './task.ts';
 
-/** Stems of the mounts that are being recovered. Two at once would not see each other's revocations. */
+/**
+ * UUID stems of the mounts that are being recovered. Two concurrent recoveries of one mount would not see each other's
+ * revocations.
+ */
 const BUSY: Slot<Set<string>> = { create: () => new Set() };
 
 /** Of its former UUIDs a mount keeps the first, and this many of the latest. */
@@ -93,7 +97,10 @@ export function accessorIn({ crypto }: Env, namespace: Namespace | undefined, pa
   return past.accessor.replace(/[^_]*$/, digits);
 }
 
-/** Creates the task for a whole mount. `within` are the permits of the namespace that it is recovered with. */
+/**
+ * Creates the task that recovers the mount `past` to `path` in the namespace `home`. If it is recovered as part of a namespace,
+ * `within` holds the permissions needed for that namespace.
+ */
 export function mountTask(
   core: Core,
   past: MountEntry,
@@ -132,7 +139,10 @@ export function mountTask(
   };
 }
 
-/** A namespace that was recovered has the policies of its snapshot, which may never have governed the later keys of the mount. */
+/**
+ * Returns the built-in mounts of the snapshot's namespace if the mount is recovered into another one. A recovered namespace has
+ * the snapshot's policies, which may never have applied to the mount's later keys.
+ */
 function builtinsIfRecovered({ namespace }: MountEntry, home: Namespace | undefined): readonly MountEntry[] {
   if (namespace === undefined || sameNamespace(namespace, home)) return [];
   return BUILTIN_TYPES.map((type) => builtinMount(namespace, type));
@@ -259,7 +269,10 @@ async function check(run: RecoveryRun, whole: Tx, prepared: Prepared): Promise<v
   await refuseSecondManager(run, prepared);
 }
 
-/** Under another accessor a login has another entity, and escapes the enforcements that name either. */
+/**
+ * Refuses an auth method that would escape an MFA login enforcement. With a new accessor its logins get new entities, so
+ * enforcements that name the old accessor or the old entities no longer match.
+ */
 async function checkEnforcements(
   run: RecoveryRun,
   tx: ReadTx,
@@ -302,7 +315,7 @@ async function refuseSecondManager(
   }
 }
 
-/** A mount that returns at another path than its last one has moved, as far as its stranded writes are concerned. */
+/** If the mount is recovered at a path other than its last one, records that as a move, for the put-back of its stranded writes. */
 async function recordReturn(
   run: RecoveryRun,
   tx: Tx,
@@ -364,7 +377,7 @@ async function recoverMount(
       });
     };
     const added = new Set([...later.writes.keys(), ...later.elsewhere.keys()]);
-    // With local paths one view has both prefixes.
+    // If the backend declares local paths, one view covers both the shared and the local prefix.
     const hasOneView = mounts.past.local || table?.localPaths !== undefined;
     for (const isLocal of hasOneView ? [false] : [false, true]) {
       for await (const keys of pagesOf(run, await viewFor(run.core, run.past, mounts.past, isLocal))) {
