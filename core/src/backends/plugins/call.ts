@@ -1,4 +1,7 @@
-/** The calls to a plugin that serve a client's request. The request itself is sent at most once, whatever the outcome. */
+/**
+ * Sends a client's request to an external plugin, with the preliminary calls that it needs. The request itself is sent at most
+ * once, whatever the outcome.
+ */
 import type { Signal } from '../../base/env.ts';
 import type { PluginBackend, PluginReply, PluginRequest } from '../../base/plugins.ts';
 import { badRequest, errorList, Refusal } from '../../base/refusal.ts';
@@ -29,6 +32,10 @@ export type CallResult = PreparedCall &
 const LATE_MS_MAX = 120_000;
 const LATE_CALLS_MAX = 256;
 
+/**
+ * Asks the plugin, before a request is authorized, whether it would create an item, and with `wantsUser` which user a login is
+ * for.
+ */
 export function probe(
   { instance, signal }: ExternalContext,
   prepared: PreparedCall,
@@ -52,6 +59,7 @@ export function probe(
   });
 }
 
+/** Sends the request to the plugin, and returns its successful reply. After a failure, any secret in the reply is revoked. */
 export function call(prepared: PreparedCall, external: ExternalContext): Promise<CallResult> {
   const { instance, signal } = external;
   const { access } = prepared;
@@ -92,7 +100,7 @@ function admitted(
 ): PluginRequest {
   if (accessAt(paths, now, request.path) !== access || now.namespace?.id !== mount.namespace?.id)
     throw new Refusal(503, 'the mount or its plugin has just changed; try again');
-  // The protocol has no field for the body of such a path.
+  // The plugin protocol has no field for the raw body of a binary path, so the data is dropped.
   const isBinary = ['create', 'update'].includes(request.operation) && isAmong(paths.binary, request.path);
   return isBinary ? { ...request, data: {} } : request;
 }

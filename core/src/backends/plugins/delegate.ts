@@ -1,4 +1,7 @@
-/** The routes of a plugin's mount: one for each kind of access, with every operation at every path. */
+/**
+ * Routes the requests for an external plugin's mount to that plugin. Only the plugin knows its paths, so there is one catch-all
+ * route for each access level, which accepts every operation at every path.
+ */
 import type { Endpoint, OperationDeclaration } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import type { Signal } from '../../base/env.ts';
@@ -30,7 +33,10 @@ const ROUTES: Readonly<Record<PluginAccess, Route>> = {
   unauthenticated: served('unauthenticated'),
 };
 
-/** The kernel passes back only the prepared calls and results of these routes. */
+/**
+ * The hooks through which the request kernel reaches a plugin. The casts are safe: the kernel passes back only the prepared calls
+ * and results of these routes.
+ */
 export const delegate: Delegate = {
   routeOf(instance, mount, request) {
     const session = runningSession(instance);

@@ -1,5 +1,6 @@
 /**
- * A plugin's entries in the storage of its mount (docs/formats/plugins.md). Keys are never interpreted, so none leads out of it.
+ * Stores a plugin's entries in its mount (docs/formats/plugins.md). Keys are never interpreted, so none can escape the mount. A
+ * large value is split into numbered pieces.
  *
  * Invariant: a key with pieces has an empty entry below `raw/`, and every write of the key writes or deletes that entry.
  */
@@ -16,7 +17,7 @@ export const PIECES = 'pieces/';
 
 /** The KV plugin encrypts the segments of a path, which makes its keys longer than the path. */
 const KEY_CHARACTERS_MAX = 3 * PATH_BYTES_MAX;
-/** All pieces share one WAL entry. */
+/** The size limit of a value. All of its pieces must fit into one WAL entry. */
 const VALUE_BYTES_MAX = ENTRY_BYTES_CONFIGURED_MAX;
 
 export async function getEntry(view: ReadTx, key: string): Promise<Bytes | undefined> {
@@ -24,7 +25,7 @@ export async function getEntry(view: ReadTx, key: string): Promise<Bytes | undef
   return value?.length === 0 ? concat(...(await piecesOf(view, key))) : value;
 }
 
-/** Refusal 400 for a key, and 413 for a value, that is too long. */
+/** Stores an entry. Throws Refusal 400 for a key that is too long, and 413 for a value that is too large. */
 export async function putEntry(
   view: Tx,
   { entryBytesMax = ENTRY_BYTES_MAX }: Pick<Env, 'entryBytesMax'>,

@@ -12,7 +12,7 @@ import { WrongCredentials } from '../auth/lockout/wrong-credentials.ts';
 
 const INVALID_CREDENTIALS = 'invalid credentials';
 const MESSAGE_CHARACTERS_MAX = 16 * 1024;
-/** Between nodes it means that the request did nothing, and is to be sent again. */
+/** A plugin may not return this status. Between nodes it means that the request did nothing, and must be sent again. */
 const MISDIRECTED = 421;
 
 const STATUS_OF_KIND: Partial<Record<PluginError['kind'], number>> = {
@@ -43,8 +43,8 @@ const STATUS_OF_TEXT: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Converts a reply's error to a Refusal, or returns undefined for a success. Vault frames an error as a list where the path needs
- * a token.
+ * Converts a reply's error to a Refusal, or returns undefined for a success. With `isFramed` the text is formatted as an error
+ * list, as Vault does on paths that need a token.
  */
 export function refusalIn(
   { response, error }: PluginReply,
@@ -64,13 +64,14 @@ export function refusalIn(
   return new RefusalWithHeaders(status ?? (response ? 400 : 500), text, headers, data ? { data } : undefined);
 }
 
-/** The response of a success. */
+/** Returns the response in a successful reply, and throws the Refusal of a failed one. */
 export function responseIn(reply: PluginReply): PluginResponse | undefined {
   const refusal = refusalIn(reply);
   if (refusal !== undefined) throw refusal;
   return reply.response;
 }
 
+/** Whether `code` is an HTTP status that a plugin may return. */
 export function isStatus(code: unknown): code is number {
   return (
     typeof code === 'number' && Number.isInteger(code) && code >= 200 && code < 600 && code !== MISDIRECTED
@@ -81,7 +82,7 @@ export function invalidResponse(mount: MountEntry, reason: string): Refusal {
   return new Refusal(500, `plugin "${publicType(mount)}" returned an invalid response: ${reason}`);
 }
 
-/** Explains the failure of a call that got no reply. */
+/** Converts the failure of a call that got no reply to a Refusal that names the plugin. Other errors are returned unchanged. */
 export function explained(mount: MountEntry, failure: unknown): unknown {
   if (!(failure instanceof PluginFailure)) return failure;
   const text = `plugin "${publicType(mount)}" failed: ${failure.message}`;

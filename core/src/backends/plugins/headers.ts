@@ -11,7 +11,7 @@ const RESERVED =
   /^(?:connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade|x-vault-index|x-holdfast-.*)$/;
 const VALUE_CHARACTERS_MAX = 16 * 1024;
 
-/** A bearer credential passes only if it is not a token of this server. */
+/** Returns the request headers to pass to the plugin. A bearer credential is passed only if it is not a token of this server. */
 export function passedHeaders({
   mount,
   request,
@@ -33,6 +33,7 @@ export function passedHeaders({
   );
 }
 
+/** Returns the plugin's response headers that may reach the client. */
 export function allowedHeaders({ config }: MountEntry, headers: PluginHeaders = {}): Record<string, string> {
   const allowed = config.allowedResponseHeaders.map((name) => name.toLowerCase());
   return Object.fromEntries(

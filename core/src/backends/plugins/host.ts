@@ -1,6 +1,6 @@
 /**
- * The callbacks of one mount's plugin. None takes a mount or a namespace as an argument, so a plugin reaches only its own.
- * Each write is a transaction of its own.
+ * The server's callbacks for one mount's plugin: storage, identity lookups, password policies, response wrapping and events. None
+ * takes a mount or a namespace as an argument, so a plugin reaches only its own. Each write is a transaction of its own.
  */
 import type { Signal } from '../../base/env.ts';
 import { CALLS_DRAIN_MS_MAX, DURATION_MS_MAX } from '../../base/limits.ts';
@@ -38,8 +38,12 @@ export type HostDeps = {
   readonly entries: PluginEntries;
   /** Aborted when the session ends. */
   readonly until: Signal;
+  /** Called for each write of the plugin. */
   readonly wrote: () => void;
-  /** Whether a call is running, which was admitted before it began. */
+  /**
+   * Whether a call to the plugin is running. Such a call passed write admission before it began, so its writes are not checked
+   * again.
+   */
   readonly isInCall: () => boolean;
   /** Called when a write is stored here, but the secondaries have not confirmed it. */
   readonly unconfirmed: (refusal: Refusal) => void;
@@ -53,7 +57,10 @@ const OWN_METADATA: ReadonlySet<string> = new Set(['path', 'data_path', 'modifie
 /** Plugins compare this text. */
 const NO_IDENTITY_TOKENS = 'plugin workload identity not supported in Vault community edition';
 
-/** A disabled mount is found until its leases are revoked and its data is deleted. */
+/**
+ * Returns the current mount entry of an instance. A disabled mount is still found until its leases are revoked and its data is
+ * deleted.
+ */
 export async function currentMount(tx: ReadTx, { prefix }: MountInstance): Promise<Found> {
   const id = parseMountPrefix(prefix);
   const listed = await partMountBy(tx, id, 'uuid', id.uuid);
@@ -62,6 +69,7 @@ export async function currentMount(tx: ReadTx, { prefix }: MountInstance): Promi
   return { mount, isDisabled: listed === undefined };
 }
 
+/** Creates the callbacks for one plugin session. */
 export function hostOf(deps: HostDeps): PluginHost {
   const { hosting, instance } = deps;
   const look = <T>(work: (tx: ReadTx, found: Found) => Promise<T>): Promise<T> =>
@@ -119,14 +127,15 @@ function storageOf(deps: HostDeps): PluginStorage {
   const { clock } = hosting.env;
   let confirmedAt = Number.NEGATIVE_INFINITY;
   const store = async (work: (tx: Tx) => Promise<void>) => {
-    // The first write on a plugin's own timer may be a write-ahead entry, whose refusal prevents the external change.
+    // A plugin may also write from its own timer, outside any call. The first such write goes through admission: it may be a
+    // write-ahead entry, and refusing it prevents the external change.
     const isAdmitted = deps.isInCall() || clock.monotonic() - confirmedAt < CALLS_DRAIN_MS_MAX;
     try {
       await write(deps, work, isAdmitted);
       if (!isAdmitted || deps.isInCall()) confirmedAt = clock.monotonic();
     } catch (failure) {
       if (failure instanceof SharedWrite) throw badRequest(READ_ONLY);
-      // After an error a plugin may undo its external change, although the result is stored.
+      // The write is stored, but unconfirmed. Do not report an error to the plugin, which might undo its external change.
       if (isAdmitted && failure instanceof Refusal && failure.status === 504)
         return deps.unconfirmed(failure);
       if (!(failure instanceof Refusal) || failure.status >= 500) hosting.interrupted(instance);

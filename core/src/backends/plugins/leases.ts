@@ -1,4 +1,7 @@
-/** The leases of a plugin's secrets. The data that revokes a secret arrives only with it, so there can be no write-ahead lease. */
+/**
+ * Issues, renews and revokes the leases of a plugin's secrets. The data that revokes a secret arrives only with the secret, so
+ * the lease cannot be stored before the call.
+ */
 import type { Signal } from '../../base/env.ts';
 import type { PluginLease, PluginResponse, PluginSecret } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -50,6 +53,7 @@ export function needsLease(secret: PluginSecret | undefined): secret is PluginSe
   return secret !== undefined && (hasInternalData(secret) || secret.lease?.renewable === true);
 }
 
+/** Returns the lease fields of the response for a plugin's secret, with the TTL capped by the mount's limits. */
 export function leaseOf(context: Context, secret: PluginSecret, data: Json | undefined): Response {
   const { env, request, defaultLeaseTtlMs, maxLeaseTtlMs } = context;
   const { lease } = secret;
@@ -76,7 +80,10 @@ export function leaseOf(context: Context, secret: PluginSecret, data: Json | und
   return { lease: { ttlMs, maxTtlMs, renewable: lease?.renewable === true, internal }, warnings };
 }
 
-/** Revokes a secret that no client gets. If that fails, an expired lease has the expiry job try again. Never rejects. */
+/**
+ * Revokes a secret that was issued, but will reach no client. If that fails, it stores an expired lease, so that the expiry job
+ * retries. `below` is the request path within the mount. Never rejects.
+ */
 export async function abandon(
   instance: MountInstance,
   mount: MountEntry,
@@ -87,6 +94,7 @@ export async function abandon(
     await abandonStored(instance, mount, below, storedSecret(pathInNamespace(mount) + below, secret, data));
 }
 
+/** Like `abandon`, for a secret that is already in the form in which a lease stores it. */
 export async function abandonStored(
   instance: MountInstance,
   mount: MountEntry,

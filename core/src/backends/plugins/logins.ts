@@ -1,4 +1,7 @@
-/** The tokens that an auth plugin grants and renews. It names an alias, and never an entity, identity policies or another mount. */
+/**
+ * Grants and renews tokens for an auth plugin. The plugin may name an alias, but never an entity, identity policies or another
+ * mount.
+ */
 import type { PluginAlias, PluginAuth } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
 import type { Backend, RenewalCall, RenewedTimes } from '../../model/logical/backend.ts';
@@ -28,6 +31,7 @@ export const logins: Pick<Backend, 'renewalCheck' | 'renewedTimes' | 'roleOfToke
   },
 };
 
+/** Validates a plugin's login response, and converts it to the specification of the token to issue. */
 export function grantOf(mount: MountEntry, auth: PluginAuth, role: string | undefined): Grant {
   const { alias, numUses = 0 } = auth;
   const aliasCustomMetadata = alias?.customMetadata ?? {};
@@ -61,9 +65,9 @@ function timesOf({ lease, periodMs, explicitMaxTtlMs, groupAliases = [] }: Plugi
 }
 
 /**
- * Computes a token's groups after a renewal; undefined changes nothing. A plugin does not say whether it has queried its
- * provider. One that has not returns the groups that it was sent, or those that it returned before. So it is sent the `present`
- * ones, and its response adds only groups that it newly names.
+ * Computes a token's group aliases after a renewal, or returns undefined if they are unchanged. A plugin does not say whether it
+ * has queried its identity provider. If it has not, it returns the groups that it was sent, or those of its previous response
+ * (`before`). So it is sent the current groups (`present`), and a group in `returned` is added only if `before` lacks it.
  */
 function renewedGroups(
   returned: readonly string[],

@@ -16,7 +16,10 @@ import { hostingOf, initialize, inSession, mountFields } from './session.ts';
 /** As in Vault. */
 const ROLLBACK_INTERVAL_MS = 60_000;
 
-/** Monotonic. It outlasts a session, so restarts do not put the work off. */
+/**
+ * When a mount's next `rollback` is due, on the monotonic clock. It outlives the plugin session, so restarts do not postpone the
+ * work.
+ */
 const DUE: Slot<{ at?: number; isRunning?: boolean }> = { create: () => ({}) };
 
 export const periodicJob: BackendJob = {
@@ -43,7 +46,8 @@ function visit(external: ExternalContext): Promise<void> {
     while (!signal.aborted && (await instance.store.transact(move))) await pace();
     const [due, now] = [instance.memory(DUE), env.clock.monotonic()];
     due.at ??= now + ROLLBACK_INTERVAL_MS;
-    // Its writes are never refused, so it is postponed for as long as a client's write would be refused.
+    // The plugin's writes during a call are never refused, so the call is postponed for as long as a client's write would be
+    // refused.
     if (now < due.at || due.isRunning || !(await hostingOf(instance).admits(mount))) return;
     due.at = now + ROLLBACK_INTERVAL_MS;
     due.isRunning = true;

@@ -49,6 +49,7 @@ export async function pluginRequest(call: Call, access: PluginAccess): Promise<P
   };
 }
 
+/** Returns the client's headers, token hash and certificates, for a request that is forwarded to the performance primary. */
 export async function describeClient(call: Call): Promise<ForwardedClient> {
   const { headers = {}, clientToken: tokenHash, connection } = await pluginRequest(call, 'token');
   return { headers, tokenHash, certificates: connection?.peerCertificates?.map((one) => toBase64(one)) };
@@ -60,8 +61,9 @@ export async function connectionOf(env: Env, request: Request): Promise<PluginRe
 }
 
 /**
- * Returns the client's certificates. A plugin treats the first as the client's, so it gets none if another one could be. It
- * verifies that first one itself, since only it knows its CAs.
+ * Returns the client's certificate chain for the plugin. A plugin treats the first certificate as the client's, so the list is
+ * empty if an appended certificate is unrelated to it and could be the real one. The plugin verifies the first certificate
+ * itself, since only it knows its CAs.
  */
 async function certificatesOf(
   env: Env,

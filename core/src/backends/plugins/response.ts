@@ -1,4 +1,4 @@
-/** A plugin's successful reply as the kernel's response. */
+/** Converts a plugin's successful reply to the response of the request kernel. */
 import { EMPTY, fromBase64, utf8 } from '../../base/bytes.ts';
 import type { PluginResponse } from '../../base/plugins.ts';
 import { notFound } from '../../base/refusal.ts';

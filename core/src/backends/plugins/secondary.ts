@@ -1,4 +1,7 @@
-/** A shared mount on a performance secondary. Its plugin runs here too, and reports when a call needs the primary. */
+/**
+ * Plugin support for a shared mount on a performance secondary. The plugin runs on the secondary too, and returns a read-only
+ * error when a call must go to the primary.
+ */
 import type { Signal } from '../../base/env.ts';
 import type { PluginBackend, PluginReply, PluginRequest } from '../../base/plugins.ts';
 import { Refusal } from '../../base/refusal.ts';
@@ -14,17 +17,19 @@ import { LOCAL_ENTRIES } from './storage-paths.ts';
 /** The SDK's `ErrReadOnly`. Plugins compare this text, and return it to have a request forwarded. */
 export const READ_ONLY = 'cannot write to readonly storage';
 
-/** Beyond either limit the session is replaced, which drops all that the plugin has cached. */
+/** Limits on pending cache invalidations. Beyond either, the plugin session is replaced, which drops the plugin's whole cache. */
 const PENDING_KEYS_MAX = 1000;
 const BATCH_MS_MAX = 10_000;
 
+/** Whether this is a shared mount on a performance secondary. */
 export function isReplica({ hosting, local }: MountInstance): boolean {
   return !local && hosting?.performance.mode() === 'secondary';
 }
 
+/** Whether the reply says that the plugin tried to write shared data, so that the request must be forwarded. */
 export function needsPrimary(instance: MountInstance, reply: PluginReply): boolean {
   const refusal = isReplica(instance) ? refusalIn(reply) : undefined;
-  // An error may repeat the client's words, and the primary counts no failed login.
+  // A failed login is never forwarded: its error may quote the client's input, and the primary would not count the failure.
   if (refusal === undefined || refusal instanceof WrongCredentials) return false;
   return [refusal.message, reply.error?.message].some((text) => text?.includes(READ_ONLY));
 }
@@ -42,8 +47,9 @@ export async function mustHaveData(hosting: Hosting, { store, local, uuid }: Mou
 }
 
 /**
- * Whether only the primary can revoke a secret, because a paths filter has taken the mount. An allow list also does that at a
- * disable. The primary's plugin lacks this cluster's local entries, and without them could report the secret as revoked.
+ * Whether a secret must be revoked on the primary, because a paths filter has removed the mount's data from this cluster. An
+ * allow list also does that when the mount is disabled. A secret that this cluster issued stays here if the mount has local
+ * entries: the primary's plugin lacks them, and could wrongly report the secret as revoked.
  */
 export async function revokesOnPrimary(instance: MountInstance, isOfPrimary: boolean): Promise<boolean> {
   if (!isReplica(instance)) return false;
@@ -53,7 +59,10 @@ export async function revokesOnPrimary(instance: MountInstance, isOfPrimary: boo
   });
 }
 
-/** Renews or revokes, on the primary if that writes shared data or the primary has issued the secret. */
+/**
+ * Sends a lease renewal or revocation to the plugin. It goes to the primary if it writes shared data, or if the primary issued
+ * the secret (`isOfPrimary`).
+ */
 export async function handleLease(
   instance: MountInstance,
   backend: PluginBackend,

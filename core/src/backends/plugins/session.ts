@@ -1,4 +1,7 @@
-/** One mount in the process of its plugin. The supervisor opens it on demand, and again after a crash, a reload or a tune. */
+/**
+ * A session is the backend of one mount, set up in the plugin's process. The plugin supervisor opens it on demand, and again
+ * after a crash, a reload or a tune.
+ */
 import { assert } from '../../base/assert.ts';
 import type { Signal } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
@@ -18,6 +21,7 @@ import { PluginEntries, storedPaths } from './storage-paths.ts';
 
 export type Session = {
   readonly backend: PluginBackend;
+  /** Aborted when the session ends. */
   readonly until: Signal;
   readonly entries: PluginEntries;
   /** How many writes the plugin has made. */
@@ -29,6 +33,7 @@ export type Session = {
   isInitialized: boolean;
   /** The number of calls that are still running after their deadline. */
   lateCalls: number;
+  /** The number of running calls that resolve a login's role. */
   roleCalls: number;
   openApi?: Json;
 };
@@ -40,6 +45,7 @@ export function runningSession(instance: MountInstance): Session | undefined {
   return session?.until.aborted ? undefined : session;
 }
 
+/** Returns the services that run plugins. Throws Refusal 503 unless this is the active node. */
 export function hostingOf({ hosting }: MountInstance): Hosting {
   if (hosting === undefined) throw new Refusal(503, 'only the active node runs plugins; try again');
   return hosting;
@@ -60,7 +66,7 @@ export async function inSession<T>(
   assert(plugin !== undefined, 'the mount names its plugin');
   const user: PluginUser<Session> = {
     plugin,
-    // What a plugin keeps in memory stays behind when its mount moves to another tenant.
+    // A new namespace means a new session, so that the plugin's memory does not follow the mount to another tenant.
     revision: JSON.stringify([mount.options, mount.namespace?.id]),
     openBackend: (running, opening) => open(instance, running, opening),
     close: ({ backend }, closing) => backend.cleanup(closing),

@@ -1,4 +1,4 @@
-/** Who may call a path of a plugin. */
+/** The access level that a path of a plugin requires. */
 import type { Access } from '@holdfast/api';
 import type { SpecialPaths } from '../../base/plugins.ts';
 import type { Request } from '../../model/logical/request.ts';
@@ -6,7 +6,10 @@ import { type MountEntry, pathInNamespace } from '../../model/mounts/mount.ts';
 
 export type PluginAccess = Exclude<Access, 'dr-operation'>;
 
-/** The path as the client typed it and as policies see it. That of a list ends with one slash. */
+/**
+ * Returns the request path within the mount, as the client sent it and as policies see it. The path of a list request ends with
+ * one slash.
+ */
 export function pathBelow(mount: MountEntry, { operation, path }: Request): string {
   return (operation === 'list' ? `${withoutSlashes(path)}/` : path).slice(pathInNamespace(mount).length);
 }
@@ -25,6 +28,7 @@ export function accessAt(
   return mount.table === 'auth' ? 'login' : 'unauthenticated';
 }
 
+/** Whether `path` matches one of the patterns, in which `+` is one segment and a final `*` is any suffix. */
 export function isAmong(patterns: readonly string[], path: string): boolean {
   return patterns.some((pattern) => matches(pattern, path));
 }

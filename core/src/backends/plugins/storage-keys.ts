@@ -1,6 +1,6 @@
 /**
- * The storage keys of a plugin. Its entries are opaque: any may be a revocation, or depend on another. So they are recovered all
- * together, or not at all.
+ * Describes a plugin's storage keys, for putting back stranded writes and for recovery from a backup. The server cannot read the
+ * entries: any of them may be a revocation, or depend on another. So they are recovered all together, or not at all.
  */
 import { badRequest } from '../../base/refusal.ts';
 import { type KeyRow, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
@@ -20,6 +20,7 @@ const ENTRIES: KeyRow = {
     'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the former primary, and repeat them.',
   recover: asLastWritten,
 };
+/** Shared settings of the auxiliary keys, which are recovered together with the entries. */
 const BESIDE = { class: 'index', path: '', recover: asLastWritten } as const;
 
 export const pluginKeys: KeyTable = keyTable([

@@ -1,9 +1,9 @@
 /**
- * A plugin's `local_storage` and `seal_wrap_storage`. The mount stores both, because they apply before the plugin has named them,
- * and to code that runs no plugin.
+ * Splits a plugin's storage into local and shared entries, by the `local_storage` and `seal_wrap_storage` prefixes that it
+ * declares. The mount stores both lists, because they apply before the plugin has started, and to code that runs no plugin.
  *
- * A local entry lies below `local/`. One from before its path was local, as after a migration, stays among the shared entries until
- * it is moved or written again. Only the cluster that writes those sees it.
+ * Local entries are stored below `local/`. An entry that was written before its path became local, for example by a migration,
+ * stays among the shared entries until it is moved or rewritten. Only the cluster that writes shared data sees it there.
  */
 
 import { type Bytes, EMPTY } from '../../base/bytes.ts';

@@ -22,12 +22,12 @@ export function boundedMs(ms = 0): number {
   return ms > 0 ? Math.min(Math.ceil(ms), DURATION_MS_MAX) : 0;
 }
 
-/** `path` is that of the request in its namespace. */
+/** Converts a plugin's secret to the data that its lease stores. `path` is the request path within the namespace. */
 export function storedSecret(path: string, secret: PluginSecret, data: Json | undefined): Json {
   return { path, data, secret: { ...storedLease(secret.lease), internal_data: secret.internal } };
 }
 
-/** The fields of a renewal or revocation. `mountPath` is in the namespace too. */
+/** Converts a lease's stored data to the fields of a renewal or revocation request. `mountPath` is relative to the namespace. */
 export function secretIn(internal: Json, mountPath: string): Pick<PluginRequest, 'path' | 'data' | 'secret'> {
   const [path, secret] = [textOf(internal['path']), objectOf(internal['secret'])];
   return {
@@ -38,6 +38,7 @@ export function secretIn(internal: Json, mountPath: string): Pick<PluginRequest,
   };
 }
 
+/** Converts a plugin's login response to the data that its token stores. */
 export function storedLogin(auth: PluginAuth, role: string | undefined): Json {
   return {
     role,
@@ -53,6 +54,7 @@ export function storedLogin(auth: PluginAuth, role: string | undefined): Json {
   };
 }
 
+/** Rebuilds the plugin's login response from a token, for a renewal. */
 export function authOf(
   token: TokenEntry,
   mount: Pick<PluginAlias, 'mountType' | 'mountAccessor'>,
@@ -80,7 +82,7 @@ export function authOf(
   };
 }
 
-/** A token from Vault has its role only in its metadata. */
+/** Returns the role that a token logged in with. A token imported from Vault has it only in its metadata. */
 export function roleOfToken({
   internal,
   metadata,

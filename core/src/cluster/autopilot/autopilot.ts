@@ -30,7 +30,7 @@ const ROUND_MS = 1000;
 /** The shorter round interval while a new server waits for its vote, because the cluster may not survive a failure until then. */
 const ROUND_MS_JOINING = 250;
 const JOINING_MS_MAX = 5000;
-/** A survey older than this is not used. */
+/** A survey is one observation of all servers. The readiness check ignores one that is older than this. */
 const SURVEY_AGE_MS_MAX = 10_000;
 
 const LOG_LINES: { readonly [kind in Change['kind']]: string } = {
@@ -85,6 +85,7 @@ export class Autopilot implements AutopilotControl {
     return describeState(await this.#survey(), apiLevel);
   }
 
+  /** Returns the readiness check of the Raft cluster, or none while autopilot is stopped. */
   checks(): readonly Check[] {
     if (this.#scope === undefined) return [];
     const latest = this.#latest;

@@ -1,8 +1,9 @@
 /**
- * The health of each server, from its heartbeat, its Raft member and its store. Pure.
+ * Computes the health of each server from its heartbeat, its Raft member (its etcd process) and its store (its copy of the data).
+ * Pure.
  *
- * The durations that autopilot acts on count only the time in which this node was watching. They start at zero on a new
- * active node, and neither a process pause nor a step of the wall clock adds to them.
+ * The durations that autopilot acts on count only the time in which this node was watching. They start at zero on a new active
+ * node, and neither a process pause nor a step of the wall clock adds to them.
  */
 
 import type { RaftProblem } from '@holdfast/api/raft-state';
@@ -55,6 +56,7 @@ const FRESH_MS: number = 3 * NODE_ECHO_MS;
 /** A voter that is unhealthy for less than this keeps its vote: terms differ briefly in every election. */
 const FAILED_MS = 3000;
 
+/** Returns the health of every server, given the previous result and a new observation. */
 export function assessHealth(
   previous: readonly ServerHealth[],
   seen: Observation,
@@ -98,6 +100,7 @@ export function isHealthy({ problem }: ServerHealth): boolean {
   return problem === undefined;
 }
 
+/** Whether a server has been silent for long enough to be removed. */
 export function isDead({ silentMs }: ServerHealth, settings: AutopilotSettings): boolean {
   return settings.cleanupDeadServers && silentMs > settings.deadServerLastContactThresholdMs;
 }

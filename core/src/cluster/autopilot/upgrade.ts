@@ -21,6 +21,7 @@ export type Upgrade = { readonly targetVersion: string } & (
   | { readonly kind: 'migrating'; readonly migration: Migration }
 );
 
+/** Whether a server runs the version that the cluster is upgrading to. */
 export function runsTarget(
   server: RaftCandidate,
   { targetVersion }: Pick<Upgrade, 'targetVersion'>,
@@ -28,6 +29,7 @@ export function runsTarget(
   return compareVersions(upgradeVersionOf(server), targetVersion) === 0;
 }
 
+/** Returns the state of the automated upgrade. `begun` is the stored migration, if any. */
 export function upgradeOf(
   servers: readonly ServerHealth[],
   settings: AutopilotSettings,

@@ -1,10 +1,11 @@
 /**
- * Decides from the nodes' fitness whether this node should be the active one. An active node that suspects a fault asks its
- * standby nodes, in the heartbeats, to test themselves.
+ * Decides whether this node should be the active one, by comparing its fitness with that of the others. A cause is a failed
+ * self-test, such as a full disk or an unreachable witness; a node is fitter if its causes are less severe. An active node that
+ * suspects a fault sends a fitness query in its heartbeats, and the standby nodes reply with the results of their own tests.
  *
  * Invariants
- *   -  The role moves only to a node that is strictly fitter by tests begun after the query. So a shared cause moves nothing.
- *   -  Unfitness delays a campaign, and never prevents one: where nobody is fitter, a node serves what it can.
+ *   -  The active role moves only to a node that is strictly fitter, by tests that began after the query. A fault that all nodes share therefore causes no hand-over.
+ *   -  Unfitness delays a node's campaign, but never prevents it: if no node is fitter, this one serves what it can.
  */
 import { NODE_ECHO_MS, PROCESS_PAUSE_MS } from '../../base/limits.ts';
 import {
@@ -28,7 +29,7 @@ const QUERY_MS_MAX = 6000;
 const QUERY_HEARTBEAT_MS = 250;
 /** The head start of a fitter node, from the last sign of an active node, times `performance_multiplier`, ms. */
 const HEAD_START_MS = 3000;
-/** Pause before the next hand-over, after one that no other node took up, ms. */
+/** Pause before the next hand-over, after one in which no other node became active, ms. */
 const RETRY_MS = 60_000;
 
 export class Candidacy {
@@ -76,7 +77,8 @@ export class Candidacy {
   /** On the active node: whether a fitter node is known, or may still reply. */
   mayHandOver(): boolean {
     if (this.#hasSuccessor()) return true;
-    // An unfit primary gives up its grants, which raises a query about routes. Waiting for that would restart the failover delay.
+    // Wait only for queries about local causes. An unfit primary gives up its witness grants, which raises a query about network
+    // routes, and waiting for that would restart the failover delay.
     const isRecent = this.#parts.env.clock.monotonic() - this.#suspectedAt < QUERY_MS_MAX;
     const shared = this.#sharedCauses();
     const own = this.#parts.fitness
@@ -175,7 +177,7 @@ export class Candidacy {
     const { env, membership } = this.#parts;
     const about = this.#selfTests().suspicions();
     const last = this.#query;
-    // The role of a node that is reopening its storage is not running.
+    // A node that is reopening its storage runs no replication role, so keep the previous value.
     const routes =
       about.length > 0 &&
       (this.#state().kind === 'active' ? this.#selfTests().needsRoutes() : last?.routes === true);
@@ -226,7 +228,8 @@ export class Candidacy {
     const shared = fitness
       .causes()
       .filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));
-    // Commits that are not waiting for a disk are waiting for overloaded voters, or behind other work.
+    // Slow commits that are not waiting for a disk are waiting for overloaded voters, or behind other work. Another node would be
+    // as slow.
     return consensus !== undefined && fitness.stall === 'elsewhere' ? [...shared, 'commits'] : shared;
   }
 

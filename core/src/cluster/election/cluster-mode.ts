@@ -1,4 +1,7 @@
-/** The HA state as one vault of a cluster node sees it. A vault that has been replaced is never active again. */
+/**
+ * The HA state of a cluster node, as seen by one `Vault` instance. A node replaces its instance whenever it steps down, and a
+ * replaced instance is never active again.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { NotActive } from '../../base/refusal.ts';
@@ -66,6 +69,7 @@ export class ClusterMode implements HaMode {
 
   mayHandOver = (): boolean => this.#parts.candidacy.mayHandOver();
 
+  /** Called after a self-test. A standby node whose fitness has changed sends its heartbeat at once. */
   tested(): void {
     if (this.#state()?.kind === 'standby' && this.#parts.candidacy.hasReportChanged())
       this.#parts.timer.wake();
@@ -87,6 +91,7 @@ export class ClusterMode implements HaMode {
     return new NotActive();
   }
 
+  /** Resigns if this node's data is damaged and awaits a copy from another node. Returns whether that is so. */
   yieldToIntactNode(): boolean {
     const state = this.#state();
     if (state?.instance.ledger.member?.awaitsCopy() !== true) return false;
@@ -99,6 +104,7 @@ export class ClusterMode implements HaMode {
     return state === undefined || (state.kind !== 'standby' && state.leadership.status !== 'held');
   }
 
+  /** Returns the new root key that the stored hand-over entry holds for this node, if any. */
   handedRootKey = (stored: Bytes): Bytes | undefined => this.#parts.handover.open(stored);
 
   ensureTls(barrier: BarrierControl): Promise<NodeMaterial> {
@@ -135,7 +141,7 @@ export class ClusterMode implements HaMode {
     await state.leadership.finished;
   }
 
-  /** Undefined unless this vault is the node's current one. */
+  /** Returns the election state, or undefined if this object's `Vault` instance has been replaced. */
   #state(): ElectionState | undefined {
     const state = this.#clusterState();
     return state.instance.ha === this ? state : undefined;

@@ -20,7 +20,7 @@ import type { VaultInstance } from './state.ts';
 import type { ClusterStorage } from './storage.ts';
 import { Succession } from './succession.ts';
 
-/** The parts of a cluster node that outlive its vaults. */
+/** The parts of a cluster node that outlive its `Vault` instances, which are replaced at every step-down. */
 export type ClusterParts = {
   readonly env: Env;
   readonly storage: ClusterStorage;
@@ -62,6 +62,7 @@ export class Election {
     });
   }
 
+  /** Sends heartbeats, follows the WAL and polls until this node has won the leader lease. */
   async campaign(instance: VaultInstance, signal: Signal): Promise<WonLease> {
     const { env, storage, membership, handover, candidacy, consensus, failures, timer } = this.#parts;
     const { node } = instance.vault;

@@ -1,6 +1,7 @@
 /**
  * Gives a new root key to the unsealed nodes of the cluster, in the commit that installs it (docs/formats/key-handover.md). So
- * whichever node takes over afterwards can read the data.
+ * whichever node takes over afterwards can read the data. Each unsealed node publishes a ticket in its heartbeat: its X25519
+ * public key and a secret, authenticated with the current root key.
  *
  * Invariants
  *   -   The key is encrypted to private keys that exist only in the memory of unsealed nodes. No disk and no former key opens it.
@@ -77,7 +78,10 @@ export class KeyHandover {
     this.#ticket = undefined;
   }
 
-  /** The entry for the commit that installs `next`. It includes this node, whose commit may succeed although it sees a failure. */
+  /**
+   * Builds the storage entry that holds the root key `next` for each node, for the commit that installs it. It includes this
+   * node, whose commit may succeed although it sees a failure.
+   */
   async entryFor(next: Bytes): Promise<Entry> {
     const { crypto, log } = this.#deps.env;
     const barrier = this.#deps.barrier();
@@ -87,7 +91,8 @@ export class KeyHandover {
     const records = new Map<string, Bytes>();
     const admit = (shown: unknown): boolean => {
       const ticket = (typeof shown === 'string' && fromBase64(shown)) || EMPTY;
-      // The heartbeat of a node that is cut off has a retired ticket, which the last hand-over has renewed.
+      // A partitioned node's last heartbeat has a ticket under a retired root key. The previous hand-over stored a renewed ticket
+      // for it.
       const renewed = recordOf(stored, ticket.subarray(0, PART_BYTES))?.subarray(0, TICKET_BYTES);
       const recipient = openTicket(crypto, rootKey, ticket) ?? openTicket(crypto, rootKey, renewed ?? EMPTY);
       if (recipient !== undefined)

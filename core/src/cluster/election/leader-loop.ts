@@ -31,7 +31,10 @@ export type LeaderLoopDeps = ClusterParts & {
   readonly openInstance: (signal: Signal, previous?: StandbyLedger) => Promise<VaultInstance>;
 };
 
-/** A lease to lead with. `own` is what the previous vault wrote below own/, when the node restarts with the same lease. */
+/**
+ * A leadership term that is about to begin. When the node restarts with the same lease, `own` has the previous instance's writes
+ * below own/, the prefix of unreplicated entries.
+ */
 type Term = {
   readonly lease: Lease;
   readonly init?: InitRequest | undefined;

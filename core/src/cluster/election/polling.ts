@@ -15,6 +15,7 @@ export function pollPauseMs({ entropy }: Env, knownMs?: number): number {
   return knownMs ?? LEASE_TRY_MS_MIN + Math.round(((LEASE_TRY_MS_MAX - LEASE_TRY_MS_MIN) * random) / 255);
 }
 
+/** Returns a rate-limited log of failures to read the cluster state. */
 export function readFailures(env: Env, database: DatabaseMonitor): ReadFailures {
   const log = new FailureLog(env.clock, env.log.named('core'), NODE_ECHO_MS);
   return {

@@ -44,6 +44,7 @@ export class ReadGrants {
     return ms === 0 ? {} : { readsGranted: Object.fromEntries(asked.map(({ id, time }) => [id, time + ms])) };
   }
 
+  /** Returns how much longer this standby node may serve reads. */
   leftMs(members: readonly Member[]): number {
     const id = this.#id;
     if (id === undefined) return 0;

@@ -1,6 +1,7 @@
 /**
- * A standby's seal may cost the cluster its quorum, which must cause no automatic failover. So a standby that cannot reach the witness
- * announces its seal in its heartbeat, and the active node confirms in its own that it has disarmed.
+ * Keeps the sealing of a standby node from causing an automatic failover, although it may cost the cluster its quorum. A standby
+ * node that cannot reach the witness announces in its heartbeat that it is about to seal. The active node disarms automatic
+ * failover, and confirms that in its own heartbeat.
  */
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
@@ -14,7 +15,7 @@ import type { Echo, Member } from '../../model/ha/nodes.ts';
 const CONFIRMATION_MS_MAX = 10 * NODE_ECHO_MS;
 const POLL_MS = 100;
 
-/** Keeps the pair disarmed for the length of an election. Returns whether a takeover is ruled out. */
+/** Keeps automatic failover disarmed for the length of an election. Returns whether a takeover by the DR secondary is ruled out. */
 export type Disarm = () => boolean;
 
 export class SealNotices {

@@ -7,7 +7,7 @@ import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 export interface ClusterStorage {
   /** Opens the ledger for the node's next vault. `previous` is closed, and knows which commits a database may have lost. */
   openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger>;
-  /** As those of `StorageEngine`. */
+  /** See `StorageEngine`: `acquire` makes this node the writer, and `retreat` gives up writing. */
   acquire(): Promise<FencingToken>;
   retreat(): void;
   /** Returns why this node must not lead. It campaigns, and stays active, only while this is undefined. */
@@ -16,6 +16,7 @@ export interface ClusterStorage {
   followsByItself?(): boolean;
 }
 
+/** Adapts an engine that all nodes share, such as a database. */
 export function sharedStorage(engine: RowEngine, env: Env): ClusterStorage {
   return {
     openLedger: (_signal, previous) => followLedger(engine, env, previous?.seen()),

@@ -1,6 +1,6 @@
 /**
  * Spares a standby node its catch-up with the storage while nothing is committed. On Raft storage that catch-up is a quorum read,
- * which costs far more than one query to the active node.
+ * which costs far more than asking the active node for its commit version, a string that changes with every commit.
  *
  * Invariant: a result is reused only if the active node gives, after the call, the version that it gave before the storage read
  * began. That read saw every commit of the version, and there has been none since.
@@ -55,7 +55,10 @@ export class VersionCheck {
     this.#deps = deps;
   }
 
-  /** As `StandbyLedger.catchUp`. */
+  /**
+   * Catches up with the storage, unless nothing has changed, and returns the values of the unreplicated `ownKeys`. See
+   * `StandbyLedger.catchUp`.
+   */
   async catchUp(ownKeys: readonly Key[]): Promise<Values> {
     const { env, ledger, activeNode } = this.#deps;
     const last = this.#last;

@@ -1,6 +1,7 @@
 /**
- * Chooses the log and the store from which a Raft cluster continues after it has lost its quorum. The log is trimmed and lacks
- * the files of swaps, so the most recent log is useful only with a store that it continues. Pure.
+ * Chooses the commit log and the store from which a Raft cluster continues after it has lost its quorum. A swap is a commit that
+ * replaces all data, as in a restore; its files do not pass through the log. The log is also trimmed, so the most recent log is
+ * useful only with a store that it can be applied to. Pure.
  */
 
 /** A stopped member's store. `prepared` is the swap whose files it has, and `time` that of its last write. */
@@ -11,7 +12,10 @@ export type StoreSummary = {
   readonly time: number;
 };
 
-/** A commit that a store cannot pass: a damaged one, or a swap unless the store has prepared it. The ID is '' if the log begins within the swap. */
+/**
+ * A commit that a store cannot apply: a damaged one, or a swap whose files the store lacks. The ID is '' if the log begins within
+ * the swap.
+ */
 export type Obstacle = { readonly sequence: number; readonly swapId?: string | undefined };
 
 /** A stopped member's commit log. The obstacles are in order. */
@@ -33,6 +37,7 @@ export type Survivor = Holdings & {
 export type RecoveryPlan = {
   /** The node whose member becomes the only one. It starts a new member if it has no log. */
   readonly leader: Survivor;
+  /** The ID of the node whose store is used. */
   readonly source: string;
   readonly store: StoreSummary;
   /** The last commit of the recovered cluster, and the last that any survivor knows of. */

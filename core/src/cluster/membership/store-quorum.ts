@@ -1,6 +1,7 @@
 /**
- * Decides which changes of a Raft cluster's voters keep its data safe. The log is trimmed, and the files of a swap never pass
- * through it, so a vote does not prove that a node has the data. Pure. An undefined status is unknown, and counts as no store.
+ * Decides which changes of a Raft cluster's voters keep its data safe. Being a voter does not prove that a node's store has the
+ * data: the commit log is trimmed, and the files of a swap (a commit that replaces all data, as in a restore) never pass through
+ * it. Pure. An undefined status is unknown, and counts as no store.
  */
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 
@@ -45,7 +46,10 @@ export function whyNoStoreMajority(
     : `only ${holders} of the other ${remaining.length} voters are known to have a complete copy of the data, which is not a majority. See "operator raft autopilot state"`;
 }
 
-/** Whether the remaining voters suffice only by their own reports. After a swap, that lasts until each has read the log. */
+/**
+ * Whether a majority of the remaining voters report complete stores, but the other nodes' reports contradict that. After a swap,
+ * this lasts until each has read the log.
+ */
 export function isStoreMajorityPending(
   remaining: readonly KnownStatus[],
   all: readonly KnownStatus[],

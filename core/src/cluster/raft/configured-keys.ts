@@ -1,4 +1,7 @@
-/** A joining node must have the cluster's key in its `seal` stanza. Credentials that also reach that key are not enough. */
+/**
+ * Restricts the seals to unwrapping with the key that their `seal` stanza names. A joining node must be configured with the
+ * cluster's key: credentials that merely reach that key are not enough.
+ */
 import type { KeyWrapper } from '../../storage/seal/key-wrapper.ts';
 import type { SealDeps } from '../../storage/seal/seal.ts';
 

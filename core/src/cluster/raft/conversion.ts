@@ -1,5 +1,6 @@
 /**
- * Turns a lone node into the first member of a cluster. Its data stays where it is, as sequence 0 of an empty commit log.
+ * Turns a lone node, which runs without etcd, into the first member of a Raft cluster. Its data stays where it is, as sequence 0
+ * of an empty commit log.
  *
  *   1. note in the embedded store that the member's files are uncommitted
  *   2. start the member, while the node serves

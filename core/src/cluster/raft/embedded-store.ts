@@ -1,6 +1,6 @@
 /**
- * The embedded store of a Raft node. Its root rows record whether the node is lone or a member, and each change of that is one
- * commit.
+ * The embedded store of a Raft node. Its top-level rows record whether the node is lone (a single node without etcd) or a cluster
+ * member. Each change of that is one commit.
  */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -22,7 +22,10 @@ const UNCOMMITTED_ROW: Key = 'raft/uncommitted';
 /** The cluster's seal entries as last seen, so that the node can be unsealed before it reaches a quorum. */
 const SEAL_ROW: Key = 'raft/seal';
 
-/** A member has no data in its store while its cluster keeps the rows of 0.2.0, and after a join until it knows that it does not. */
+/**
+ * A member has no data in its store while its cluster still keeps the data in etcd, as version 0.2.0 did. After a join it has
+ * none until it has checked the cluster's format.
+ */
 export type StoreKind = 'lone' | 'member-without-data' | 'member';
 
 export async function storeKindOf(
@@ -77,7 +80,10 @@ export class EmbeddedStore {
     return this.#commit([movedToRaft(this.#sha256), ...membership(entries)]);
   }
 
-  /** From this commit on, the member keeps the data here. Without a `generation` it takes a copy. */
+  /**
+   * Makes this store the member's copy of the data, in one commit. Without a `generation` it starts empty, and copies the data
+   * from another node.
+   */
   async keepData(generation: number | undefined, entries?: SealEntries): Promise<void> {
     if (generation === undefined) await this.engine.folders?.dropAll();
     const current =

@@ -18,6 +18,7 @@ export const UNKNOWN_MEMBER =
 export const MEMBER_FILES_MISSING =
   'the storage directory has the data of a Raft member, but "raft/member.json" is missing: put the "raft" folder back. If the other nodes have a quorum, empty the whole directory instead, and join the cluster again. If this is the last copy of the data, "operator migrate" copies it into a new directory';
 
+/** Returns the initial state of the node: `connecting` for a cluster member, and otherwise `lone`. */
 export async function firstState(deps: LifecycleDeps, settings: RaftSettings): Promise<RaftState> {
   const { env, host, store, vault } = deps;
   if (await isMemberAfterRepair(env, host, store)) return resume(deps, settings);

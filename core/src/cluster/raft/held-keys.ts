@@ -1,6 +1,7 @@
 /**
- * The seal of a node that cannot read its cluster's storage yet: it is joining, or it started without a quorum. It gets the
- * root key from a copy of the seal entries, and holds it until a vault over the storage can take it.
+ * The seal of a node that cannot read its cluster's storage yet: it is joining, or it started without a quorum. It gets the root
+ * key from a copy of the seal entries (the seal configuration and the encrypted root key), and holds it until a `Vault` instance
+ * has opened the storage.
  */
 import { type Bytes, sameValue, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -55,6 +56,7 @@ export class HeldKeys {
     return this.#state.kind === 'collecting';
   }
 
+  /** Whether an auto seal can unwrap the root key, without key shares. */
   opensByItself(): boolean {
     return this.#opener.opensByItself(this.#entries);
   }
@@ -160,8 +162,9 @@ export class HeldKeys {
   }
 
   /**
-   * Continues the unseal with `seal`, so that no key holder has to come twice. Unseal keys are submitted again, because the
-   * stored entries may be newer than this copy. With `mayRepeat` a Fault keeps the keys, and the result is false.
+   * Passes the collected keys to the real `seal`, so that no key holder has to submit a share twice. Unseal keys are submitted
+   * again, because the stored entries may be newer than this copy. With `mayRepeat`, a Fault keeps the keys for another attempt,
+   * and the result is false.
    */
   handOver(seal: SealControl, mayRepeat: boolean): Promise<boolean> {
     return this.#submissions.run(async () => {
@@ -188,7 +191,10 @@ export class HeldKeys {
     else wipe(rootKey);
   }
 
-  /** The root key is held only with a proof. Until then, recovery keys can still be submitted. */
+  /**
+   * Builds the join proof with the key service. The root key is kept only if that succeeds, so that recovery keys can still be
+   * submitted until then.
+   */
   async #proveKeyService(wrappedSecret: readonly WrappedCopy[], signal: Signal): Promise<SealProof> {
     const rootKey = this.rootKey?.slice() ?? (await this.#opener.unwrap(this.#entries, signal));
     try {

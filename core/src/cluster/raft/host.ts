@@ -14,7 +14,7 @@ import type { Replica, ReplicaDeps } from '../replica/replica.ts';
 import type { cleanUp } from './upgrade/cleanup.ts';
 import type { Upgrade } from './upgrade/upgrade.ts';
 
-/** The data of a cluster that 0.2.0 has founded, as rows in its etcd. */
+/** The data of a cluster that version 0.2.0 created, which is stored as rows in etcd. */
 export interface OldRows {
   readonly engine: RowEngine;
   /** Starts the commit log once the rows are frozen, unless it exists. The engine is read-only afterwards. */
@@ -73,7 +73,7 @@ export interface RaftHost {
   joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member>;
   /** Starts the existing member. It does not wait for a quorum. */
   resumeMember(self: RaftCandidate): Promise<Member>;
-  /** A lone node loads none of these three. */
+  /** These three load their modules on demand, so a node without a cluster never does. */
   createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode>;
   startReplica(deps: ReplicaDeps): Promise<Replica>;
   loadUpgrade(): Promise<{ readonly Upgrade: typeof Upgrade; readonly cleanUp: typeof cleanUp }>;

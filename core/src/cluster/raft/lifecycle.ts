@@ -1,4 +1,8 @@
-/** The life cycle of a node with Raft storage. This class holds its one state and makes every transition (`state.ts`). */
+/**
+ * The life cycle of a node with Raft storage. This class holds its one state and makes every transition (`state.ts`). A lone node
+ * runs without etcd. It becomes a cluster member by joining a cluster, or by converting itself when the first other node joins
+ * it.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
@@ -126,6 +130,7 @@ export class Lifecycle {
     return state.kind === 'lone' && state.local.vault.core.nodeState() === 'uninitialized';
   }
 
+  /** Runs an init, while no join can begin. */
   initialize<T>(work: () => Promise<T>): Promise<T> {
     return this.#firstUse.run(work);
   }
@@ -225,7 +230,7 @@ export class Lifecycle {
     }
   }
 
-  /** `serving` is the serving `Vault` instance, unless it was stopped already. */
+  /** Returns to the lone state after a failed conversion. `serving` is the `Vault` instance, unless it was stopped already. */
   async #stayAlone(
     serving: LocalVault | undefined,
     rootKey: Bytes | undefined,
@@ -246,7 +251,10 @@ export class Lifecycle {
 
   // As a member.
 
-  /** `empty` is the `Vault` instance of a joining node, whose ledger must leave the store first. */
+  /**
+   * Enters the `connecting` state, and runs the member. `empty` is the `Vault` instance of a joining node, whose ledger must be
+   * closed first.
+   */
   async #connect(member: Member, keys: HeldKeys, empty?: LocalVault): Promise<void> {
     const local = await openEmptyVault(this.#deps.env, this.#deps.vault, 'connecting');
     const state: Connecting = {

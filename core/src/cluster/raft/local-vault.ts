@@ -1,4 +1,7 @@
-/** The vault of a Raft node while it is not a member: over the embedded engine, or over nothing. */
+/**
+ * The `Vault` instance of a Raft node that is not serving as a cluster member. It uses the embedded engine, or an empty in-memory
+ * one.
+ */
 import type { Env } from '../../base/env.ts';
 import { type HaMode, singleNodeMode } from '../../node/ha-mode.ts';
 import { createVault, type NodeVault, type VaultDeps } from '../../node/vault.ts';

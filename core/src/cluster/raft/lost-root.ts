@@ -1,6 +1,6 @@
 /**
- * Rebuilds the lost root rows of a member's store. They only point to its data, so the member can write them again from the
- * generations on its disk.
+ * Rebuilds the root rows of a Raft member's store after its "db" folder was lost. The data itself is in generations, each a
+ * separate copy on disk. The root rows only point to the current one, so they can be written again.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';

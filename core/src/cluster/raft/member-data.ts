@@ -1,4 +1,7 @@
-/** The data of a running member: its replica, which outlives its vaults, and before that the rows of a cluster of 0.2.0. */
+/**
+ * Opens and closes the data of a running Raft member. That is normally its replica, which outlives its `Vault` instances. A
+ * cluster that version 0.2.0 created keeps its data as rows in etcd, until `Upgrade` has converted them.
+ */
 import type { Env, Signal } from '../../base/env.ts';
 import type { ClusterNode, ClusterNodeDeps } from '../election/cluster-node.ts';
 import type { Replica } from '../replica/replica.ts';

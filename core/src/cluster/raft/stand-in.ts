@@ -12,6 +12,7 @@ const JOIN_WAIT_MS_MAX = 30_000;
 const MAY_BE_STALE =
   'this node has not caught up with its Raft cluster. If the keys were replaced while it was down, start a quorum of the nodes, and submit the new keys again';
 
+/** Returns the substitute seal for the node's current state, or undefined if its real seal is in use. */
 export function standInOf(life: Lifecycle): SealStandIn | undefined {
   const { state } = life;
   switch (state.kind) {

@@ -10,7 +10,10 @@ import type { LocalStore } from './local-store.ts';
 /** Size limit of a batch. Commits of this size have fewer rows than an engine accepts at once. */
 const BATCH_BYTES_MAX: number = 1024 * 1024;
 
-/** How many of `commits`, from the first, go into one frame. A frame has WAL entries or the patches of a repair, never both. */
+/**
+ * Returns how many of `commits`, from the first, can be applied as one batch. A batch has WAL entries or the patches of a repair,
+ * never both.
+ */
 export function batchLength(commits: readonly Commit[], isRepairing: boolean): number {
   let bytes = 0;
   for (const [at, { command, size, repairing }] of commits.entries()) {

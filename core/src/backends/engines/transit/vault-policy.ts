@@ -1,6 +1,6 @@
 /**
- * A key with its versions in the form in which Vault and OpenBao store keys and write them into backups ("policy" is their
- * old word for a key). Numbers of elliptic curves and RSA are JSON numbers of hundreds of digits.
+ * Converts a transit key and its versions to and from the format in which Vault and OpenBao store keys and write them into
+ * backups ("policy" is their old word for a key). Numbers of elliptic curves and RSA are JSON numbers of hundreds of digits.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -237,7 +237,10 @@ function typeOf(policy: Json): KeyType {
   return found[0] as KeyType;
 }
 
-/** By version: those in use, and those of the archive, which begins with the oldest that was not trimmed. */
+/**
+ * Returns the key's version entries by version number: those in use, and those in the archive, which begins with the oldest
+ * version that was not trimmed.
+ */
 function entriesOf(policy: Json, archive: unknown): ReadonlyMap<number, Json> {
   const first = whole(policy, 'min_available_version');
   const entries = new Map<number, Json>();

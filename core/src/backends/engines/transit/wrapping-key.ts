@@ -72,7 +72,7 @@ export function oaepHash(name: string): HashAlgorithm {
   return hash;
 }
 
-/** Unwraps a key. Nothing can have been wrapped for a mount that has no wrapping key yet. */
+/** Unwraps an imported key. It fails if the mount has no wrapping key yet. */
 export async function unwrapKey(
   env: Env,
   wrappingKey: WrappingKey | undefined,

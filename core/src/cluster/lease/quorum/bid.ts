@@ -1,6 +1,7 @@
 /**
  * Decides whether a node claims the leader lease. A claim ends the present lease, so the node first asks the others, as in Raft's
- * pre-vote: a single node that has lost contact with the holder cannot disrupt it.
+ * pre-vote: a single node that has lost contact with the holder cannot disrupt it. A node's promise is its commitment to support
+ * no other lease for a time. A bid is the claim to record, with what the pre-vote has learned.
  */
 import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN, RAFT_LEASE_MS } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
@@ -62,6 +63,7 @@ export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string):
   };
 }
 
+/** Asks every node for its lease status, and waits until the outcome of the pre-vote is clear. */
 async function survey(
   { contacts, network, promiser, ms }: LeaseParts,
   last: Claim | undefined,
@@ -95,6 +97,7 @@ async function survey(
   return answers;
 }
 
+/** Whether a node has replied, and has no promise or one that is about to expire. */
 function isFree(answer: LeaseReply | undefined): boolean {
   return answer !== undefined && (answer.promise?.leftMs ?? 0) < SPREAD_MS;
 }

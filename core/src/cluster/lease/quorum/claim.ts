@@ -1,4 +1,7 @@
-/** The value of the lease record: who has claimed the lease last, and whose promises count. Pure. */
+/**
+ * The value of the leader lease record in the Raft consensus: which node claimed the lease last, and which voters' promises keep
+ * it valid. A promise is a node's commitment to support no other lease for a time. Pure.
+ */
 
 import { isObject } from '@holdfast/api/values';
 import { tryParseJson } from '../../../base/json.ts';
@@ -12,6 +15,7 @@ export type Claim = {
   readonly node: string;
   /** Counts the holder's changes, so that a delayed compare-and-swap never finds its value again. */
   readonly edition: number;
+  /** The generation of the Raft configuration, which counts recoveries with `peers.json`. */
   readonly generation: number;
   /** Every lease that may still be valid was promised by a majority of these nodes, and is held by one of them. */
   readonly voters: readonly string[];

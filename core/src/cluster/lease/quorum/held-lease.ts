@@ -1,6 +1,7 @@
 /**
- * One leader lease of a Raft cluster, from its claim to its release. It is valid while a majority of the claim's voters has
- * promised it, counted from before each request was sent (docs/decisions/0103-lease-without-writes.md).
+ * One leader lease of a Raft cluster, from its claim to its release. The claim is stored in the lease record, one value in the
+ * consensus. A node promises a lease by agreeing, in memory, to support no other for a time. The lease is valid while a majority
+ * of the claim's voters has promised it, counted from before each request was sent (docs/decisions/0103-lease-without-writes.md).
  *
  * Invariants
  *   -    It is not valid before every earlier lease has ended for good.
@@ -33,6 +34,7 @@ export type LeaseParts = {
   readonly ms: number;
 };
 
+/** The result of a won pre-vote: the claim to record, and what is known about earlier leases. */
 export type Bid = {
   readonly info: NodeInfo;
   /** The value of the record that `claim` replaces. */
@@ -82,6 +84,7 @@ export class HeldLease implements Lease {
     return this.#end !== 'released' && this.#now() < this.#until;
   }
 
+  /** Whether the lease is still in force, and its renewals have not been failing for half a lease period. */
   get isDefended(): boolean {
     return !this.#isOver() && this.#missedRounds * LEASE_RENEW_MS < this.#parts.ms / 2;
   }
@@ -143,7 +146,10 @@ export class HeldLease implements Lease {
     this.#parts.contacts.recheck();
   }
 
-  /** Follows restarts and changes of the Raft configuration, in the background. After a failure the next round tries again. */
+  /**
+   * Updates the lease in the background after voters have restarted, or the Raft configuration has changed. After a failure the
+   * next round tries again.
+   */
   review(): void {
     if (this.#isReviewing || this.#phase !== 'sole' || this.#isOver()) return;
     this.#amendment ??= this.#dueAmendment();
@@ -212,7 +218,7 @@ export class HeldLease implements Lease {
       voters.length === claim.voters.length && voters.every((node) => claim.voters.includes(node));
     if (hasSameVoters && generation === claim.generation && ms === claim.ms) return undefined;
     const next = { ...claim, edition: claim.edition + 1, generation, voters, ms };
-    // A successor asks only the new voters, so their promises have to cover the time that the lease has already.
+    // A successor asks only the new voters, so their promises must cover the remaining time of the lease.
     return this.#promisedBy(next) >= Math.max(this.#until, this.#now()) ? next : undefined;
   }
 
@@ -226,15 +232,16 @@ export class HeldLease implements Lease {
   }
 
   /**
-   * Decides whether to count the promises of restarted processes. An expired lease trusts no new process, which may have
-   * forgotten a successor that a diverged record would not show. The lease ends once the read shows that an election is possible,
-   * because its requests keep those processes from holding one.
+   * Decides whether to count the promises of restarted processes. An expired lease trusts none of them: such a process may have
+   * forgotten a promise to a successor, which a diverged copy of the record would not show. Once the read succeeds, an election
+   * is possible, so an expired lease is abandoned. Its requests would otherwise keep those processes from electing a holder.
    */
   async #reviewNewProcesses(): Promise<void> {
     const started = this.#isValid() ? [...this.#untrusted] : [];
     if ((await this.#parts.record.read()) !== encodeClaim(this.#claim)) return this.abandon();
     if (started.length === 0 && !this.#isValid()) {
-      // The release must not spare the next holder the wait for such a successor.
+      // Leave the `sole` phase, so that the release does not claim that all earlier leases have ended. The next holder must still
+      // wait for a possible successor.
       this.#phase = 'claimed';
       return this.abandon();
     }

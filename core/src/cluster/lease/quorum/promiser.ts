@@ -54,10 +54,12 @@ export class Promiser {
     return term.id === this.#newest.id ? this.#released !== undefined : isAfter(this.#newest, term);
   }
 
+  /** Records that `term` exists, if it is newer than every known term. */
   learn(term: Term): void {
     if (isAfter(term, this.#newest)) [this.#newest, this.#released] = [term, undefined];
   }
 
+  /** Applies a request: gives or renews a promise, or ends it after a release. */
   take(request: LeaseRequest): void {
     if (request.kind === 'status') return;
     const { term, isSole } = request;

@@ -1,4 +1,8 @@
-/** The active node's side of a join. Nothing is changed or stored for a caller that has not proved the current seal. */
+/**
+ * The active node's side of a Raft join. It issues a challenge, checks that the answer proves access to the cluster's current
+ * seal, and returns an encrypted grant with which the new node starts its member. A lone node, which runs without etcd, first
+ * converts itself to a cluster. Nothing is changed or stored before the proof.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../../base/bytes.ts';

@@ -93,7 +93,10 @@ export class Challenges {
     return proof;
   }
 
-  /** Strict recovery keys do not open the data, so they admit no node either. */
+  /**
+   * Returns the unseal key in the answer, if it decrypts the current root key. Strict recovery keys cannot, so they admit no
+   * node.
+   */
   #currentUnsealKey(answer: JoinAnswer, rootKey: Bytes, { sealedRootKey }: SealEntries): Bytes {
     const unsealKey = unsealKeyOf(this.#env, rootKey, answer);
     // The shares from before a rekey yield a retired root key.

@@ -1,10 +1,12 @@
 /**
- * The cryptography of a join (docs/formats/raft-join.md). The root key outlives a seal migration and some rekeys, so it does not
- * prove the seal. The keys of an exchange also depend on a secret that only the current seal yields.
+ * The cryptography of a join (docs/formats/raft-join.md). The active node sends a challenge, the joining node answers with a
+ * proof that it can open the current seal, and it receives a grant with which it starts its member. The root key alone is no
+ * proof, because it survives a seal migration and some rekeys. The keys of an exchange also depend on a secret that only the
+ * current seal yields.
  *
  * The answer is a MAC over everything that the candidate says about itself, so nobody on the way can change its address. The
- * grant is encrypted under a key that depends on both sides' nonces: only a holder of the proof can read it, and only one
- * can have written it for this exchange.
+ * grant is encrypted under a key that depends on both sides' nonces: only a holder of the proof can read it, and only one can
+ * have written it for this exchange.
  */
 import { type Bytes, concat, EMPTY, fromBase64, toBase64, utf8, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';

@@ -1,6 +1,7 @@
 /**
- * A join from the first challenge to the start of the member. Every attempt asks for a new challenge, so key holders may take any time, and
- * the active node may change meanwhile.
+ * The joining node's side of a Raft join. It answers a challenge with a proof that it can open the cluster's seal, and receives a
+ * grant with which it starts its member. Every attempt asks for a new challenge, so key holders may take any time, and the active
+ * node may change meanwhile.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
@@ -126,7 +127,7 @@ export class Joiner {
     if (!(error instanceof JoinRefused || error instanceof Refusal)) {
       return this.keys.rootKey === undefined ? JOIN_RETRY_MS : ANSWER_RETRY_MS;
     }
-    // A node that reports itself as sealed does not keep the root key until an operator comes.
+    // Wipe the root key: the node reports itself as sealed, and may wait a long time for an operator.
     if (this.keys.rootKey !== undefined) this.keys.forget();
     this.#refusal = joinFailure(error);
     return error instanceof JoinRefused ? REFUSED_RETRY_MS : JOIN_RETRY_MS;

@@ -1,6 +1,6 @@
 /**
- * The secret of a challenge under the cluster's auto seals. Anybody may ask for a challenge, so each secret is wrapped only once,
- * even if that fails.
+ * Wraps the secret of a Raft join challenge with the cluster's auto seals. The joining node proves its access to a seal by
+ * unwrapping it. Anybody may ask for a challenge, so each secret is wrapped only once, even if that fails.
  */
 import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';

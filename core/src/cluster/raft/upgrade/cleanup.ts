@@ -1,4 +1,7 @@
-/** The last step of the conversion: the active node deletes the frozen rows, and reclaims their disk space. */
+/**
+ * The last step of the conversion from the Raft storage format of 0.2.0: the active node deletes the old, frozen rows from etcd,
+ * and reclaims their disk space.
+ */
 import type { Env, Signal } from '../../../base/env.ts';
 import type { ClusterNode } from '../../election/cluster-node.ts';
 import type { Replica } from '../../replica/replica.ts';

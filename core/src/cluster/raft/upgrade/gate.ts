@@ -1,4 +1,7 @@
-/** Decides from the Raft configuration and the nodes' reports how far the conversion of a cluster may go. */
+/**
+ * Decides, from the Raft configuration and the nodes' reports, how far the conversion from the storage format of 0.2.0 may go. In
+ * that conversion each node copies the rows from etcd into its own store, and the rows are then frozen and deleted.
+ */
 
 import type { Member } from '../../../model/ha/nodes.ts';
 import type { RaftServer } from '../../../model/ha/raft.ts';
@@ -11,7 +14,7 @@ const LAST_VERSION_WITH_ROWS = '0.2.0';
 const HEARTBEAT_MS_MAX = 10_000;
 
 export type ConversionGate =
-  /** A node could not follow, so nothing is copied yet. */
+  /** Some node runs an earlier version, so nothing is copied yet. */
   | { readonly kind: 'closed'; readonly reason: string }
   | { readonly kind: 'preparing'; readonly reason: string }
   /** A majority of the voters is ready. The other nodes are down, sealed or damaged, which may last. */

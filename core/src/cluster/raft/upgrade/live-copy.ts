@@ -1,7 +1,8 @@
 /**
- * A copy of the cluster's rows in a generation of this node's embedded store, made while another node may write them. The entries
- * are copied by rows, and the WAL since the start is replayed over them. The Merkle index is built from the copied entries, never
- * from the index rows, which 0.2.0 may have left wrong. No root row names the generation, so a start deletes it.
+ * Copies the data that version 0.2.0 kept as rows in etcd into a new generation (a separate copy of all data) of this node's
+ * embedded store, while another node may still write. The entries are copied page by page, and the WAL since the start is
+ * replayed over them. The Merkle index is built from the copied entries, never from the index rows, which 0.2.0 may have left
+ * wrong. No root row points to the generation yet, so a restart deletes it.
  */
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -108,7 +109,7 @@ export class LiveCopy {
       const gone = page.filter(({ key }) => !present.has(key)).map(({ key }) => ({ key, value: undefined }));
       if (gone.length > 0) await store.engine.commit(gone, store.fence);
     }
-    // The deletion of the rows begins with the head.
+    // Check that the rows were not being deleted meanwhile. Their deletion begins with the head.
     await this.#head();
   }
 

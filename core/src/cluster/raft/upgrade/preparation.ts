@@ -1,4 +1,7 @@
-/** Keeps this node's copy of the rows ready, begins it again when it must, and finishes it from the frozen rows. */
+/**
+ * This node's part in the conversion from the storage format of 0.2.0. It copies the rows from etcd into the embedded store,
+ * keeps the copy current, and starts again if the copy diverges. Once the rows are frozen (read-only), it completes the copy.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { Backoff } from '../../../base/backoff.ts';
 import type { Env, Signal } from '../../../base/env.ts';
@@ -87,9 +90,9 @@ export class Preparation {
   }
 
   /**
-   * Returns the generation that has all of the frozen rows. If they are damaged it is too, and the replica replaces it. Undefined
-   * when the rows are being deleted, or when they do not fit on the disk and another node has the data. A node that gives them up
-   * never reads them again.
+   * Completes the copy from the frozen rows, and returns its generation. A copy of damaged rows is damaged too, and the replica
+   * replaces it later. Returns undefined if the rows are being deleted, or if they do not fit on the disk and another node has
+   * the data (`hasSource`). The node then never reads the rows again.
    */
   finish(keys: RowKeys, hasSource: () => boolean): Promise<number | undefined> {
     this.#isFinishing = true;
