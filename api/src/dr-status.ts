@@ -21,7 +21,7 @@ export const DR_ROLES = [
 ] as const;
 export type DrRole = (typeof DR_ROLES)[number];
 
-/** The state of a cluster from a file copy until it has compared every entry with its Merkle index. */
+/** The state of a cluster that was seeded by a file copy, until it has compared every entry with its Merkle index. */
 export const UNVERIFIED = 'copied, not yet verified';
 
 export type DrStatus = Only<{ readonly mode: 'disabled' }> | Only<PrimaryStatus> | Only<SecondaryStatus>;
@@ -129,7 +129,7 @@ export type TreeStatus = ReindexStatus & {
 /** The optional fields are present while a reindex runs. */
 export type ReindexStatus = {
   readonly last_reindex_epoch: string;
-  /** The last reindex refused to adopt damage, which is still there. */
+  /** Why the last reindex failed: it refused to accept damaged entries as valid, and they are still there. */
   readonly last_reindex_error?: string;
   readonly reindex_in_progress?: true;
   readonly reindex_stage?: string;
@@ -155,7 +155,7 @@ export type SyncStatus = {
   readonly sync_seconds_left?: number | null;
 };
 
-/** An option that is off has no field. */
+/** The status of the write lease and of synchronous mode. An option that is off has no field. */
 export type SafetyStatus = {
   readonly write_lease?: WriteLeaseStatus;
   readonly durability?: DurabilityStatus;
@@ -221,7 +221,7 @@ export type PromotionStatus = {
   readonly known_lost_records: number | null;
   /** Null until the former primary rejoins. */
   readonly stranded_records: number | null;
-  /** How many of those it still keeps. */
+  /** How many of the stranded WAL entries the former primary still keeps. */
   readonly stranded_records_kept: number | null;
   /** This cluster was a warm standby. */
   readonly source?: SourcePromotion;

@@ -5,7 +5,7 @@ import type { ConversionFinding } from './conversion-report.ts';
 export type ExportCheck = {
   /** '' for the root namespace. */
   readonly namespace: string;
-  /** One that ends with a slash is listed. */
+  /** A path that ends with a slash is listed instead of read. */
   readonly path: string;
   /** Fields that may differ, at any depth. */
   readonly except: readonly string[];
@@ -22,7 +22,7 @@ export type ExportReport = {
     readonly exported: number;
     readonly lost: number;
   }[];
-  /** The target would grant more without them, so they stop the export. */
+  /** Restrictions that cannot be exported. The target would grant more access without them, so they stop the export. */
   readonly blockers: readonly ConversionFinding[];
   /** Data that is not exported, or that grants less on the target. The export needs `partial` for these. */
   readonly losses: readonly ConversionFinding[];

@@ -74,6 +74,7 @@ export type Step = {
   readonly ms: number | null;
 };
 
+/** What a workflow would do on this cluster, and whether it can run now. `verb` is the workflow. */
 export type Plan = {
   readonly verb: Workflow;
   /** `done`: the cluster is already in the workflow's target state. */
@@ -87,9 +88,12 @@ export type Plan = {
   /** IDs of the clusters that are among the obstacles because they serve. Absent up to 0.4.0. */
   readonly serving_obstacles?: readonly string[];
   readonly loss: string;
-  /** `primary_token` stands for that field or an activation `token`. `without_witness`: the witness is unreachable. */
+  /**
+   * The request fields that the workflow requires. `primary_token` means that field or an activation `token`. `without_witness`
+   * is required when the witness is unreachable.
+   */
   readonly needs: readonly ('dr_operation_token' | 'primary_token' | 'without_witness')[];
-  /** Id of the unfinished run that the workflow resumes. */
+  /** ID of the unfinished run that the workflow resumes. */
   readonly resumes: number | null;
   readonly steps: readonly Step[];
   readonly verdict: Readiness;
@@ -151,7 +155,7 @@ export type Report = {
   readonly next: readonly string[];
   /** The steps of `next`, in the same order, for the Web UI. Absent before 0.5.0. */
   readonly next_steps?: readonly ReportStep[];
-  /** All of it as plain text, to copy. */
+  /** The whole report as plain text, for copying. */
   readonly text: string;
 };
 

@@ -27,7 +27,7 @@ export type HookEvent = {
   readonly type: HookEventType | 'test';
   readonly timestamp: string;
   readonly set: string;
-  /** Orders the events of all clusters of the replication set. */
+  /** The epoch number, which orders the events of all clusters of the replication set. */
   readonly epoch: number;
   /** In `dr.promote` and `test`: when the epoch began, in ms since 1970. Always later than the epochs that it descends from. */
   readonly epoch_time_ms?: number;
@@ -46,7 +46,7 @@ export type HookEvent = {
   readonly public_address: string;
 };
 
-/** One event for one hook. It needs no token, so it has no URL, path or output. */
+/** The delivery state of one event to one hook. Reading it needs no token, so it has no URL, path or output. */
 export type HookDelivery = {
   readonly hook: string;
   readonly event: HookEventType;

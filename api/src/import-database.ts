@@ -1,4 +1,7 @@
-/** The source stores every field of a request among the details of a connection, also those that its plugin never reads. */
+/**
+ * Filters the details of a database connection that is imported from the source, a Vault or OpenBao server. The source stores
+ * every field of a request among those details, even fields that its plugin never reads.
+ */
 import { isSet } from './import-rule.ts';
 
 const OF_ALL = [
@@ -31,7 +34,7 @@ const OF_POSTGRESQL = [
   'tls_private_key',
 ];
 
-/** By the first word of the plugin's name. */
+/** The fields that each plugin reads, by the first word of the plugin's name. */
 const READ: Readonly<Record<string, readonly string[]>> = {
   mysql: OF_MYSQL,
   postgresql: OF_POSTGRESQL,
@@ -39,12 +42,12 @@ const READ: Readonly<Record<string, readonly string[]>> = {
   valkey: OF_REDIS,
 };
 
-/** Terraform adds it to every connection. */
+/** Terraform adds this field to every connection. */
 const MOUNT_FIELD = 'backend';
 
 /**
- * Returns the connection details that the source's plugin reads, matching names case-insensitively as it does. Each of the others
- * gets a note.
+ * Returns the connection details that the source's plugin reads, matching names case-insensitively as it does. Calls `note` with
+ * the other fields that are set.
  */
 export function detailsInUse<V>(
   plugin: string,

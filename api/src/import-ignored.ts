@@ -1,6 +1,6 @@
 /**
  * Settings that Vault and OpenBao store but ignore, and that Holdfast rejects as new input. An import or a restore reduces such a
- * setting to the part that has an effect on the source.
+ * setting to the part that has an effect on the source, the server that the data comes from.
  *
  * Invariant: no rule widens access. A list of servers or CAs of which nothing would be left stays as it is, and its item fails.
  */
@@ -13,7 +13,7 @@ declare function atob(base64: string): string;
 type Settings = ReadonlyMap<string, unknown>;
 
 type Rule = {
-  /** Each is a backend and a path. Absent means every endpoint. */
+  /** The endpoints that the rule applies to, each as a backend and a path. Absent means every endpoint. */
   readonly at?: readonly string[];
   readonly names: readonly string[];
   /** Called with a value that is set. Returns the same value if all of it has an effect, and otherwise another of the same type. */

@@ -1,9 +1,12 @@
-/** The rule of `operator import` and of the restore of a Vault snapshot: an item fails rather than lose a restriction. */
+/**
+ * Converts an item's settings from the source (a Vault or OpenBao server) for `operator import` and for the restore of a Vault
+ * snapshot. An item fails to import rather than lose a setting that restricts access.
+ */
 import type { Endpoint } from './endpoint.ts';
 import { effectiveSettings } from './import-ignored.ts';
 import { isSetIn, unsupportedAt } from './unsupported-fields.ts';
 
-/** Fields that are no settings, or that only tune the source server's own work. */
+/** Fields that are not settings, or that only tune the source server's own work. */
 const IGNORED_FIELDS: readonly string[] = [
   'name',
   'type',
@@ -22,7 +25,7 @@ export const NEEDS_OID =
 export type ImportedSettings<V> = {
   /** The fields that the endpoint takes. */
   readonly body: readonly (readonly [string, V | readonly never[]])[];
-  /** One for each setting that is dropped or shortened without loss of a restriction. */
+  /** One note for each setting that is dropped or shortened without loss of a restriction. */
   readonly notes: readonly string[];
   /** Why the item must not be written. */
   readonly refusal: string | undefined;

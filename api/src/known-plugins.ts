@@ -8,7 +8,7 @@ type PluginRef = {
 
 type Origin = { readonly file: string; readonly repository: string };
 
-/** Each has a repository of its own. */
+/** HashiCorp plugins that each have their own repository. */
 const OF_HASHICORP = {
   auth: ['alicloud', 'azure', 'cf', 'gcp', 'kerberos', 'oci'],
   database: ['couchbase', 'elasticsearch', 'mongodbatlas', 'oracle', 'redis-elasticache', 'snowflake'],
@@ -17,7 +17,7 @@ const OF_HASHICORP = {
 
 const OF_OPENBAO = { auth: ['radius'], database: ['mongodb'], secret: ['consul', 'nomad'] };
 
-/** Each has a main package in the sources of a server. */
+/** Plugins whose main package is inside a server's repository, with that repository. */
 const IN_SERVER: ReadonlyMap<string, string> = new Map([
   ['auth okta', 'hashicorp/vault'],
   ['database cassandra', 'openbao/openbao'],

@@ -1,5 +1,6 @@
 /** Compares two texts line by line, for the Web UI and the command line. */
 
+/** A line that was removed (`gone`), added (`come`) or unchanged (`kept`). */
 export type LineDifference = { readonly line: string; readonly kind: 'gone' | 'come' | 'kept' };
 
 /** Beyond this many pairs of lines, all old lines are shown as removed and all new ones as added. */

@@ -1,4 +1,7 @@
-/** The status of a loaded snapshot, and how a request names one. */
+/**
+ * The status of a loaded snapshot, and how a request names one. A loaded snapshot is a read-only copy of earlier data, from which
+ * deleted items can be read or recovered.
+ */
 import type { Deletion } from './recovery.ts';
 
 export const READ_SNAPSHOT_PARAMETER = 'read_snapshot_id';
@@ -31,6 +34,7 @@ export type LoadedSnapshotStatus = {
 /** The point in time to load: a time in ms since 1970, or the state before the deletion with this ID. */
 export type LoadPoint = { readonly time: number; readonly deletion?: string | undefined };
 
+/** Returns the point in time just before a deletion. */
 export function pointBefore({ id, existed_at }: Deletion): LoadPoint {
   return { time: Date.parse(existed_at), deletion: id };
 }

@@ -1,4 +1,8 @@
-/** The response of sys/replication/dr/lost-rekey and of its two commands. */
+/**
+ * The response of sys/replication/dr/lost-rekey and of its two commands. A lost rekey is a rekey of this cluster that a failover
+ * did not replicate. Before rejoining, an operator either carries it over to the new primary, or confirms that the primary's key
+ * shares are available.
+ */
 export type LostRekey = {
   /** `superseded`: the primary's key shares are newer than this cluster's, so nobody has to choose. */
   readonly state: 'none' | 'open' | 'carried-over' | 'confirmed' | 'superseded';

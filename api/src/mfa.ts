@@ -11,6 +11,6 @@ export type MfaChoice = {
 
 export type MfaRequirement = {
   readonly mfa_request_id: string;
-  /** By the name of the enforcement. Each needs one of its methods. */
+  /** The constraints, by the name of the MFA enforcement. Each is satisfied by any one of its methods. */
   readonly mfa_constraints: Readonly<Record<string, { readonly any: readonly MfaChoice[] }>>;
 };

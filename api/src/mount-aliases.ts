@@ -1,4 +1,7 @@
-/** Former names of mount types. A mount keeps showing its own, because Terraform destroys a mount whose type has changed. */
+/**
+ * Maps former names of mount types to current ones. A mount keeps showing the name that it was created with, because Terraform
+ * destroys a mount whose type has changed.
+ */
 export const MOUNT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['generic', 'kv'],
   ['aws-ec2', 'aws'],

@@ -1,8 +1,8 @@
 /**
- * The policies of a deployment's operators. `ON_CALL_NEEDS` is the only list of the rights that the runbook takes: the policy,
+ * The policies of a deployment's operators. `ON_CALL_NEEDS` is the only list of the rights that the runbook requires: the policy,
  * its copy in the manual and the doctor's check derive from it.
  *
- * No row reads a secret, writes a policy or a login, creates a token or enrolls a new cluster.
+ * No on-call rule reads a secret, writes a policy or a login, creates a token or enrolls a new cluster.
  */
 
 export type OperatorCapability = 'read' | 'update' | 'delete' | 'list' | 'recover' | 'sudo';
@@ -17,7 +17,7 @@ export type OnCallNeed = {
   readonly capabilities: readonly OperatorCapability[];
 };
 
-/** Capabilities by path, by task. */
+/** For each task, the capabilities that it needs on each path. */
 type Tasks = Readonly<Record<string, Readonly<Record<string, readonly OperatorCapability[]>>>>;
 
 const DR = 'sys/replication/dr';
@@ -137,14 +137,17 @@ const TASKS: Tasks = {
   },
 };
 
+/** Parameter constraints that are added to the rule of a path. */
 const CONSTRAINTS: Readonly<Record<string, string>> = {
   // A copy under a new name would be readable by other policies, and its logins would belong to no disabled entity.
   'sys/recovery/recover': 'allowed_parameters = { to = [""], "*" = [] }',
-  // These could install foreign keys and tokens, whose owner would be root on a node that has the seal key and the backups.
+  // With these parameters, the caller could install another cluster's keys and tokens, whose owner would then be root on a node
+  // that has the seal key and the backups.
   [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
   [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
-  // Only the smaller policy has this rule. The rows that need an ID move or disable mounts, and delete keys.
+  // Only the `on-call-failover` policy has this rule. It allows only `all=true`, because the revocations that must be named by ID
+  // move or disable mounts, and delete keys.
   [`${DR}/revived/revoke`]:
     'required_parameters = ["all"]\n  allowed_parameters = { all = [true], "*" = [] }',
 };
@@ -185,7 +188,7 @@ export const ON_CALL_FAILOVER_NEEDS: readonly OnCallNeed[] = needsOf(FAILOVER_TA
 
 /** The name of the policy, and of the token role. */
 export const ON_CALL = 'on-call';
-/** The same for the smaller policy. */
+/** The name of the smaller policy, which covers only failovers, and of its token role. */
 export const ON_CALL_FAILOVER = 'on-call-failover';
 export const ADMIN = 'admin';
 

@@ -1,15 +1,21 @@
-/** The `data` of the filter endpoints below sys/replication/performance/. Paths end with a slash: `secret/`, `auth/userpass/`. */
+/**
+ * A paths filter selects the mounts that a performance secondary receives. These types are the `data` of the filter endpoints
+ * below sys/replication/performance/. Paths end with a slash: `secret/`, `auth/userpass/`.
+ */
 import type { FilterPurge } from './performance-status.ts';
 
 /** `mount-filter` says `whitelist` for `allow`, and `blacklist` for `deny`. */
 export type ShownFilter = {
   readonly mode: string;
   readonly paths: readonly string[];
-  /** Present while it includes a lost filter, and no operator has written it since. `previous` is what the primary had. */
+  /**
+   * Present while the filter includes one that a failover lost, and no operator has written it since. `previous` is the filter
+   * that the primary had.
+   */
   readonly undecided?: {
     readonly since: string;
     readonly previous: ShownFilter;
-    /** A filter may be lost that no cluster has seen, so the secondary gets no data. */
+    /** A filter that no remaining cluster has seen may have been lost, so the secondary gets no data. */
     readonly paused?: true;
   };
 };

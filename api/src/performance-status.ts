@@ -20,7 +20,7 @@ export type PerformanceSecondaryEntry = PerformancePeer & {
   readonly node_id: string;
   readonly last_remote_wal: number | null;
   readonly lag_seconds: number | null;
-  /** Under its filter, if both sides had the same at the last comparison. */
+  /** The Merkle root of the data that its paths filter admits, if both sides had the same root at the last comparison. */
   readonly filtered_merkle_root: string | null;
 };
 
@@ -32,7 +32,7 @@ export type LocalConflict = {
   readonly reason: 'path' | 'accessor';
 };
 
-/** Local data that a cluster retains, by what it has lost. */
+/** Describes each kind of retained data: local data that a cluster keeps although the shared item that it belongs to is gone. */
 export const RETAINED_TEXT = {
   'local-mount': 'a local mount whose namespace is absent, filtered or hidden',
   'mount-data': 'the leases, tokens and local data of a shared mount that is absent',
@@ -48,8 +48,8 @@ export const RETAINED_REMEDY =
   'Put back or restore what is absent, or discard the data with a DELETE of sys/replication/performance/retained/<id>.';
 
 /**
- * The data of the mounts that a paths filter has removed. `erased`: no file of this cluster's storage has it. `deleted`: its
- * rows are gone, and whether the files of the database server still have it is unknown.
+ * The purge state of the data of the mounts that a paths filter has removed. `erased`: no file of this cluster's storage has it.
+ * `deleted`: its rows are gone, and whether the files of the database server still have it is unknown.
  */
 export type FilterPurge = 'pending' | 'erased' | 'deleted';
 
@@ -124,7 +124,7 @@ export type PerformanceSecondaryStatus = Member &
     readonly partial: boolean;
     /** Set on a fenced primary, which is a secondary without a primary. */
     readonly fenced: NewerPrimary | null;
-    /** The same, and also set on a secondary whose primary was replaced. */
+    /** Like `fenced`, but also set on a secondary whose primary was replaced. */
     readonly newer_primary: NewerPrimary | null;
   };
 

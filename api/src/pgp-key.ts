@@ -30,7 +30,7 @@ export function pgpKeyFromText(text: string): string {
   throw new Error('This is not an OpenPGP public key.');
 }
 
-/** The same for a file, which may be binary, or text in any encoding that `decodeText` supports. */
+/** Like `pgpKeyFromText`, for a file, which may be binary, or text in any encoding that `decodeText` supports. */
 export function pgpKeyFromBytes(bytes: Uint8Array): string {
   if (isPublicKeyPacket(bytes[0] ?? 0))
     return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));

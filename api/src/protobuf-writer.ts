@@ -1,4 +1,7 @@
-/** Writes the messages that a table of `protobuf.ts` describes. An `int` is not negative. Fields that the table lacks are left out. */
+/**
+ * Encodes protobuf messages from a schema (see `protobuf.ts`). An `int` must not be negative. Fields that the schema lacks are
+ * left out.
+ */
 import { type FieldType, type Scalars, type Schema, wireTypeOf } from './protobuf.ts';
 
 /** A message to encode: every field that is given is written, zero values too, as `oneof` requires. */
@@ -21,13 +24,13 @@ type Message = Record<string, unknown>;
 export type Buffers<B extends Uint8Array> = {
   allocate(size: number): B;
   byteLength(text: string): number;
-  /** Gives the number of bytes. */
+  /** Writes `text` at offset `at`, and returns the number of bytes written. */
   write(buffer: B, text: string, at: number): number;
 };
 
 type TextLength = Buffers<Uint8Array>['byteLength'];
 
-/** The encoded message, after `headroom` bytes that the caller fills. */
+/** Returns the encoded message, preceded by `headroom` bytes that the caller fills. */
 export function encodeWith<S extends Schema, B extends Uint8Array>(
   buffers: Buffers<B>,
   schema: S,

@@ -49,7 +49,7 @@ const DELIMITED = 2;
 const FIXED_64 = 1;
 const FIXED_32 = 5;
 const VARINT_BYTES_MAX = 10;
-/** A level of a `google.protobuf.Struct` takes three. */
+/** The maximum nesting depth. Each level of a `google.protobuf.Struct` counts as three. */
 const DEPTH_MAX = 200;
 
 const ZEROS: Scalars = {
@@ -65,8 +65,9 @@ const ZEROS: Scalars = {
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /**
- * Fields of type `bytes` are views of `bytes`. Unknown fields are skipped, and `onUnknown` learns of those that are neither zero nor
- * empty. Throws RangeError if the message is malformed, or has more than `fieldsMax` fields at all levels together.
+ * Decodes a message. Fields of type `bytes` are views of `bytes`. Unknown fields are skipped, and `onUnknown` learns of those
+ * that are neither zero nor empty. Throws RangeError if the message is malformed, or has more than `fieldsMax` fields at all
+ * levels together.
  */
 export function decode<S extends Schema>(
   schema: S,
@@ -172,7 +173,7 @@ class Reader {
     throw malformed();
   }
 
-  /** The varint that was just read. */
+  /** Returns the varint that was just read from `start`, without rounding. */
   #exactFrom(start: number): bigint {
     let value = 0n;
     for (let at = this.#at - 1; at >= start; at--)
@@ -180,7 +181,7 @@ class Reader {
     return value;
   }
 
-  /** Whether the field is set. */
+  /** Skips a field, and returns whether it was neither zero nor empty. */
   #skip(wireType: number): boolean {
     if (wireType === VARINT) return this.#varint() !== 0;
     if (wireType === DELIMITED) return this.#take(this.#varint()).length > 0;

@@ -13,7 +13,7 @@ export type RaftProblem =
   | 'store-damaged'
   | 'store-stalled';
 
-/** Each continues a sentence about a node. */
+/** The text of each problem, worded to follow the name of a node. */
 export const RAFT_PROBLEMS: { readonly [problem in RaftProblem]: string } = {
   'no-contact': 'sends no heartbeat',
   sealed: 'is sealed',

@@ -26,7 +26,10 @@ export function leftOutCount({ left_out_counts: counts }: Recovery): number {
   return CAUSES.reduce((sum, cause) => sum + (counts?.[cause] ?? 0), 0);
 }
 
-/** A sentence with a leading space, to follow the other counts; empty if nothing is left out. */
+/**
+ * Returns a sentence that counts the differences that the recovery does not undo. It has a leading space, to follow the other
+ * counts, and is empty if there are none.
+ */
 export function leftOutText({ left_out_counts: counts }: Recovery): string {
   const parts = CAUSES.flatMap((cause) => (counts?.[cause] ? `${counts[cause]} ${cause}` : []));
   return parts.length === 0 ? '' : ` Left out: ${parts.join(', ')}.`;
@@ -43,7 +46,10 @@ export function createdNamespaces({ items }: Recovery): readonly string[] {
   return items.flatMap(({ kind, result, path }) => (kind === 'namespace' && result === 'create' ? path : []));
 }
 
-/** Returns the earlier deletions inside those namespaces, newest first. `deleted` is the list as of the snapshot. */
+/**
+ * Returns the earlier deletions inside the namespaces that the recovery creates, newest first. `deleted` is the list as of the
+ * snapshot.
+ */
 export function deletedEarlier(run: Recovery, deleted: readonly Deletion[]): readonly Deletion[] {
   const namespaces = createdNamespaces(run);
   return deleted.filter(
@@ -56,7 +62,7 @@ export function deletedEarlier(run: Recovery, deleted: readonly Deletion[]): rea
   );
 }
 
-/** The deletion with which the latest series began. */
+/** Returns the first deletion of the latest series: deletions that are at most an hour apart. `deleted` is newest first. */
 export function firstOfSeries(deleted: readonly Deletion[]): Deletion | undefined {
   return deleted.find(({ time }, at) => {
     const earlier = deleted[at + 1];

@@ -4,7 +4,7 @@ import { utcOf } from './time.ts';
 
 /** A disabled mount or a deleted namespace. */
 export type Deletion = {
-  /** The `before_deletion` of a load. Release 0.3.0 has none. */
+  /** The value to pass as `before_deletion` when loading a backup. Release 0.3.0 has none. */
   readonly id?: string;
   readonly path: string;
   /** The mount type, or `namespace`. */
@@ -87,7 +87,7 @@ export type Recovery = {
   readonly notes: readonly string[];
 };
 
-/** When it was deleted, as the CLI and the Web UI say it. Empty for other changes, and from an older server. */
+/** Returns when the item was deleted, as the CLI and the Web UI show it. Empty for other changes, and from an older server. */
 export function deletedText({ deleted_at, deleted_after }: RecoveryChange): string {
   if (deleted_at !== undefined) return utcOf(deleted_at);
   return deleted_after === undefined ? '' : `after ${utcOf(deleted_after)}`;

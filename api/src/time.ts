@@ -8,7 +8,7 @@ export function utc(time: number, now?: number): string {
   return `${today ? '' : `${day} `}${shown.slice(11, 19)} UTC`;
 }
 
-/** The same for an RFC 3339 time from a response. Any other text is returned unchanged. */
+/** Like `utc`, for an RFC 3339 time from a response. Any other text is returned unchanged. */
 export function utcOf(text: string, now?: number): string {
   const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
   return Number.isNaN(time) ? text : utc(time, now);

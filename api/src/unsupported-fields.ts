@@ -1,6 +1,7 @@
 /**
- * The fields and query parameters that Vault or OpenBao has and our declarations lack. Each is refused when it is set, or harmless to
- * ignore. A field that an endpoint declares overrides its row. tools/coverage/vault-fields.test.ts keeps the table complete.
+ * The fields and query parameters that Vault or OpenBao has and our declarations lack. Each is refused when it is set, or
+ * harmless to ignore. If an endpoint declares a field, the table's row for it does not apply. tools/coverage/vault-fields.test.ts
+ * keeps the table complete.
  */
 import type { Endpoint } from './endpoint.ts';
 
@@ -25,12 +26,12 @@ export type UnsupportedFields = {
 const NO_MANAGED_KEYS = 'there are no managed keys in an HSM or a KMS';
 const MOUNTS = ['sys mounts', 'sys auth'];
 
-/** At the top of a tune, and in the `config` of a new mount. */
+/** Names a setting both at the top level of a tune request and in the `config` of a new mount. */
 function mountSetting(name: string): readonly string[] {
   return [name, `config.${name}`];
 }
 
-/** At the top of a request, and in each item of its batch. */
+/** Names a field both at the top level of a request and in each item of its batch. */
 function batched(name: string): readonly string[] {
   return [name, `batch_input.${name}`];
 }

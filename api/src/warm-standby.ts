@@ -42,9 +42,12 @@ export type SourceStatus = {
   readonly keys_needed: (ShareCounts & { readonly progress: number }) | null;
   /** Null for AppRole, and for a token that does not expire or may not look itself up. */
   readonly credential_expires: string | null;
-  /** `sys/replication/dr/source` names them. */
+  /** The number of items that block the conversion. `sys/replication/dr/source` names them. */
   readonly blockers: number;
-  /** Mounts and items of the applied snapshot that are kept closed. Absent in 0.3.0, here and in the details. */
+  /**
+   * The number of mounts and items of the applied snapshot that are kept closed: stored, but not served. Absent in 0.3.0, here
+   * and in the details.
+   */
   readonly closed?: number;
 };
 

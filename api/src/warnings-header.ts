@@ -6,6 +6,7 @@ export const WARNINGS_HEADER = 'x-holdfast-warnings';
 const HEADER_BYTES_MAX = 2048;
 const TRUNCATED = 'The warnings are truncated. The server log has all of them.';
 
+/** Encodes warnings as the header's value, truncated to its size limit. */
 export function formatWarnings(warnings: readonly string[]): string {
   const kept: string[] = [];
   let room = HEADER_BYTES_MAX - asciiJson([TRUNCATED]).length;
@@ -21,7 +22,7 @@ export function formatWarnings(warnings: readonly string[]): string {
   return asciiJson(kept);
 }
 
-/** A value that a proxy has damaged is shown as it is, because the request has succeeded. */
+/** Decodes the header. A value that a proxy has damaged is returned as it is, because the request has succeeded. */
 export function parseWarnings(header: string | null | undefined): readonly string[] {
   if (!header) return [];
   try {

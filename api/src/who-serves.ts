@@ -81,7 +81,8 @@ export function statusOfHealth(
   const refuses = mode === 'primary' && status === 503;
   // A node without its database answers 503 too, and does not know its role.
   if (refuses && !isLapsed && health['storage_problem']) return {};
-  // With a redacted name, only the ID shows that the address leads to another cluster. A writer counts whoever it is.
+  // With a redacted name, only the ID shows that the address leads to another cluster. A cluster that accepts writes is reported
+  // whatever its ID.
   if (
     cluster_name === '' &&
     cluster.cluster_id !== '' &&
@@ -102,6 +103,7 @@ export function statusOfHealth(
   };
 }
 
+/** Returns the cluster that serves clients, and a summary that warns of any other that also accepts writes. */
 export function whoServes(observed: readonly ObservedCluster[]): WhoServes {
   const clusters = observed.filter((seen, at) => !observed.slice(0, at).some(isSameWriterAs(seen)));
   const inState = (state: ObservedCluster['state']) => clusters.filter((cluster) => cluster.state === state);
@@ -151,7 +153,7 @@ export function clusterWithAddress({ cluster_name, cluster_id, api_address }: Cl
   return `${cluster_name || cluster_id}${api_address && ` (${api_address})`}`;
 }
 
-/** The DR secondary with the newest data. A higher index of an older epoch may belong to a branch that was given up. */
+/** The DR secondary with the newest data. A higher index of an older epoch may belong to an abandoned history. */
 export function bestFailoverTarget<T extends Pick<ObservedCluster, 'epoch' | 'last_index'>>(
   secondaries: readonly T[],
 ): T | undefined {

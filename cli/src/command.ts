@@ -17,17 +17,17 @@ export type Output = 'field' | 'format' | 'detailed';
 export type BaseCall = {
   readonly host: Host;
   readonly terminal: Terminal;
-  /** The name we were called by, as help and hints shall spell it: `holdfast` or `vault`. */
+  /** The name that the program was invoked by, for help and hints: `holdfast` or `vault`. */
   readonly program: string;
   readonly args: readonly string[];
-  /** Names of flags that stood on the command line. */
+  /** Names of the flags that were given on the command line. */
   readonly given: ReadonlySet<string>;
   /** The value of -field, '' when not given or not taken. */
   readonly field: string;
   readonly nonInteractive: boolean;
   /** The client with the caller's token. Throws Failure. */
   connect(): Promise<Client>;
-  /** A client that has no token but one of the environment. Throws Failure. */
+  /** A client without a token, unless the environment supplies one. Throws Failure. */
   connectWithoutToken(): Promise<Client>;
 };
 
@@ -50,7 +50,7 @@ export type Command = {
   readonly hidden: boolean;
   /** Arguments are handed over as they are: the command has its own flags (server). */
   readonly passthrough: boolean;
-  /** The arguments behind the flags are those of another program, with its own options (ssh). */
+  /** The arguments after the flags are those of another program, with its own options (ssh). */
   readonly wraps: boolean;
   readonly flagErrorCode: ExitCode;
   run(call: Call<Flags>): Promise<ExitCode>;

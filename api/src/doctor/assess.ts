@@ -1,4 +1,8 @@
-/** Compares the reports of all nodes, and merges their findings. No check passes while a node is missing. Pure. */
+/**
+ * Builds the doctor's report: compares the reports of all nodes, and merges their findings (checks that did not pass). The input
+ * is a survey: one visit (a node's report) for each node that responded, plus the nodes that are missing. No check passes while a
+ * node is missing. Pure.
+ */
 
 import { fill, stepOf } from '../conditions/condition.ts';
 import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
@@ -24,10 +28,10 @@ import type { MissingNode, Survey } from './survey.ts';
 
 type Visits = Survey['visits'];
 
-/** As in the readiness of a secondary. */
+/** The largest tolerated clock skew, the same as in the readiness check of a secondary. */
 const SKEW_MS_MAX = 5000;
 
-/** The other checks are summarized by the first node that passes them. */
+/** The summary of each check when it passes. A check that is not listed uses the reason of the first node that passes it. */
 const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
   nodes: 'Every listed node is unsealed and responds.',
   settings: 'The settings and versions agree.',
@@ -40,7 +44,7 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
   backups: 'The backups are recent, and every node finds the files.',
   plugins: 'Every node has the registered binaries.',
 };
-/** No single node reports on these. */
+/** Checks that compare nodes with each other, so that no single node reports them. */
 const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'files', 'clocks'];
 
 const SPLIT_BRAIN = {
@@ -322,7 +326,7 @@ function untriedRoutes(visits: Visits): readonly Located[] {
   );
 }
 
-/** Checks `public_addr`. Unlike the nodes, the visitor verifies the certificate, as a client does. */
+/** Checks `public_addr`. Unlike the nodes, the machine that runs the doctor verifies the certificate, as a client does. */
 function publicChecks({ visits, publicHealth }: Survey): readonly Located[] {
   if (publicHealth === undefined) return [];
   const base = { name: 'public-name', subject: '', node: 'this machine' } as const;

@@ -1,9 +1,16 @@
-/** Compares a deployment description with its generated directory, and that directory with the files on each node. Pure. */
+/**
+ * The doctor's check of deployed files. Compares a deployment description with its generated directory, and that directory with
+ * the files on each node. Pure.
+ */
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
 import type { Survey } from './survey.ts';
 
 type GeneratedFile = { readonly name: string; readonly state: FileState };
 
+/**
+ * The directory that `deploy generate` wrote from the description (deployment.hcl): the files of each host, and the sites that
+ * run as Kubernetes pods.
+ */
 export type Generated = {
   /** What `deploy generate` would do. `paths` are the files that it would change. */
   readonly plan:
@@ -24,12 +31,17 @@ export type Gap = { readonly node: string; readonly gap: string };
 
 type Result = LocatedCheck | Gap;
 
+/** The report's sentence about what this check never compares. */
 export const NEVER_COMPARED = 'Keys and other secrets on the hosts, and the files of HAProxy and Prometheus.';
 
 const PATHS_SHOWN_MAX = 5;
 const HERE = 'this machine';
 const DRY_RUN = 'holdfast operator deploy generate -dry-run deployment.hcl';
 
+/**
+ * Returns a warning for each host or file that differs from the generated directory, and a `Gap` for each that could not be
+ * checked.
+ */
 export function compareFiles({ visits, missing }: Survey, generated: Generated): readonly Result[] {
   const { plan, hosts, podSites } = generated;
   const isSame = (one: { readonly node: string }) => (other: { readonly node: string }) =>

@@ -20,7 +20,7 @@ export const DOCTOR_CHECKS = {
 
 export type DoctorCheckName = keyof typeof DOCTOR_CHECKS;
 
-/** `unknown` could not be checked. `skipped` is not in use. */
+/** `unknown`: the check could not be run. `skipped`: the feature is not in use. */
 export type DoctorState = CheckState | 'unknown' | 'skipped';
 
 export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: DoctorState };
@@ -37,7 +37,7 @@ export type NodeFiles = {
   readonly systemd: boolean;
   readonly files: readonly {
     readonly name: string;
-    /** In the configuration directory. */
+    /** The file's state in the configuration directory. */
     readonly copied: FileState;
     /** The copy that `install.sh` makes. */
     readonly installed?: { readonly path: string; readonly state: FileState };
@@ -113,6 +113,7 @@ export type DeploymentReport = {
 
 export const WORST_FIRST: readonly DoctorState[] = ['stop', 'warn', 'unknown', 'go', 'skipped'];
 
+/** Whether a check is a finding: it neither passed nor was skipped. */
 export function isFinding({ state }: Pick<NodeCheck, 'state'>): boolean {
   return state !== 'go' && state !== 'skipped';
 }
@@ -121,7 +122,7 @@ export function unknownCheck(name: DoctorCheckName, reason: string, remedy: stri
   return { name, subject: '', state: 'unknown', reason, remedy };
 }
 
-/** Returns `host:port`, or only `host`, of an address with or without a scheme. */
+/** Returns `host:port`, or only `host` if there is no port, of an address with or without a scheme. */
 export function authorityOf(address: string): string {
   return address.replace(/^\w+:\/\/(?:[^/]*@)?/, '').replace(/[/?#].*/s, '');
 }

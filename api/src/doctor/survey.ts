@@ -1,5 +1,6 @@
 /**
- * Finds the nodes of a deployment from the report of one of them, and collects the reports of the others.
+ * The doctor's survey: finds the nodes of a deployment from the report of one of them, and collects the reports of the others. A
+ * `Visitor` sends the requests, and a `Visit` is one node's report.
  *
  * Invariants
  *   -    A token goes only to a host that the operator or a node of the deployment has named, and only after that address has
@@ -18,7 +19,7 @@ import {
 
 export type Problem = { readonly problem: NodeCheck };
 
-/** `aheadMs` bounds how far the node's clock is ahead of the visitor's. */
+/** `aheadMs` bounds how far the node's clock is ahead of the local clock. */
 export type Visit = { readonly report: NodeReport; readonly aheadMs: readonly [min: number, max: number] };
 
 export interface Visitor {
@@ -45,9 +46,13 @@ export type Survey = {
 
 type Target = { readonly address: string; readonly cluster_name: string; readonly authenticated: boolean };
 
-/** The longest path leads from a standby node of one secondary, over the primary, to the nodes of another. */
+/**
+ * Each round follows the addresses that the last one found. The longest path leads from a standby node of one secondary, via the
+ * primary, to the nodes of another.
+ */
 const ROUNDS_MAX = 8;
 
+/** The remedy for a node whose API address could not be found. */
 export const NAME_IT = 'Pass its API address with -nodes, or run the doctor on that node.';
 
 const SEALED = unknownCheck(
@@ -76,6 +81,10 @@ const LOCAL_TOKEN = unknownCheck(
   'Use the on-call token, or add -on-call-token.',
 );
 
+/**
+ * Starts from the report `first`, and returns the reports of all nodes that it can reach, with the reason for each one that it
+ * cannot.
+ */
 export async function surveyDeployment(
   first: Visit,
   visitor: Visitor,

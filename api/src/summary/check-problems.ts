@@ -1,4 +1,7 @@
-/** Derives problems from a site's readiness checks, and from the backups and the token, which only the primary knows. Pure. */
+/**
+ * Derives the problems of the status summary from a site's (cluster's) readiness checks, and from the state of the backups and
+ * the on-call token, which only the primary knows. An `Occurrence` is one instance of a problem. Pure.
+ */
 import { THRESHOLDS } from '../conditions/condition.ts';
 import { isCoolingDown } from '../conditions/released.ts';
 import { CONDITIONS, codeOf } from '../conditions/table.ts';
@@ -8,6 +11,7 @@ import { utc } from '../time.ts';
 import { checksOf, clusterLabel, type Facts, type Site } from './facts.ts';
 import { type Occurrence, occurrenceOf } from './problem.ts';
 
+/** Returns a problem for each reportable readiness check of `site` that has not passed. */
 export function checkProblems(site: Site, primary: Site | undefined, facts: Facts): readonly Occurrence[] {
   const failed = failedBackups(facts).map(({ name }) => name);
   const auto = site.status?.auto_failover ?? {};
@@ -35,6 +39,7 @@ export function checkProblems(site: Site, primary: Site | undefined, facts: Fact
     );
 }
 
+/** Returns the problems of failed or missing backups, and of an on-call token that expires soon. */
 export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[] {
   const { backups, tokenExpires = Number.POSITIVE_INFINITY, tokenRole = 'on-call', now } = facts;
   return [
@@ -52,7 +57,10 @@ export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[]
   ];
 }
 
-/** One slow write, or a verification that is under way, must not displace the next step of an incident. */
+/**
+ * Returns storage warnings as notes instead of problems. One slow write, or a verification that is under way, must not displace
+ * the next step of an incident.
+ */
 export function storageNotes(site: Site): readonly string[] {
   return checksOf(site)
     .filter(({ name, subject, state }) => name === 'storage' && subject !== 'raft' && state === 'warn')
@@ -89,7 +97,10 @@ function isReportable(
   }
 }
 
-/** Unlike the readiness check, which needs no token, these have the error. */
+/**
+ * Returns the backups that failed or whose restore test failed. Unlike the readiness check, which needs no token, these rows
+ * include the error.
+ */
 function failedBackups({ backups = [] }: Facts) {
   return backups.filter(({ last_error, proof }) => last_error || proof?.passed === false);
 }

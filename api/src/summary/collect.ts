@@ -1,8 +1,9 @@
 /**
- * Collects the facts for a summary. The requests of one round run in parallel, and a failed one only leaves a gap.
+ * Collects the facts for the status summary: the state of each site (cluster) and its nodes, starting from the node that the
+ * operator asked. The requests of one round run in parallel, and a failed one only leaves its facts unknown.
  *
- * Invariant: as in the doctor's survey, the token leaves the node that was asked only if every cluster accepts it, for an address
- * that a replication link has confirmed, and after that address has shown the expected cluster ID. `Network.at` verifies TLS.
+ * Invariant: as in the doctor, the token leaves the node that was asked only if every cluster accepts it, for an address that a
+ * replication link has confirmed, and after that address has shown the expected cluster ID. `Network.at` verifies TLS.
  */
 import type { BackupStatus } from '../backup.ts';
 import type { Reported, ReportedStatus } from '../dr-status.ts';
@@ -37,6 +38,7 @@ export type Network = {
 
 export type KnownSite = Cluster & { readonly nodes?: readonly string[] };
 
+/** The inputs of `collectFacts`: the health and DR status of the node that was asked, and the means to read more. */
 export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
   readonly asked: Promise<NodeHealth>;
   readonly status: ReportedStatus | undefined;
@@ -49,6 +51,7 @@ export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
   readonly network?: Network;
 };
 
+/** A site that some source has named, before it is queried. */
 type Lead = KnownSite & Reported<ObservedCluster>;
 type Token = { type: string; orphan: boolean; policies: readonly string[]; expire_time: string | null };
 
@@ -112,12 +115,15 @@ export async function collectFacts(sources: Sources): Promise<Facts> {
   };
 }
 
-/** These are not audited, and only a hardened listener asks for a token. */
+/** Whether `path` is one of the DR status endpoints. These are not audited, and only a hardened listener asks for a token. */
 export function isStatusPath(path: string): boolean {
   return ['status', 'serving', 'topology', 'verdict'].some((name) => path === `${DR}/${name}`);
 }
 
-/** Reads the outstanding work on stranded writes. The status also counts those that were put back. */
+/**
+ * Reads what is left to do about stranded writes: credentials to revoke and writes to put back. The DR status cannot tell,
+ * because it also counts writes that were already put back.
+ */
 export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
   type Sets = {
@@ -242,7 +248,10 @@ function withStatus(site: Site, status: ReportedStatus | undefined): Site {
   return { ...site, status, state: site.isAsked && state === 'left' ? 'serving' : state, epoch: epoch ?? 0 };
 }
 
-/** A revoked secondary and a replaced primary may no longer be trusted with a token. */
+/**
+ * Whether a replication link has confirmed the site's address, so that a token may be sent there. A revoked secondary and a
+ * replaced primary are no longer trusted with a token.
+ */
 function isConfirmed(site: Site, status: ReportedStatus | undefined): boolean {
   const address = addressOf(site);
   const enrolled = status?.secondaries?.filter(({ node_id = '' }) =>

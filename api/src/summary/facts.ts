@@ -4,6 +4,7 @@ import type { Reported, ReportedStatus } from '../dr-status.ts';
 import type { Cluster, ObservedCluster } from '../failover.ts';
 import { isUp, type NodeHealth } from '../node-health.ts';
 
+/** One cluster of the deployment, with its nodes and its DR status. */
 export type Site = Cluster & {
   /** The node that was asked belongs to it. */
   readonly isAsked: boolean;
@@ -15,6 +16,7 @@ export type Site = Cluster & {
   readonly status?: ReportedStatus | undefined;
 };
 
+/** The writes of one stranded set that are not put back yet. `ready` counts those that `put-back -all` applies. */
 export type StrandedWork = {
   readonly id: string;
   /** The secondary that keeps the set; '' for the primary. */
@@ -25,6 +27,7 @@ export type StrandedWork = {
   readonly undecided: number;
 };
 
+/** What is left to do after a failover or restore: revived credentials to revoke, and stranded writes to put back. */
 export type LostWork = {
   /** Credentials that `revived -revoke` revokes, and those that it skips. */
   readonly revocable: number;
@@ -76,6 +79,7 @@ export function checksOf({ status }: Pick<Site, 'status'>) {
   return status?.verdict?.checks ?? status?.checks ?? [];
 }
 
+/** Whether the loss of the last failover is unknown, because the former primary has not rejoined. */
 export function awaitsFormerPrimary({ status }: Site): boolean {
   return status?.lost_writes?.state === 'unknown' || status?.lost_writes?.awaits_former_primary === true;
 }
@@ -105,7 +109,7 @@ export function addressList(nodes: readonly NodeHealth[]): string {
   return nodes.map(({ api_address }) => api_address).join(', ');
 }
 
-/** Why a DR secondary cannot take over. */
+/** Returns the first failed readiness check, which says why a DR secondary cannot take over. */
 export function failedCheckOf(site: Site) {
   return checksOf(site).find(({ state }) => state === 'stop');
 }

@@ -1,4 +1,7 @@
-/** Finds the problems of one site's nodes. Pure. */
+/**
+ * Finds the problems of the nodes of one site (cluster), for the status summary. An `Occurrence` is one instance of a problem.
+ * Pure.
+ */
 import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
@@ -16,7 +19,10 @@ import {
 } from './facts.ts';
 import { type Occurrence, occurrenceOf } from './problem.ts';
 
-/** The other causes lie outside the node, and show as a problem of the link or the witness. */
+/**
+ * The condition code for each cause that makes a node unfit to serve. The other causes lie outside the node, and show as a
+ * problem of the link or the witness.
+ */
 const UNFIT: Readonly<Record<string, Code>> = {
   audit: 'no-audit-device',
   storage: 'writes-refused',
@@ -24,7 +30,7 @@ const UNFIT: Readonly<Record<string, Code>> = {
   commits: 'commits',
 };
 
-/** Some nodes respond, but too few voters, and unsealing them would not help. */
+/** Whether the site has lost its Raft quorum: some nodes respond, but too few voters, and unsealing them would not help. */
 export function lacksQuorum(site: Site): boolean {
   if (!responds(site) || isRunning(site)) return false;
   const count = (state: NodeHealth['state']) => nodesInState(site, state).length;
@@ -38,7 +44,7 @@ export function queriedNodeNeedsShares({ asked, sites }: Facts): boolean {
   return !sites.some((site) => site.isAsked && lacksQuorum(site));
 }
 
-/** `isOutage`: no cluster is known to serve. */
+/** Returns the problems of the site's nodes. `isOutage` means that no cluster is known to serve. */
 export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): readonly Occurrence[] {
   if (!responds(site)) return [];
   return [
@@ -77,7 +83,7 @@ function faultProblems(site: Site): readonly Occurrence[] {
     // A cluster that is fenced or out of service refuses requests by design.
     requests: site.state !== 'serving' && site.state !== 'standby',
     'public-address': site.state !== 'serving',
-    // A status has the details. The fault stands in where that was not read, as in a browser.
+    // The DR status has the details, so the fault is reported only where the status was not read, as in a browser.
     'not-ready': isInStatus('standby'),
     backup: isInStatus('serving'),
   };
@@ -110,7 +116,7 @@ function missingNode(node: NodeHealth, site: Site): Occurrence {
   return occurrenceOf('node-down', { ...at, variant: node.state === 'down' ? undefined : 'apart' });
 }
 
-/** Some nodes respond, and none works. */
+/** Returns the problem of a site where some nodes respond, but none is active or standby. */
 function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
   const known = isOutage ? NO_SERVICE : NO_FAILOVER;
   const risk = site.hasAllNodes
@@ -145,7 +151,7 @@ function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
   return occurrenceOf('no-active-node', { ...at, target, variant, values: { risk } });
 }
 
-/** Empty unless a running DR secondary may follow `site` and fails no readiness check. */
+/** Returns a sentence that advises a failover. Empty unless a running DR secondary may follow `site` and fails no readiness check. */
 function failoverAdvice(site: Site, { sites }: Facts): string {
   const candidates = sites.filter((other) => {
     const primaryId = other.status?.serving?.cluster_id;

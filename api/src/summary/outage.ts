@@ -1,5 +1,5 @@
 /**
- * The next step when no cluster is seen to serve. Pure.
+ * Chooses the problem and next step that the status summary reports when no cluster is seen to serve. Pure.
  *
  * Invariant: a failover is advised only if no other cluster that may be the primary responds, and the DR secondary has itself
  * reported that it can take over and will not do so automatically.
@@ -11,10 +11,10 @@ import { bestFailoverTarget } from '../who-serves.ts';
 import { checksOf, clusterLabel, type Facts, failedCheckOf, responds, type Site } from './facts.ts';
 import { type Occurrence, occurrenceOf } from './problem.ts';
 
-/** A promotion and the election before it. */
+/** The time allowed for a promotion and the election before it. */
 const TAKEOVER_SECONDS_MAX = 30;
 
-/** Empty if the problem of a node explains the outage. */
+/** Returns the problem that describes the outage. Empty if the problem of a node already explains it. */
 export function outageProblems({ sites }: Facts): readonly Occurrence[] {
   const secondaries = sites.filter(({ state }) => state === 'standby');
   const best = bestFailoverTarget(
@@ -43,7 +43,7 @@ export function outageProblems({ sites }: Facts): readonly Occurrence[] {
   if (best === undefined) return down('alone');
 
   const { status } = best;
-  // In a split brain, on-call demotes the former primary, and its successor may serve out of sight.
+  // In a split brain, on-call demotes the former primary, and its successor may be serving although it is unreachable from here.
   if (status?.role === 'idle' && suspects.length > 0) return down('stopped');
   const isDemoted = status?.primary_sealed === true || status?.role === 'idle';
   const outage = isDemoted

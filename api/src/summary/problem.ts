@@ -1,4 +1,7 @@
-/** An occurrence of a condition, and the problem that a summary shows for it. Pure. */
+/**
+ * Builds the problems of the status summary. A condition is a kind of problem with its advice, an `Occurrence` is one instance of
+ * it at a site (cluster), and a `Problem` is the text and next step that users see. Pure.
+ */
 import {
   type Advice,
   alertsOf,

@@ -29,7 +29,8 @@ export function isMember(site: Site, primary: Site | undefined): boolean {
   if (site.isAsked || primary === undefined) return true;
   if (site.state === 'left') return false;
   const { protection } = primary.status ?? {};
-  // A secondary of the current epoch that the primary does not miss was revoked. No step may send a token there.
+  // A secondary of the current epoch was revoked if the primary reports no disconnected secondary. No step may send a token
+  // there.
   const mayBeRevoked = site.state === 'standby' ? site.epoch >= primary.epoch : !isRunning(site);
   if (!mayBeRevoked || site.state === 'serving' || protection === undefined) return true;
   const isAwaited = protection.known === 0 && awaitsFormerPrimary(primary);
@@ -126,7 +127,10 @@ function protectionProblems(site: Site): readonly Occurrence[] {
   ];
 }
 
-/** Revocations come first, because they grant access. What a restore has undone was unwanted, and is never advised back. */
+/**
+ * Returns the problems of lost writes. Revived credentials come first, because they grant access. Writes that a restore undid
+ * were unwanted, so putting them back is never advised.
+ */
 function lostProblems(site: Site, { revocable, undecided, sets }: LostWork): readonly Occurrence[] {
   const ofFailover = sets.filter(({ isOfRestore }) => !isOfRestore);
   const event = ofFailover.length > 0 ? 'failover' : 'restore';

@@ -1,4 +1,7 @@
-/** Who serves, what is wrong, what is at risk, and the one next step. The CLI and the Web UI both decide here. Pure. */
+/**
+ * Builds the status summary: which cluster serves, what is wrong, what is at risk, and the one next step. The CLI and the Web UI
+ * share it. A site is a cluster, and an occurrence is one instance of a problem. Pure.
+ */
 import { type Severity, THRESHOLDS } from '../conditions/condition.ts';
 import type { Variant } from '../conditions/table.ts';
 import type { Cluster } from '../failover.ts';
@@ -28,16 +31,19 @@ import { isMember, replicationProblems } from './replication-problems.ts';
 export type Summary = {
   readonly health: Severity | 'ok';
   readonly serving: Cluster | null;
-  /** One line for each. */
+  /** One line for each site. */
   readonly sites: readonly string[];
-  /** The first has the one next step. Those with `caused_by` come last. */
+  /** The first problem has the next step to take. Those with `caused_by` come last. */
   readonly problems: readonly Problem[];
   readonly unchecked: readonly string[];
   /** What needs no action now. */
   readonly notes: readonly string[];
 };
 
-/** Without `problem`, the gap is the normal limit of a browser or an older server, or belongs to another problem. */
+/**
+ * Something that could not be checked. Without `problem`, it is the normal limit of a browser or an older server, or belongs to
+ * another problem.
+ */
 type Gap = { readonly text: string; readonly problem?: Occurrence | undefined };
 
 const ROLES: Readonly<Record<Site['state'], string>> = {
@@ -54,7 +60,7 @@ export function summarize(facts: Facts): Summary {
   const exported = facts.sites.find(({ nodes }) => nodes.some((node) => node.exported));
   const primary = servingSite(facts.sites.filter((site) => site !== exported));
   const sites = facts.sites.filter((site) => isMember(site, primary));
-  // A lone node without a status does not know who serves.
+  // A lone node without a status cannot tell which cluster serves.
   const isBlind = sites.length <= 1 && sites[0]?.status === undefined;
   const gaps = gapsOf(facts, sites, primary);
   const occurrences =
@@ -119,7 +125,10 @@ function roleOf(site: Site): string {
   return site.state === 'unreachable' && responds(site) ? 'no active node' : ROLES[site.state];
 }
 
-/** The address that was asked has an expired certificate that no node reports, or it is dead and is no known node. */
+/**
+ * Reports a problem if the address that was asked has an expired certificate that no node reports, or if it does not respond and
+ * is not a known node.
+ */
 function addressProblems(
   { asked, sites, isExpired }: Facts,
   primary: Site | undefined,
@@ -204,7 +213,7 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const ofSets = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
     const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
     if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
-    // A set is also the only record of a lost revocation.
+    // A stranded set is also the only record of a lost revocation.
     const advice = lost?.isComplete && lost.revocable + lost.undecided === 0 ? ' It can be dropped.' : '';
     return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
   });

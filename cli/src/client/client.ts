@@ -73,13 +73,16 @@ export class Client {
     return namespacePath(this.settings.headers.find(([name]) => name === NAMESPACE_HEADER)?.[1] ?? '');
   }
 
-  /** `path` is from the root; '' is the root namespace. */
+  /** Returns a client for the namespace `path`, given from the root; '' is the root namespace. */
   inNamespace(path: string): Client {
     const others = this.settings.headers.filter(([name]) => name !== NAMESPACE_HEADER);
     return this.with({ headers: path === '' ? others : [...others, [NAMESPACE_HEADER, path]] });
   }
 
-  /** A new `address` replaces the list too: a token for another server must not reach these. */
+  /**
+   * Returns a copy with changed settings. A new `address` also drops the address list, because a token for another server must
+   * not reach the listed ones.
+   */
   with(change: Partial<ClientSettings>): Client {
     return new Client({ ...this.settings, ...(change.address && { list: undefined }), ...change });
   }
@@ -102,7 +105,7 @@ export class Client {
   ): Promise<HttpResponse> {
     const prepared = this.prepare(address, method, path, options);
     if (this.settings.generate !== undefined) throw new Generated(this.generated(prepared, path, options));
-    // A list does the retries itself, by stricter rules.
+    // An address list does the retries itself, by stricter rules.
     let reply = await exchange(this.settings.transport, prepared, this.settings.list && { retries: 0 });
     let url = prepared.url;
     if (

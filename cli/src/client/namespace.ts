@@ -2,10 +2,16 @@
 
 export const NAMESPACE_HEADER = 'X-Vault-Namespace';
 
-/** Vault's own commands send the namespace as they do in Vault, so that a user who meant one namespace cannot seal the cluster. */
+/**
+ * Vault's commands that work only in the root namespace. They still send the namespace, as in Vault, so that a user who meant one
+ * namespace cannot seal the cluster.
+ */
 const ROOT_ONLY = /^(?:audit|version-history|operator(?! import$))(?: |$)/;
 
-/** Holdfast's own commands. They talk to several clusters, and a variable left in the shell must not stop a failover halfway. */
+/**
+ * Holdfast's own commands, which ignore the namespace. They talk to several clusters, and a variable left in the shell must not
+ * stop a failover halfway.
+ */
 const WITHOUT_NAMESPACE = /^operator (?:dr|performance) /;
 
 /**

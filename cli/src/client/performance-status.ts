@@ -5,7 +5,7 @@ import type { Secret } from './secret.ts';
 
 export const PERFORMANCE_STATUS = 'sys/replication/performance/status';
 
-/** A server without the endpoint has no performance replication. */
+/** Returns the status in a response. A server without the endpoint has no performance replication, and yields `disabled`. */
 export function performanceStatusIn(secret: Secret | undefined): PerformanceStatus {
   return JSON.parse(compactJson(secret?.data ?? { mode: 'disabled' }));
 }

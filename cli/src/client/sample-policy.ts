@@ -39,14 +39,17 @@ const CAPABILITIES: Readonly<Record<string, readonly string[]>> = {
   DELETE: ['delete'],
 };
 
-/** The request does not say whose events are wanted, and without this rule a subscription stays silent. */
+/**
+ * Appended for event subscriptions. The request does not say which paths' events are wanted, and without this rule a subscription
+ * stays silent.
+ */
 const EVENTS_HINT = `# Events also need a rule for the paths that they concern, such as:
 # path "secret/data/team/*" {
 #   capabilities          = ["list", "subscribe"]
 #   subscribe_event_types = ["kv*"]
 # }`;
 
-/** @param path below `/v1/`. */
+/** Returns the policy text for a request. `path` is below `/v1/`. */
 export function samplePolicy(method: string, path: string, list: boolean): string {
   const capabilities = [...(list ? ['list'] : (CAPABILITIES[method] ?? []))];
   if (SUDO_PATHS.some((sudo) => sudo.test(path))) capabilities.push('sudo');

@@ -61,8 +61,8 @@ export const EMPTY_SECRET: Secret = {
 };
 
 /**
- * The secret of a body; undefined when the body is empty or only says `errors`. A body that is no envelope (health,
- * seal status) is data as a whole.
+ * Parses a response body; undefined when it is empty or has only `errors`. A body that is not an envelope (health, seal status)
+ * becomes `data` as a whole.
  */
 export function parseSecret(body: string): Secret | undefined {
   if (body.trim() === '') return undefined;

@@ -37,7 +37,7 @@ export class AddressList {
     this.#seen = new SeenEpochs(host);
   }
 
-  /** The same for any order of the addresses. */
+  /** The addresses as one string, which is the same for any order of them. */
   get text(): string {
     return this.addresses.map(addressLabel).sort().join(',');
   }
@@ -47,7 +47,10 @@ export class AddressList {
     return this.#used?.address;
   }
 
-  /** `attempt` sends the request once. Each of `retries` is another try of all addresses, after a pause. */
+  /**
+   * Sends a request to the serving cluster. `attempt` sends it once to one address. Each of `retries` is another try of all
+   * addresses, after a pause.
+   */
   async send<T>(
     { method, path, retries }: { readonly method: string; readonly path: string; readonly retries: number },
     attempt: (address: Address) => Promise<T>,
@@ -68,7 +71,7 @@ export class AddressList {
     }
   }
 
-  /** No address gets the request twice. */
+  /** Tries the nodes of the serving cluster in turn. No address gets the request twice. */
   async #tryEach<T>(isWrite: boolean, attempt: (address: Address) => Promise<T>): Promise<T> {
     const failures = new Map<Address, RequestError>();
     for (;;) {

@@ -1,4 +1,7 @@
-/** Chooses which of the probed addresses a command may use, or explains why none can be used. */
+/**
+ * Chooses which of the probed addresses a command may use, or explains why none can be used. An `OpenNode` is an unsealed node
+ * that responded to the probe.
+ */
 import { addressLabel } from '../address.ts';
 import { highestOf, isLower, NO_EPOCH, type SeenEpochs } from './epochs.ts';
 import type { OpenNode, Probe } from './probe.ts';
@@ -6,7 +9,10 @@ import type { OpenNode, Probe } from './probe.ts';
 export type Choice =
   /** Nodes of one cluster, the active one first. */
   | { readonly kind: 'serving'; readonly nodes: readonly [OpenNode, ...OpenNode[]] }
-  /** A failover may end `none`. Only an operator ends a `conflict`. */
+  /**
+   * `none`: no cluster serves, which a failover may change. `conflict`: the addresses contradict each other, and an operator must
+   * resolve it.
+   */
   | { readonly kind: 'none' | 'conflict'; readonly message: string };
 
 const ONE_SERVER = 'To reach one server whatever its state, give only its address in -address.';
@@ -14,7 +20,7 @@ const PENDING = 'A failover may be pending: try again, or set VAULT_MAX_RETRIES 
 const ONE_SET = 'List only the nodes of one cluster and of its DR secondaries.';
 const OWN_TOKENS = 'A performance secondary has its own tokens and leases, so it needs a list of its own.';
 
-/** `seen` includes the epochs of `probes`. */
+/** Chooses the serving cluster with the highest epoch. `seen` must already include the epochs of `probes`. */
 export function choose(probes: readonly Probe[], seen: SeenEpochs): Choice {
   const refusal = (kind: 'none' | 'conflict', cause: string, ...advice: readonly string[]): Choice => {
     const lines = probes.map((one) => `  ${addressLabel(one.address)}: ${stateOf(one, kind === 'conflict')}`);
@@ -51,6 +57,7 @@ export function choose(probes: readonly Probe[], seen: SeenEpochs): Choice {
   return { kind: 'serving', nodes: [first, ...others] };
 }
 
+/** Whether two nodes belong to different replication sets. */
 export function areUnrelated(one: OpenNode, other: OpenNode): boolean {
   if (one.setId !== '' && other.setId !== '') return one.setId !== other.setId;
   return !(one.hasDr && other.hasDr) && one.clusterId !== other.clusterId;

@@ -9,6 +9,7 @@ export type Probe =
   | OpenNode
   | { readonly kind: 'unavailable'; readonly address: Address; readonly problem: string };
 
+/** An unsealed node that responded to the probe. */
 export type OpenNode = {
   readonly kind: 'open';
   readonly address: Address;
@@ -51,7 +52,10 @@ export async function probe(settings: ProbeSettings, address: Address, signal: A
   return openNode(address, hasDr, health, status instanceof TransportError ? undefined : status);
 }
 
-/** The DR status comes from the active node and from every release. A listener can disable it; then sys/health counts. */
+/**
+ * Builds the result from both responses. The DR status is preferred, because it comes from the active node and every release has
+ * it. If a listener disables it, sys/health is used.
+ */
 function openNode(address: Address, hasDr: boolean, health: Reply, status: Reply | undefined): OpenNode {
   const dr = fieldsOf(status?.body['data']);
   const lease = fieldsOf(dr['write_lease']);

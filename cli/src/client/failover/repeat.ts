@@ -1,8 +1,11 @@
-/** Whether a failed request may be sent again. A write may only if it certainly did nothing. */
+/** Decides whether a failed request may be sent again. A write may be repeated only if it certainly had no effect. */
 import type { RequestError } from '../../failure.ts';
 import { ApiError, decodedErrors, Redirected, TransportError } from '../errors.ts';
 
-/** `elsewhere`: another address may do better. `later`: only time helps. `in-doubt`: a write that may have happened. */
+/**
+ * `elsewhere`: retry at another address. `later`: retry after a pause. `in-doubt`: do not retry, because the write may have
+ * happened.
+ */
 export type Repeat = 'elsewhere' | 'later' | 'never' | 'in-doubt';
 
 const ON_SECONDARY = 'path disabled in replication DR secondary mode';

@@ -7,9 +7,12 @@ import { type Probe, type ProbeSettings, probe } from './probe.ts';
 const SURVEY_MS_MAX = 5000;
 /** Once one address serves, the others have this long to report a higher epoch. TCP repeats a lost SYN after 1 s. */
 const RIVALS_MS_MAX = 2000;
-/** The same under an exclusive write lease, which rules a higher epoch out. It still reveals a wrong list. */
+/**
+ * The shorter wait when the serving cluster holds an exclusive write lease, which rules out a higher epoch. It is still long
+ * enough to reveal addresses of another replication set.
+ */
 const RIVALS_UNDER_LEASE_MS_MAX = 250;
-/** Until one serves, unsealed nodes are asked again: an election or a promotion may be about to end. */
+/** Until one address serves, unsealed nodes are probed again at this interval: an election or a promotion may be about to end. */
 const ROUND_PAUSE_MS = 200;
 const ROUNDS_MAX = 15;
 

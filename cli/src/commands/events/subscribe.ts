@@ -9,7 +9,7 @@ import type { Terminal } from '../../terminal.ts';
 
 /** The server pings every 30 s. */
 const SILENCE_MS_MAX = 75_000;
-/** Node's timers reach a little further. */
+/** 24 days, just below the longest delay that a Node.js timer supports. */
 const TIMEOUT_MS_MAX = 24 * 24 * 3_600_000;
 
 export const eventsSubscribe = command({
@@ -66,7 +66,7 @@ Usage: {program} events subscribe [options] TYPE
   },
 });
 
-/** Resolves after `timeoutMs`, unless that is 0. Throws Failure 1. */
+/** Prints each event from `socket`. Resolves after `timeoutMs`, unless that is 0. Throws Failure 1 when the subscription ends. */
 function print(socket: WebSocket, terminal: Terminal, timeoutMs: number): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const fail = (why: string): void => reject(new Failure(1, `The subscription ended: ${why}`));

@@ -5,7 +5,7 @@ import { isMap, type Tree, type TreeMap } from '../../output/tree.ts';
 
 export type ExistingVersion = { readonly metadata: TreeMap; readonly data: Tree };
 
-/** @param action "patch" or "rollback", for the texts. Throws Failure 2 when there is no metadata. */
+/** Reads a version of a secret. `action` is "patch" or "rollback", for error messages. Throws Failure 2 when there is no metadata. */
 export async function readExisting(
   client: Client,
   path: string,

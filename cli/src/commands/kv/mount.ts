@@ -24,7 +24,7 @@ export type KvLocation = {
   readonly versioned: boolean;
   /** The key's path below `/v1` in an unversioned engine. */
   readonly plainPath: string;
-  /** The same in a versioned one, below one of its branches. */
+  /** The key's path in a versioned engine, below `data/`, `metadata/` or another of its prefixes. */
   path(branch: 'data' | 'metadata' | 'delete' | 'undelete' | 'destroy'): string;
 };
 
@@ -68,7 +68,10 @@ async function preflight(client: Client, path: string, query: Query): Promise<Mo
   }
 }
 
-/** The server names a mount of a descendant from the root, also the part that -namespace supplies. */
+/**
+ * Strips the leading namespaces that the user did not type. The server names a mount in a child namespace by its path from the
+ * root, including the part that -namespace supplies.
+ */
 function asTyped(mountPath: string, path: string): string {
   const typed = `${sanitizePath(path)}/`;
   let mount = mountPath;
