@@ -24,7 +24,7 @@ export type Declared = {
   readonly at: (path: string) => Endpoint | undefined;
 };
 
-/** @param module of declarations, as it is imported. */
+/** Derives the lists, settings and login of a mount type from `module`, the imported module of its endpoint declarations. */
 export function declaredBy(module: object): Declared {
   const endpoints = Object.values(module).filter(isEndpoint);
   const at = (path: string): Endpoint | undefined => endpoints.find((endpoint) => endpoint.path === path);

@@ -1,3 +1,4 @@
+/** The entry point of the Web UI. */
 import './styles/tokens.css';
 import './styles/base.css';
 import './styles/layout.css';
@@ -20,7 +21,7 @@ const container = document.getElementById('root');
 if (container === null) throw new Error('index.html has no #root');
 followHistory();
 document.addEventListener('error', refetchStylesheet, true);
-// Meanwhile the server's state is being read. Most visitors have to log in next.
+// Prefetch pages while the server's state is being read. Most visitors have to log in next.
 fetchPages('connecting');
 createRoot(container).render(
   <StrictMode>

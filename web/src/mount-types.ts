@@ -138,7 +138,7 @@ export function mountType(name: string): MountType {
   return { label: type?.title ?? name, ...(type?.isSingleton && { builtIn: true }), ...TYPES[key] };
 }
 
-/** The name of an auth method's line: `<type>-auth` where a secrets engine has the same type. */
+/** Returns the key of an auth method in `TYPES`: `<type>-auth` if a secrets engine has the same type name. */
 export function authName(type: string): string {
   return BACKEND_TYPES.some(({ kind, name }) => kind === 'auth' && name === type)
     ? uniqueName({ kind: 'auth', name: type })

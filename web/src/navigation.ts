@@ -61,10 +61,10 @@ export const TOKEN_AREAS = {
   roles: listing('auth/token/roles/'),
 } as const;
 
-/** Below `auth/`: neither a role nor a wildcard that may cover one. */
+/** Matches the paths below `auth/` that are neither a role nor a wildcard that may cover one. */
 const NO_ROLE = new RegExp(`^(?!.*(?:/role/[^/]*|${ANY_SUFFIX})$)|/(?:users|groups|certs)/`);
 
-/** Writing a policy and the role that gets it. */
+/** The access needed to grant logins: writing a policy, and the role that gets it. */
 export const GRANTING_LOGINS: Area = {
   path: 'sys/policies/acl/',
   change: true,
@@ -218,6 +218,7 @@ export function isRootOnlyPage(path: string): boolean {
   return CLUSTER_ENTRIES.some((entry) => isHere(entry, path));
 }
 
+/** The access needed to list the leases below `prefix`. */
 export function leasesArea(prefix = ''): Area {
   return { path: `sys/leases/lookup/${prefix}`, can: 'list', sudo: true };
 }

@@ -24,7 +24,10 @@ export function readActivationToken(token: string): ActivationClaims | undefined
   }
 }
 
-/** Tokens for a public key are self-contained: the secondary never calls the primary's API. */
+/**
+ * Whether the token needs no separate API address of the primary. A token that is encrypted for a public key needs none, because
+ * the secondary then never calls the primary's API.
+ */
 export function tokenCarriesAddress(token: string): boolean {
   const claims = readActivationToken(token);
   return claims === undefined || claims.address !== '';

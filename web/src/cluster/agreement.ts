@@ -2,11 +2,13 @@
 import type { DrStatus, SecondaryRow } from './facts.ts';
 import type { StatusLabel } from './labels.ts';
 
+/** On a secondary: whether its data matches that of its primary. */
 export function secondaryAgreement(dr: DrStatus): StatusLabel {
   const isConnected = dr.connectionState === 'ready' && dr.lagUnknownSince === undefined;
   return agreement(dr, dr.primaryMerkleRoot, dr.announcedIndex, isConnected);
 }
 
+/** On a primary: whether the data of the secondary in `row` matches its own. */
 export function rowAgreement(dr: DrStatus, row: SecondaryRow): StatusLabel {
   return agreement(
     dr,

@@ -20,7 +20,10 @@ export type Contact =
   /** This cluster was given no primary. */
   | { readonly kind: 'none' };
 
-/** @param now the server's clock, for releases that do not count the seconds themselves. */
+/**
+ * Derives the primary's state from this secondary's status. `now` is the server's clock, used only for releases that do not
+ * report the seconds since the last contact.
+ */
 export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'replaced') return { kind: 'replaced' };
   if (dr.role === 'idle') return { kind: 'none' };

@@ -35,13 +35,13 @@ export type SecondaryRow = {
   readonly apiAddress: string;
   readonly clusterAddress: string;
   readonly connected: boolean;
-  /** RFC 3339, or nothing before the first. */
+  /** The time of the last heartbeat (RFC 3339); undefined before the first. */
   readonly lastHeartbeat: string | undefined;
   readonly state: string;
   readonly durableIndex: number | undefined;
   readonly appliedIndex: number | undefined;
   readonly lagRecords: number | undefined;
-  /** RFC 3339, while it is silent. */
+  /** Since when the secondary has not responded (RFC 3339); undefined while it responds. */
   readonly lagUnknownSince: string | undefined;
   /** Its Merkle root at the last heartbeat, and the WAL index that belongs to it. */
   readonly merkleRoot: string;
@@ -69,13 +69,16 @@ export type Promotion = {
   readonly planned: boolean;
   readonly forced: boolean;
   readonly lastIndex: number;
-  /** Undefined: the old primary had announced nothing, so nobody knows. */
+  /** The number of WAL entries known to be lost. Undefined if the old primary had announced no index. */
   readonly knownLostRecords: number | undefined;
   /** The number of writes that only the former primary had, by its own report. Undefined until it rejoins. */
   readonly strandedRecords: number | undefined;
   /** How many of them it still keeps. An earlier release does not report this. */
   readonly strandedKept: number | undefined;
-  /** Of a warm standby: its last snapshot, and whether the source was written to after it. */
+  /**
+   * Set after a warm standby was promoted: describes its last snapshot, and whether the Vault or OpenBao source was written to
+   * after it.
+   */
   readonly sourceSummary?: string;
 };
 
@@ -114,7 +117,7 @@ type DrFacts = {
   /** On a secondary: the Merkle root that the primary announced last. */
   readonly primaryMerkleRoot: string;
   readonly lagRecords: number | undefined;
-  /** RFC 3339, while the primary is silent. */
+  /** Since when the primary has not responded (RFC 3339); undefined while it responds. */
   readonly lagUnknownSince: string | undefined;
   readonly lagSeconds: number | undefined;
   readonly lastContact: string | undefined;
@@ -210,11 +213,12 @@ export function parseSeal(json: Json): Seal {
     version: text(json['version']),
     storage: text(json['storage_type']),
     ...(isAuto && { auto: parseAutoSeal(json) }),
-    // Every release that has this field gives all of it.
+    // Every release that sends this field sends the complete object, so the cast is safe.
     ...('restore' in json && { restore: json['restore'] as RestoreProgress }),
   };
 }
 
+/** Returns the restore of a Vault or OpenBao snapshot that is still in progress, if any. */
 export function pendingRestore(seal: Seal | undefined): RestoreProgress | undefined {
   const state = seal?.restore?.state;
   return state === 'failed' || state === 'unknown' ? undefined : seal?.restore;
@@ -240,7 +244,7 @@ export function parseHealth(json: Json): Health {
   };
 }
 
-/** @param json the `dr` field of sys/replication/status. */
+/** Parses the `dr` field of sys/replication/status. */
 export function parseDr(json: Unchecked<StatusFields>): DrStatus {
   const mode = DR_MODES.find((known) => known === json.mode) ?? 'unsupported';
   const progress = object(json.merkle_sync_progress);
@@ -308,7 +312,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     primaryBuild: text(json.primary_build),
     lastError: text(json.last_error),
     linkRefusal: text(json.link_refusal),
-    // Every release that has this field gives all of it.
+    // Every release that sends this field sends the complete object, so the cast is safe.
     ...('source' in json && { source: json.source as SourceStatus }),
     commands: list(json.commands).map((row) => {
       const entry: Unchecked<CommandStatus> = object(row) ?? {};
@@ -323,7 +327,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
   return { ...facts, ...situationOf(json) };
 }
 
-/** @param json the status of either type of replication. */
+/** Parses the reindex progress from a DR or performance replication status. Undefined if no reindex is running. */
 export function reindexOf(json: Unchecked<ReindexStatus>): ReindexProgress | undefined {
   if (json.reindex_in_progress !== true) return undefined;
   return {

@@ -7,7 +7,7 @@ export function text(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** Vault writes some numbers as strings. */
+/** Returns a number, also from a numeric string, because Vault writes some numbers as strings. */
 export function number(value: unknown): number | undefined {
   if (typeof value === 'number') return value;
   return typeof value === 'string' && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : undefined;

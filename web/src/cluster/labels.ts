@@ -26,7 +26,7 @@ const ROLE: Readonly<Record<DrRole | Locked['role'], string>> = {
   other: 'Role unknown',
 };
 
-/** The role has no colour and no judgment: the summary alone rates the health. */
+/** Returns the display name of the cluster's role. It has no colour, because only the summary rates the health. */
 export function roleText(seal: Seal, dr: DrStatus | undefined, locked?: Locked): string {
   if (!seal.initialized) return 'Not initialized';
   if (seal.sealed) return 'Sealed';

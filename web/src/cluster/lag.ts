@@ -8,7 +8,7 @@ export type LagSample = {
   readonly seconds: number | undefined;
 };
 
-/** On a secondary there is one line. No secondary of a primary has this id. */
+/** The key under which a secondary stores its own lag. It cannot collide with a secondary's ID. */
 export const OWN_LAG = '';
 
 /** Samples by secondary id (a map: ids are any text), or by `OWN_LAG`. */

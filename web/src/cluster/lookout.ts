@@ -81,13 +81,13 @@ function usePeers(): readonly ObservedCluster[] {
   );
   // biome-ignore lint/correctness/useExhaustiveDependencies: the status tells of a new peer first
   useEffect(again, [JSON.stringify(otherClusters(dr))]);
-  // The source of a warm standby has no path that a browser could ask.
+  // A browser cannot probe the Vault or OpenBao source of a warm standby, which lacks the endpoint.
   return dr?.mode === 'disabled' || dr?.source
     ? []
     : (data?.clusters.filter((cluster) => !cluster.this_cluster) ?? []);
 }
 
-/** Undefined where an operator's own policy forbids it. */
+/** Starts the probe worker. Undefined if an operator's own content security policy forbids it. */
 function startWorker(): Worker | undefined {
   const rules: ScriptPolicy = { createScriptURL: () => SCRIPT };
   try {

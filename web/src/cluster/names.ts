@@ -17,7 +17,7 @@ export type ThisCluster = {
   readonly address: string;
 };
 
-/** @param origin of the page: where the browser reaches this cluster. */
+/** Describes this cluster. `origin` is the page's origin, at which the browser reaches it. */
 export function thisCluster(seal: Seal | undefined, origin: string): ThisCluster {
   const name = seal?.clusterName ?? '';
   const host = authorityOf(origin);
@@ -46,7 +46,7 @@ export function servingLabel(serving: Serving | undefined, part: string): string
   return part;
 }
 
-/** The same without its address, for where that was already given. */
+/** Like `servingLabel`, but without the address, for text that has already given it. */
 export function shortLabel(serving: Serving | undefined, part: string): string {
   return serving === undefined || GENERATED.test(serving.name) ? part : serving.name;
 }

@@ -7,7 +7,7 @@ import type { StatusLabel } from './labels.ts';
 
 export type EnabledPerformance = Exclude<PerformanceStatus, { readonly mode: 'disabled' }>;
 
-/** @param status the data of sys/replication/status. */
+/** Returns the performance replication status from the data of sys/replication/status. */
 export function performanceIn(status: Json | undefined): PerformanceStatus | undefined {
   // The server that answers also served this page, so the declared type holds.
   return object(status?.['performance']) as PerformanceStatus | undefined;

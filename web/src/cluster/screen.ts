@@ -28,10 +28,11 @@ export type Facts = {
   readonly locked?: Locked | undefined;
 };
 
+/** What is known when a listener shows the replication status only to a valid token, and this page has none. */
 export type Locked = {
   /** As far as sys/health shows it. */
   readonly role: 'primary' | 'secondary' | 'fenced' | 'other';
-  /** A token was sent. */
+  /** True if a token was sent and rejected. */
   readonly isRefused: boolean;
 };
 
@@ -44,7 +45,10 @@ export function screenFor(facts: Facts, loggedIn: boolean): Screen {
   return loggedIn ? 'app' : 'login';
 }
 
-/** Whether the page at `path` has nothing to show without the status of replication. Key holders need none. */
+/**
+ * Whether the page at `path` has nothing to show without the replication status. The page on which key holders enter their shares
+ * works without it.
+ */
 export function needsStatus(path: string): boolean {
   return /^\/(?:dr|dr-secondary|fenced)(?:\/|$)/.test(path) && path !== '/dr/key';
 }
@@ -75,7 +79,7 @@ export function redirectFor(
   if (owner === 'unsealed' && screen !== 'uninitialized' && screen !== 'sealed') return undefined;
   if (screen === 'app' && owner === undefined) return undefined;
   const isOfApp = owner === 'app' || owner === undefined;
-  // The wait is over, so the link is tried again. If it has to wait for another screen, it comes back here.
+  // Try the link in `next` again. If it belongs to yet another screen, the next call defers it again.
   const wanted = isOfApp ? undefined : safeNext(next);
   if (wanted !== undefined) return wanted;
   const waits = isOfApp

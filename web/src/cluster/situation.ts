@@ -46,7 +46,7 @@ export function situationOf(json: Unchecked<StatusFields>): Situation {
   return {
     serving: serving && parseServing(serving),
     ifPromoted: promoted && parseIfPromoted(promoted),
-    // Every release that has these fields gives all of them.
+    // Every release that sends these fields sends complete objects, so the casts are safe.
     protection: object(json.protection) as ProtectionStatus | undefined,
     checks: list(json.checks) as readonly Check[],
   };

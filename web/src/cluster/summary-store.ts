@@ -29,6 +29,7 @@ const INCIDENTS: readonly Summary['problems'][number]['kind'][] = [
   'sealed',
 ];
 
+/** Returns the summary, and marks it as displayed while the calling component is mounted. */
 export function useShownSummary(): Summary | undefined {
   useLayoutEffect(() => {
     summaryShownStore.set(true);
@@ -37,12 +38,15 @@ export function useShownSummary(): Summary | undefined {
   return useStore(summaryStore);
 }
 
-/** A browser sends no token to another site, so a healthy pair always has unchecked parts. That alone is no problem. */
+/**
+ * Returns the overall health label. A browser sends no token to another site, so even a healthy pair has unchecked parts. If a
+ * cluster serves and there are no problems, the label is OK.
+ */
 export function healthOf({ health, serving, problems }: Summary): StatusLabel {
   return HEALTH[serving !== null && problems.length === 0 ? 'ok' : health];
 }
 
-/** Whether a first page shows only the first problem, and folds the rest. */
+/** Whether the first problem is an incident. A start page then shows only that problem, and collapses the rest. */
 export function isIncident(summary: Summary | undefined): boolean {
   const first = summary?.problems[0];
   return first !== undefined && (first.severity === 'critical' || INCIDENTS.includes(first.kind));

@@ -13,10 +13,11 @@ import { summaryShownStore, summaryStore } from './summary-store.ts';
 import { useCluster } from './use-cluster.ts';
 
 const ROUND_MS = 3_000;
-/** While only the header shows the health. A change of the replication status starts a round at once. */
+/** The polling interval while only the header shows the health. A change of the replication status triggers a poll at once. */
 const HEADER_ROUND_MS = 20_000;
 const HEALTH_MS_MAX = 6_000;
 
+/** Renders nothing, and keeps `summaryStore` up to date. `seen` is the state of the peers as this browser probed them. */
 export default function SummaryWatch({ seen }: { readonly seen: WhoServes | undefined }): null {
   const { dr, screen, locked } = useCluster();
   const isShown = useStore(summaryShownStore);

@@ -14,12 +14,13 @@ export function useThisCluster(): ThisCluster {
   return thisCluster(useCluster().seal, location.origin);
 }
 
-/** `05:42:32 UTC`, while the page does not know the state of its cluster. */
+/** Returns the time since which the cluster's state is unknown, such as `05:42:32 UTC`. Undefined while it is known. */
 export function useUnknownSince(): string | undefined {
   const since = unknownSince(useCluster());
   return since === undefined ? undefined : clockText(serverNow() - Math.round(performance.now() - since));
 }
 
+/** Returns the requested change of the cluster, such as a promotion, that has not shown in its status yet. */
 export function useAwaited(): Awaited | undefined {
   return useStore(awaitedStore);
 }

@@ -1,10 +1,10 @@
-/** The server's own version; what `version` fields say is the level of Vault's API. Pure. */
+/** Finds the server's Holdfast release. The `version` fields of the API give the Vault API level instead. Pure. */
 import type { Json } from '../api/call.ts';
 
 /**
- * @param history of sys/version-history: levels in the order in which they first ran here, each with the releases of this
- * product. Empty when there is none.
- * @param current the level that the server reports, which `vault_api_level` can set to an earlier one.
+ * Returns the newest Holdfast release that ran here. `history` is the data of sys/version-history: the API levels in the order in
+ * which they first ran, each with its Holdfast releases. `current` is the level that the server reports, which `vault_api_level`
+ * can set to an earlier one. The result is empty without a history.
  */
 export function newestVersion(history: Json | undefined, current?: string): string {
   const keys = history?.['keys'];

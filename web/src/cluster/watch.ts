@@ -42,7 +42,7 @@ export type Cluster = {
   readonly reachable: boolean;
   /** Whether the status of replication is switched off for this listener (`disabled path`). */
   readonly redacted: boolean;
-  /** Defined while a valid token would show it. */
+  /** Set while the listener hides the replication status, and a valid token would reveal it. */
   readonly locked?: Locked | undefined;
   readonly lag: LagHistory;
   readonly screen: Screen;
@@ -79,10 +79,16 @@ let timeoutMs = TIMEOUT_MS_MIN;
 
 type Outcome = { readonly json?: Json; readonly status?: number; readonly error?: ServerError };
 
-/** A listener with a chroot has no replication status, and would audit each refusal. */
+/**
+ * The outcome of a request that is not sent. A listener with a chroot namespace has no replication status, and would audit each
+ * refusal.
+ */
 const UNASKED: Outcome = {};
 
-/** Only its status code distinguishes a fenced primary from one that serves. */
+/**
+ * The status code requested from sys/health for a fenced primary. Nothing else in that response distinguishes it from a primary
+ * that serves.
+ */
 const FENCED_STATUS = 203;
 
 const ALL_OK = {
@@ -249,9 +255,12 @@ function publish(next: Cluster): void {
   if (awaited?.reached(clusterStore.get())) awaitedStore.set(undefined);
 }
 
-/** A repair that begins or ends leaves the secondary a secondary. */
+/**
+ * Whether the DR mode or the replication set has changed. The start or end of a repair does not count, because the cluster stays
+ * a secondary.
+ */
 function roleChanged(before: Cluster, next: Cluster): boolean {
-  // A promotion may end the token that has shown the status.
+  // A promotion may invalidate the token with which the status was read.
   if (before.screen === 'dr-secondary' && next.locked?.role === 'primary') return true;
   if (before.dr === undefined || next.dr === undefined) return false;
   return before.dr.mode !== next.dr.mode || before.dr.setId !== next.dr.setId;

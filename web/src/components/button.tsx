@@ -15,7 +15,7 @@ export type ButtonProps = Omit<
   readonly busy?: boolean;
   /** Why it cannot be used now, in the server's words where there are any. It can still be reached by keyboard. */
   readonly why?: string | undefined;
-  /** Only for screen readers: what is beside the button says it already. */
+  /** Shows the reason only to screen readers, because the text beside the button already gives it. */
   readonly whyHidden?: boolean;
   readonly children: ReactNode;
 };

@@ -16,7 +16,7 @@ export type ApiRequest = {
   readonly verb: 'read' | 'list' | 'write' | 'delete';
   /** Below /v1/ and the namespace. */
   readonly path: string;
-  /** It goes through standard input, where no list of processes shows it. */
+  /** Sent through standard input, so that it does not appear in the process list. */
   readonly body?: Readonly<Record<string, unknown>>;
   /** A login, for example. */
   readonly needsNoToken?: true;
@@ -26,7 +26,7 @@ const METHOD = { read: [], list: ['-X LIST'], write: ['-X POST'], delete: ['-X D
 
 export function callText({ origin, namespace = '' }: Target, request: ApiRequest): CallText {
   const { verb, path, body, needsNoToken } = request;
-  // No line of JSON can end the input.
+  // The here-document is safe, because no line of JSON can equal its END marker.
   const input = body && `<<'END'\n${JSON.stringify(body, undefined, 2)}\nEND`;
   const cli = [
     `holdfast ${verb} ${namespaceFlag(namespace)}${shellWord(`-address=${origin}`)}`,

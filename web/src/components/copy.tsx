@@ -1,4 +1,4 @@
-/** Copying, and values that are shown only for a moment. */
+/** Components that copy text to the clipboard, show masked secrets and CLI commands, and download files. */
 
 import { type ReactNode, useEffect, useState } from 'react';
 import { useGuard } from '../leaving/use-guard.ts';

@@ -1,4 +1,4 @@
-/** Inputs with a label, help and an error that belong to them. Native elements: they are accessible as they are. */
+/** Form inputs, each with its label, help text and error. They use native elements, which are accessible by default. */
 
 import {
   type InputHTMLAttributes,

@@ -21,13 +21,13 @@ export function matcher(filter: string): (text: string) => boolean {
   };
 }
 
-/** @param more whether the list goes on at the server. */
+/** Formats the item count of a filtered list. `more` means that the server has further items. */
 export function countText(shown: number, total: number, filter: string, more: boolean): string {
   const all = `${numberText(total)}${more ? ' loaded so far' : ''}`;
   return filter.trim() === '' ? all : `${numberText(shown)} of ${all}`;
 }
 
-/** The page that an address names, from 1. */
+/** Parses the page number in a URL. Pages start at 1, which is also the default. */
 export function parsePage(text: string | null): number {
   return /^[1-9]\d{0,8}$/.test(text ?? '') ? Number(text) : 1;
 }

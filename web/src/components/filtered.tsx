@@ -7,7 +7,7 @@ import { countText, FILTER_FROM, matcher, pageRange, parsePage, ROWS_PER_PAGE } 
 import { Loading } from './page.tsx';
 import { Pager } from './pager.tsx';
 
-/** Browsers limit the rate of URL changes. */
+/** The debounce delay before the URL is updated. Browsers limit the rate of URL changes. */
 const ADDRESS_MS = 400;
 
 export function Filtered<T>({

@@ -5,7 +5,10 @@ const FILLER: ReadonlySet<string> = new Set(
   'a an the of for to with in its it this that be is are whether name can allow'.split(' '),
 );
 
-/** The API reference's mark, whose conditions name fields by their API names. */
+/**
+ * The "Required…" prefix of a description in the API reference. It is removed, because its conditions use the API names of
+ * fields.
+ */
 const REQUIRED = /^Required(?:(?:,| (?:for|in|unless|with|without) )[^.]*)?\. /;
 
 /** The help without a first sentence that only restates the label; undefined when nothing is left. */
@@ -19,7 +22,10 @@ export function helpBeyond(label: string, help: string): string | undefined {
   return (restates ? others : [first, ...others]).join(' ') || undefined;
 }
 
-/** In the singular. Symbols count as words: "*" or "{{" in a help tell something. */
+/**
+ * Returns the significant words of a text, in the singular. Symbols such as "*" or "{{" count as words, because they carry
+ * meaning in a help text.
+ */
 function wordsOf(text: string): readonly string[] {
   return (text.toLowerCase().match(/[a-z0-9]+|[^\s.,:;()"'-]/g) ?? [])
     .map((word) => (FILLER.has(word) ? word : word.replace(/ies$/, 'y').replace(/(?<=..)s$/, '')))

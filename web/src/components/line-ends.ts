@@ -1,4 +1,7 @@
-/** A text area turns CRLF and CR into LF. These apply its edits to the real value, which keeps them. Pure. */
+/**
+ * Preserves line endings in a text area, which turns CRLF and CR into LF. These functions apply the text area's edits to the
+ * original value. Pure.
+ */
 
 /** Returns `value` as a text area shows it. */
 export function withLf(value: string): string {
@@ -10,6 +13,7 @@ export function spliced(value: string, start: number, end: number, text: string)
   return value.slice(0, offsetIn(value, start)) + text + value.slice(offsetIn(value, end));
 }
 
+/** Returns the part of `value` between two positions of the text area. */
 export function selected(value: string, start: number, end: number): string {
   return value.slice(offsetIn(value, start), offsetIn(value, end));
 }

@@ -5,8 +5,8 @@ import { otherClusters } from '../cluster/names.ts';
 import { useCluster } from '../cluster/use-cluster.ts';
 
 /**
- * Opens a new tab, because leaving this one would end a session that lives in memory. While this server is silent, it leads
- * to the manual of another cluster.
+ * A link to the manual or the runbook. It opens a new tab, because leaving this one would end an in-memory session. While this
+ * server is unreachable, it points to the manual on another cluster.
  */
 export function ManualLink({
   className,

@@ -8,7 +8,7 @@ export function NumberedArea({
   ...rest
 }: TextareaHTMLAttributes<HTMLTextAreaElement> & {
   readonly ref: RefObject<HTMLTextAreaElement | null>;
-  /** Ascending, from 1. The cursor goes to the last. */
+  /** The line numbers to highlight, ascending and starting at 1. The cursor moves to the last one. */
   readonly marked: readonly number[];
 }) {
   const gutter = useRef<HTMLSpanElement>(null);

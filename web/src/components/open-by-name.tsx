@@ -17,7 +17,7 @@ export function OpenByName({
   readonly help: string;
   /** Why the text is not a name. */
   readonly check: (name: string) => string | undefined;
-  /** Undefined when the token has nothing there. */
+  /** Resolves to the route of the named item, or to undefined if the token has no access to it. */
   readonly placeOf: (name: string) => Promise<string | undefined>;
 }) {
   const go = useGo();

@@ -133,7 +133,7 @@ export function Tag({ tone = 'neutral', children }: { readonly tone?: Tone; read
   return <span className={`tag ${tone}`}>{children}</span>;
 }
 
-/** `live` reads it out when it appears. */
+/** A message box. With `live`, screen readers announce it when it appears. */
 export function Notice({
   tone = 'info',
   title,
@@ -169,7 +169,7 @@ export function ErrorNotice({
   readonly denied?: string | undefined;
 }) {
   if (error === undefined || error === null) return null;
-  // Any other error is in the page's own words.
+  // An error that is not from the server already has a message written for the user.
   if (!(error instanceof ServerError)) {
     return (
       <Notice tone="danger" live title={title ?? 'The request failed'}>

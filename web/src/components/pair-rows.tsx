@@ -39,7 +39,7 @@ export function PairRows({
     onChange(pairs.map((pair) => (pair.id === id ? { ...pair, ...change } : pair)));
   const changeRows = (next: readonly Pair[], focused: number): void => {
     flushSync(() => onChange(next));
-    // The key in that row, or below the last row the button.
+    // Focus the key input of that row, or the add button if the index is past the last row.
     frame.current
       ?.querySelectorAll<HTMLElement>('.pair > :first-child input, .pair-foot button')
       [focused]?.focus();

@@ -21,6 +21,7 @@ export function tokenText(text: string): string {
   return line.replace(NAMED, '').replaceAll(' ', '').replace(AROUND_START, '').replace(AROUND_END, '');
 }
 
+/** Whitespace at the start or end of a value. `without` is the trimmed value. */
 export type Edge = {
   /** The description, worded to follow "This value". */
   readonly text: string;

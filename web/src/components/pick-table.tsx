@@ -10,7 +10,7 @@ export type PickRow = {
   readonly label: string;
   /** The `td` elements after the first. */
   readonly cells: ReactNode;
-  /** There is nothing to do for it. */
+  /** The row needs no action, so it has no checkbox. */
   readonly isSettled?: boolean;
 };
 

@@ -34,7 +34,10 @@ export function timeTicks(range: TimeRange): readonly Tick[] {
   return ticks;
 }
 
-/** The marks within the range, oldest first. Those that would overlap share the marker of the first. */
+/**
+ * Groups the marks (the events shown on a chart) within the range, oldest first. Marks that would overlap share the marker of the
+ * first.
+ */
 export function groupMarks<T extends { readonly time: number }>(
   range: TimeRange,
   marks: readonly T[],

@@ -32,7 +32,7 @@ export function Plot({
   readonly outages?: readonly Span[];
 }) {
   const groups = groupMarks(range, marks);
-  // By the time of its first event, because a group moves and is renumbered as time passes.
+  // The open group is identified by the time of its first event, because a group moves and is renumbered as time passes.
   const [chosen, choose] = useState<number>();
   const open = groups.find((group) => group.marks.some(({ time }) => time === chosen));
   const summary = `${axis.title}, from ${clockText(range.from)} to ${clockText(range.to)}`;

@@ -6,7 +6,7 @@ import { withLf } from './line-ends.ts';
 import { goToLine, NumberedArea } from './numbered-area.tsx';
 import { useExactArea } from './use-exact-area.ts';
 
-/** A text of any number of lines that is masked until it is asked for. A password input would lose the lines. */
+/** A multi-line input that is masked until the user reveals it. A password input would lose the line breaks. */
 export function SecretArea({
   label,
   value,

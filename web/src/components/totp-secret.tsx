@@ -2,7 +2,7 @@
 import type { Json } from '../api/call.ts';
 import { SecretValue } from './copy.tsx';
 
-/** @param data with the `url` and the `barcode` that the server has generated. */
+/** `data` holds the `url` and the `barcode` that the server has generated. */
 export function TotpSecret({ data }: { readonly data: Json }) {
   const barcode = String(data['barcode'] ?? '');
   return (
@@ -22,7 +22,7 @@ export function TotpSecret({ data }: { readonly data: Json }) {
   );
 }
 
-/** On a canvas, because the content security policy allows pictures from the server's own files only. */
+/** Draws a base64 PNG on a canvas, because the content security policy allows images only from the server's own files. */
 async function paint(canvas: HTMLCanvasElement | null, png: string): Promise<void> {
   if (canvas === null) return;
   const bytes = Uint8Array.from(atob(png), (letter) => letter.charCodeAt(0));

@@ -4,7 +4,7 @@ import { edited, selected, spliced, withLf } from './line-ends.ts';
 /** Earlier values that are remembered, because the browser's undo restores text without its CRs. */
 const UNDO_STEPS_MAX = 200;
 
-/** The properties of a text area that changes no character which the user did not edit. */
+/** Returns the props for a text area that preserves every character that the user did not edit, such as CRLF line endings. */
 export function useExactArea(
   value: string,
   onChange: (value: string) => void,

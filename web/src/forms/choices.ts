@@ -1,7 +1,7 @@
 /** Compares typed names with the existing ones, to report missing names and suggest completions. Pure. */
 import type { Reference, Source } from './references.ts';
 
-/** `id` names it too, where it has both. */
+/** An existing item that a field may name. An item that has both a name and an ID can be named by either. */
 export type Choice = { readonly name: string; readonly id: string; readonly source: Source };
 
 export type Suggestion = {
@@ -48,7 +48,7 @@ export function suggestionsFor(
     (name) => !typed.includes(name) && !reference.unoffered?.includes(name),
   );
   const fitting = left.filter((name) => name.toLowerCase().includes(begun));
-  // A typo seldom is in the first characters.
+  // With no match, suggest names with the same first two characters, where typos are rare.
   const near = () => left.filter((name) => name.toLowerCase().startsWith(begun.slice(0, 2)));
   return (fitting.length > 0 ? fitting : near())
     .slice(0, SUGGESTIONS_MAX)

@@ -84,12 +84,12 @@ export function FieldInput(props: FieldInputProps) {
   }
 }
 
-/** The list below the field says it already. */
+/** Whether the help text only lists the choices, which the dropdown already shows. */
 function isOnlyChoices(help: string): boolean {
   return help.replace(/"[^"]*"|\b(?:or|to)\b|[\s,.]/g, '') === '';
 }
 
-/** What the server has now is offered even when no declaration knows it. */
+/** Returns the options of a dropdown. The current value is included even if it is not a declared choice. */
 function optionsOf(choices: readonly string[], now: string, isChosen: boolean): readonly Option[] {
   const values = [...new Set([...(isChosen ? [] : ['']), ...choices, now])];
   return values.map((value) => ({ value, label: value === '' ? 'Server default' : value }));

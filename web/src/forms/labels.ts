@@ -108,7 +108,7 @@ const UPPER = new Set([
   'vpc',
 ]);
 
-/** Plurals of the same. */
+/** The plurals of acronyms. */
 const PLURAL = new Map([
   ['uris', 'URIs'],
   ['ids', 'IDs'],

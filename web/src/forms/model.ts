@@ -47,19 +47,20 @@ export function initialInput(
 
 function shownValue(value: unknown, field: Field): string {
   if (value === undefined || value === null) return '';
-  // Left empty, it would come back as the default.
+  // Show 0 explicitly, because an empty field would mean the non-zero default.
   if (value === 0 && Number.parseInt(String(field.default), 10) > 0) return '0';
   // For numbers, declarations and responses use 0 for "unset".
   if (value === 0 && field.type === 'int') return '';
   if ((value === 0 || value === '0s') && field.type === 'duration') return '';
-  // One text cannot show where such entries end.
+  // Entries of a `whole` list can span lines, so several of them are shown as JSON.
   if (Array.isArray(value) && field.whole && value.length > 1) return JSON.stringify(value, null, 2);
   if (Array.isArray(value) && field.type !== 'any') return value.join('\n');
   if (typeof value === 'object') {
     if (Object.keys(value).length === 0) return '';
     const pairs = Object.entries(value).map(([key, entry]) => [key, String(entry)]);
     const text = pairs.map((pair) => pair.join('=')).join('\n');
-    // Lines cannot hold a line break, spaces at their ends, or = in a name.
+    // The name=value format cannot represent line breaks, leading or trailing spaces, or = in a name. Such values are shown as
+    // JSON.
     const fitsLines = field.type === 'kvpairs' && JSON.stringify(pairsIn(text)) === JSON.stringify(pairs);
     return fitsLines ? text : JSON.stringify(value, null, 2);
   }
@@ -73,7 +74,7 @@ export function shownDuration(seconds: number): string {
   return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }
 
-/** The halves of a key pair are PEM or lines of SSH, which hold blanks. */
+/** Names of fields that hold a token or key. Public and private keys are excluded, because PEM and SSH formats contain spaces. */
 const TOKEN = /(?:^|(?<!^public|^private)_)(?:token|key|otp|nonce|jwt|secret_id)$/;
 
 /** Cleans typed or pasted input: a token or key is stripped of surrounding text. */

@@ -8,7 +8,7 @@ import type { Reference } from './references.ts';
 import { useChoices } from './use-choices.ts';
 import './forms.css';
 
-/** More are in the list that the field opens. */
+/** The most suggestions that are shown as buttons. The rest are in the field's dropdown. */
 const BUTTONS_MAX = 6;
 
 export function NamePicker({

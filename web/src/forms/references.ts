@@ -2,12 +2,14 @@
 import type { Endpoint, Field } from '@holdfast/api';
 import { databaseRoute, entryRoute, pkiRoute, policyRoute, segmentInUrl } from '../route-paths.ts';
 
+/** An endpoint that lists the items, and the route to an item's page. */
 export type Source = {
   /** Loaded on demand, or every form would bundle the declarations of every engine. */
   readonly list: () => Promise<Endpoint>;
   readonly route?: (name: string) => string;
 };
 
+/** Describes the kind of item that a field names. */
 export type Reference = {
   readonly noun: string;
   readonly sources: readonly Source[];
@@ -80,7 +82,10 @@ const REFERENCES: Readonly<Record<string, (mount: string) => Reference>> = {
   }),
 };
 
-/** @param values of the other fields: the roles of a quota are those of its path. */
+/**
+ * Returns what a field refers to, or undefined if it names no other item. `values` holds the form's other fields, because the
+ * roles of a quota depend on its path.
+ */
 export function referenceOf(
   { endpoint, mount }: Origin,
   name: string,

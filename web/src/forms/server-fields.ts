@@ -6,8 +6,8 @@ import type { FieldErrors, FormField } from './model.ts';
 const ABOUT_INPUT: ReadonlySet<number> = new Set([400, 422]);
 
 /**
- * The lines of the refusal by the field they name: `missing id`, `"ttl" is no duration`. A line that names several belongs to the
- * longest name, as `token` occurs in `token_policies`. Empty when no field is named.
+ * Assigns each line of a server error to the field that it names, as in `"ttl" is no duration`. A line that matches several
+ * fields goes to the longest name, because `token` also occurs in `token_policies`. Empty when no field is named.
  */
 export function serverFieldErrors(failure: unknown, fields: readonly FormField[]): FieldErrors {
   if (!(failure instanceof ServerError) || !ABOUT_INPUT.has(failure.status)) return {};

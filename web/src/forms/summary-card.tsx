@@ -1,4 +1,7 @@
-/** Settings to read, with a button that opens their form in their place. Which card is open is in the address: `?edit=settings`. */
+/**
+ * A card that shows settings read-only, with an Edit button that replaces them with a form. The URL records which card is being
+ * edited: `?edit=settings`.
+ */
 import './forms.css';
 import { Pencil } from 'lucide-react';
 import { Fragment, type ReactNode, useEffect, useRef, useState } from 'react';
@@ -109,7 +112,10 @@ function SettledForm({
   return <Fragment key={JSON.stringify(settled)}>{form(editing, settled)}</Fragment>;
 }
 
-/** The address is replaced: the page stays, and with it a credential that it shows once. */
+/**
+ * Returns the ID of the card being edited, and a setter. The setter replaces the URL, so the page stays mounted and keeps any
+ * credential that it shows only once.
+ */
 function useOpenCard(): readonly [string | undefined, (id: string | undefined) => void] {
   const [search, setSearch] = useSearchParams();
   const set = (id: string | undefined): void => {
@@ -121,7 +127,7 @@ function useOpenCard(): readonly [string | undefined, (id: string | undefined) =
   return [search.get('edit') ?? undefined, set];
 }
 
-/** The button that was pressed is gone: the focus goes to the first field, and back to Edit. */
+/** Moves the focus to the first field when editing starts, and back to Edit when it ends, because the pressed button disappears. */
 function useFocusOnSwitch(isEditing: boolean) {
   const frame = useRef<HTMLDivElement>(null);
   const before = useRef(isEditing);

@@ -12,7 +12,7 @@ import './forms.css';
 
 export type SummaryProps = Origin & {
   readonly data: Json;
-  /** Which, in this order; all that a form would show when absent. */
+  /** The fields to show, in order. The default is all that a form would show. */
   readonly fields?: readonly string[] | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** Rows of the page's own, after those of the fields. */

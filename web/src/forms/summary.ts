@@ -13,10 +13,11 @@ export type Value =
 
 export type Setting = FormField & {
   readonly value: Value;
-  /** Unset or at its default, and not among the few that are always asked about. */
+  /** Whether the setting is collapsed: it is unset or at its default, and does not match `ALWAYS`. */
   readonly isFolded: boolean;
 };
 
+/** The settings that are shown even at their default. */
 const ALWAYS =
   /^(?:(?:token_|allowed_)?policies|(?:token_|default_|secret_id_)?ttl|(?:token_)?max_ttl|allowed_(?:domains|roles)|issuer_ref|(?:key|credential)_type|bind_secret_id|rate|interval)$/;
 

@@ -8,7 +8,10 @@ import type { Reference, Source } from './references.ts';
 /** The debounce delay while a mount path is being typed. */
 const PAUSE_MS = 300;
 
-/** Undefined while they are not known, as for a token that may not list them: then no name counts as missing. */
+/**
+ * Returns the existing items. Undefined while they are unknown, as for a token that may not list them. No name is then reported
+ * as missing.
+ */
 export function useChoices(reference: Reference): readonly Choice[] | undefined {
   const key = `${reference.noun} ${reference.mount}`;
   const [state, setState] = useState<{ readonly key: string; readonly choices: readonly Choice[] }>();

@@ -20,7 +20,7 @@ import { serverFieldErrors } from './server-fields.ts';
 export type FormSetup = {
   readonly endpoint: Endpoint;
   readonly operation: OperationName;
-  /** Which fields, in this order; all that are not deprecated nor in the path when absent. */
+  /** The fields to show, in order. The default is all that are neither deprecated nor in the path. */
   readonly fields?: readonly string[];
   /** The initial values of the fields, such as the stored settings. */
   readonly initial?: Readonly<Record<string, unknown>>;
@@ -40,7 +40,7 @@ export type EndpointFormState = {
   readonly fields: readonly FormField[];
   readonly typed: FormInput;
   readonly errors: FieldErrors;
-  /** How often it was sent, or would have been. */
+  /** The number of submit attempts, including those that failed validation. */
   readonly attempts: number;
   type(name: string, value: string | boolean): void;
   /** Sends the form. Throws the validation error or the server's error. */

@@ -12,7 +12,7 @@ export const UNSAVED: Loss = {
 /** A navigation that awaits the user's confirmation. */
 export type Leaving = Loss & { readonly go: () => void };
 
-/** What would be lost now; the first one is asked about. */
+/** What would be lost by leaving now. The prompt shows the first entry. */
 const losses = new Map<symbol, Loss>();
 
 /** The number of requests being sent. A navigation that follows from one is the app's own, and is not guarded. */
@@ -22,7 +22,7 @@ const waiting: (() => void)[] = [];
 
 export const leavingStore: Store<Leaving | undefined> = createStore<Leaving | undefined>(undefined);
 
-/** True from the first moment at which there was something to lose: until then nobody needs the dialog. */
+/** Becomes true the first time that something could be lost. The confirmation dialog is not needed before that. */
 export const guardedStore: Store<boolean> = createStore(false);
 
 /** Reports whether there are unsaved changes, including ones that are being sent. */

@@ -70,11 +70,15 @@ function numberOf(state: unknown): number | undefined {
   return typeof at === 'number' ? at : undefined;
 }
 
-/** An action of several requests ends in the namespace in which it began. */
+/**
+ * Publishes the browser's URL to the stores. A change of namespace waits for the requests in progress, so that an action of
+ * several requests ends in the namespace in which it began.
+ */
 function show(): void {
   const follow = (): void => {
     namespaceStore.set(namespaceOfQuery(location.search));
-    // Pages write their query back, and must not bring along a namespace that was left meanwhile.
+    // Remove the namespace from the query. Pages write their query back to the URL, and must not restore a namespace that the
+    // user has left.
     routeStore.set({ path: location.pathname, search: addressOf(inNamespace(location.search, ''), '') });
   };
   if (namespaceOfQuery(location.search) === namespaceStore.get()) follow();

@@ -14,7 +14,10 @@ export type DraftState<T> = {
   readonly saved: () => void;
 };
 
-/** A part of a page that needs to know whether something inside it is unsaved provides a set; each change is in it. */
+/**
+ * A set that holds one symbol for each changed draft below its provider, so that a part of a page can tell whether it contains
+ * unsaved input.
+ */
 export const ChangesScope = createContext<Set<symbol> | undefined>(undefined);
 
 /**

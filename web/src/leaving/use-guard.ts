@@ -1,7 +1,10 @@
 import { useEffect } from 'react';
 import { guard, type Loss } from './guards.ts';
 
-/** @param loss undefined: there is nothing to lose. */
+/**
+ * Asks for confirmation before the user leaves the page, with `loss` as the prompt. Undefined means that there is nothing to
+ * lose.
+ */
 export function useGuard(loss: Loss | undefined): void {
   const { title, text } = loss ?? {};
   useEffect(() => {
@@ -10,7 +13,7 @@ export function useGuard(loss: Loss | undefined): void {
   useUnloadWarning(loss !== undefined);
 }
 
-/** The browser asks before it closes or reloads the tab: what is here is nowhere else. */
+/** While `active`, the browser asks for confirmation before it closes or reloads the tab. */
 export function useUnloadWarning(active: boolean): void {
   useEffect(() => {
     if (!active) return;

@@ -44,6 +44,7 @@ function useCredentials({ endpoint, mount, name }: Source) {
   };
 }
 
+/** The card that generates dynamic credentials for a role. */
 export function NewUser(entry: Source) {
   const { answer, why, read, forget, progress } = useCredentials(entry);
   return (
@@ -96,6 +97,7 @@ export function IssuedCredentials({
   );
 }
 
+/** The card that shows and rotates the password of a static role. */
 export function StaticPassword({ rotate, ...source }: Source & { readonly rotate: Endpoint }) {
   const { mount, name } = source;
   const { answer, why, read, progress } = useCredentials(source);

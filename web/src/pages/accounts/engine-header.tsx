@@ -3,6 +3,7 @@ import { areasOf } from '../secrets/collections.ts';
 import { SettingsLink } from '../secrets/settings-link.tsx';
 import { collectionOf, type Engine } from './engine.ts';
 
+/** The title and tabs of a secrets engine that manages accounts in another system. */
 export function EngineHeader({ engine, mount }: { readonly engine: Engine; readonly mount: string }) {
   const tabs = [...engine.kinds, ...(engine.moreTabs ?? [])].map(
     (part): Tab => ({

@@ -6,6 +6,7 @@ import type { CheckedFormProps } from '../../forms/checked-form.tsx';
 import { segmentInUrl } from '../../route-paths.ts';
 import { type Collection, collectionsOf } from '../secrets/collections.ts';
 
+/** One kind of entry, such as roles, with its tab and endpoints. `one` and `many` are its singular and plural names. */
 export type Kind<Tab extends string = string> = {
   readonly tab: Tab;
   readonly one: string;
@@ -21,7 +22,7 @@ export type Engine<K extends Kind = Kind> = {
   readonly purpose: string;
   readonly route: (mount: string, tab: string) => string;
   readonly kinds: readonly [K, ...K[]];
-  /** After those of the kinds. */
+  /** Further tabs, shown after those of `kinds`. `reads` is the path below the mount that the token must be able to read. */
   readonly moreTabs?: readonly (Pick<Kind, 'tab' | 'many'> & { readonly reads: string })[];
 };
 
@@ -40,6 +41,7 @@ export function showRoute({ route }: Engine, { mount, name }: Entry, { tab }: Ki
   return `${route(mount, tab)}/show/${segmentInUrl(name)}`;
 }
 
+/** Returns the collection for a kind of entry: its API path, routes and operations. Throws if there is none. */
 export function collectionOf({ type, route }: Engine, mount: string, { tab }: Kind): Collection {
   const found = collectionsOf({ path: mount, type }).find(({ listRoute }) => listRoute === route(mount, tab));
   if (found === undefined) throw new Error(`${type} has no collection ${tab}`);

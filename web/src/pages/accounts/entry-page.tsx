@@ -19,7 +19,7 @@ type Props<K extends Kind> = {
   readonly Form: EntryForm<K>;
   /** Where the summary differs from the declaration. */
   readonly summary?: (kind: K, data: Json) => Partial<SummaryProps>;
-  /** The card above the settings. `saves` counts their changes. */
+  /** Renders the card above the settings. `saves` counts how often the settings were saved. */
   readonly usage: (entry: Entry, kind: K, saves: number) => ReactNode;
 };
 

@@ -44,7 +44,10 @@ export function firstValues(type: string, redirectUri: string): Readonly<Record<
 /** Fields that can be set only when a role is created. Its page shows the ID separately. */
 const NEW_ONLY: ReadonlySet<string> = new Set(['role_id', 'local_secret_ids']);
 
-/** @param kept what an empty secret does; undefined for something new. */
+/**
+ * Returns the layout of an endpoint's form. For an existing item, `kept` is the help text that says what happens if a secret
+ * field is left empty. For a new item it is undefined.
+ */
 export function layoutOf(endpoint: Endpoint, kept?: string): Layout {
   const shown = formFields(endpoint).filter(({ name }) => kept === undefined || !NEW_ONLY.has(name));
   const fields = shown.map(({ name }) => name);
@@ -58,7 +61,10 @@ export function layoutOf(endpoint: Endpoint, kept?: string): Layout {
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** An untouched `organization_id` beside a new GitHub organization would go on admitting the old one. The server looks it up. */
+/**
+ * Drops `organization_id` if it is unchanged, so that the server looks it up. Otherwise a new GitHub organization would keep the
+ * old ID, and go on admitting the old organization.
+ */
 export function withoutStaleId(values: Values, stored: Values): Values {
   const { organization_id: id, ...others } = values;
   return id === stored['organization_id'] ? others : values;

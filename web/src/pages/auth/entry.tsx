@@ -62,7 +62,7 @@ function Entry({ method, list, name }: EntryProps) {
   const isEditable = layoutOf(list.item).fields.length > 0;
   const acl = useAcl();
   const hasUse = usesOf(acl, collectionOf(method, list).uses, name).length > 0;
-  // Many may use an entry whose settings they may not read.
+  // A token is often allowed to use an entry but not to read its settings.
   const isOnlyUsed = hasUse && isDenied(error);
   const password = method.declared.at(`${list.item.path}/password`);
   const isOnlyRead =

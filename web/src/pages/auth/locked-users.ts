@@ -18,7 +18,7 @@ type Listed = {
   }[];
 };
 
-/** The server also lists those of the descendants, which are unlocked there. */
+/** Returns the locked users of `namespace`. The server also lists those of descendant namespaces, which must be unlocked there. */
 export function lockedUsers(data: Json | undefined, namespace = ''): readonly LockedUser[] {
   const { by_namespace: namespaces = [] } = (data ?? {}) as Listed;
   return namespaces

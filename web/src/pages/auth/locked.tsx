@@ -12,7 +12,7 @@ import { useNamespace } from '../../session/use-store.ts';
 import { parseMounts } from '../secrets/mounts.ts';
 import { type LockedUser, lockedUsers } from './locked-users.ts';
 
-/** A lockout ends by itself, and another one begins. */
+/** The polling interval. Lockouts expire and begin without any action on this page. */
 const READ_AGAIN_MS = 10_000;
 
 export default function LockedUsers() {

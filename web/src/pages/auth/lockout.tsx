@@ -9,7 +9,7 @@ import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { authName, mountType } from '../../mount-types.ts';
 
-/** A read gives the lockout under other names than a write takes. */
+/** The lockout fields as a read returns them. A write uses different names. */
 const STORED: Endpoint = {
   ...sysAuthTune,
   fields: {
@@ -123,7 +123,7 @@ function LockoutForm({
   );
 }
 
-/** 0 says that nothing is set. */
+/** Formats a setting for its input. 0 means unset. */
 function shown(value: unknown, unit: string): string {
   return typeof value === 'number' && value > 0 ? `${value}${unit}` : '';
 }

@@ -9,7 +9,7 @@ import { type Method, useMethod } from './use-method.ts';
 
 const NO_TABS: readonly Tab[] = [];
 
-/** The first one is where the method's own address leads. */
+/** Returns the tabs of an auth method. The method's base URL redirects to the first. */
 export function tabsOf(declared: Declared): readonly { readonly name: string; readonly label: string }[] {
   return [
     ...declared.lists.map(({ path }) => ({ name: path, label: nounOf(path).many })),

@@ -1,4 +1,4 @@
-/** One auth method: its users or roles, its configuration, its settings. Which of them is in the address. */
+/** The page of one auth method. The URL selects the tab: its users or roles, its configuration, or its settings. */
 import { useEffect } from 'react';
 import { useLocation } from 'wouter';
 import { Notice } from '../../components/page.tsx';
