@@ -1,4 +1,7 @@
-/** All stranded sets that a cluster can read: its own, and on a primary of either kind those of its connected secondaries. */
+/**
+ * Lists all stranded sets that a cluster can read: its own, and on a DR or performance primary those of its connected
+ * secondaries.
+ */
 
 import { Fault } from '../../base/refusal.ts';
 import type { Dr } from '../dr/dr.ts';
@@ -18,6 +21,7 @@ export type LocatedStrandedSet = {
   readonly rows: StrandedRows;
 };
 
+/** The stranded sets that were found, and the reasons why the list may be incomplete. */
 export type StrandedSurvey = {
   readonly sets: readonly LocatedStrandedSet[];
   readonly unreachable: readonly { readonly secondary: string; readonly reason: string }[];
@@ -53,7 +57,7 @@ export async function surveyStranded(
   let isFormerAway = false;
   for (const { id, proves, usedBy } of await barrier.read(listSecondaries)) {
     if (primary === undefined || proves !== true) continue;
-    // A cluster that came back under a new id has left its old one behind.
+    // Skip the old registration of a cluster that has rejoined under a new secondary ID.
     if (following.some((other) => other.clusterId === usedBy && other.id !== id)) continue;
     await ask(id, () => primary.strandedRows(id));
     isFormerAway ||= usedBy === former && unreachable.at(-1)?.secondary === id;
@@ -65,7 +69,7 @@ export async function surveyStranded(
       if (usedBy !== undefined) await ask(id, () => role.server.sessions.strandedRows(id));
   }
   return {
-    // Two clusters that were at the same head keep the same set.
+    // Remove duplicates: two clusters that stopped at the same WAL entry save the same set.
     sets: sets.filter(({ set }, at) => sets.findIndex((other) => other.set.id === set.id) === at),
     unreachable,
     lacksReportedSet: isFormerAway && (promotion?.strandedKept ?? 0) > 0,

@@ -1,6 +1,7 @@
 /**
- * Lists what is inaccessible on this cluster: hidden by a local mount or device, or retained. The status needs no token, so the
- * list is cached.
+ * Lists the data that is inaccessible on this cluster: shared mounts, namespaces and audit devices hidden by a local one with a
+ * conflicting path, and local data that is retained after its shared mount or namespace was lost. The status can be read without
+ * a token, so the list is cached.
  */
 
 import type { LocalConflict, RetainedData } from '@holdfast/api/performance-status';

@@ -1,4 +1,7 @@
-/** The effects of DR replication commands on a cluster's performance role. */
+/**
+ * Wrappers around the DR commands enable, disable and promote, which add the checks and warnings that concern this cluster's
+ * performance replication role.
+ */
 
 import { badRequest } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';
@@ -6,7 +9,10 @@ import type { PerformanceRoleMachine } from './role-machine.ts';
 import type { RoleRow } from './rows.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-/** Runs `enable`, which gives this cluster the DR role `as`. Like joining a set, it may wait between its check and its commit. */
+/**
+ * Runs the DR command `enable`, which gives this cluster the DR role `as`. No performance command runs meanwhile, because
+ * `enable` may wait between its check and its commit.
+ */
 export function enablingDr(
   roles: PerformanceRoleMachine,
   as: 'primary' | 'secondary',
@@ -22,7 +28,10 @@ export function enablingDr(
   });
 }
 
-/** Runs `disable`. A cluster that leaves while its DR primary still runs is a copy of that primary (`restore.ts`). */
+/**
+ * Runs the DR command `disable`. Warns if this cluster thereby becomes a duplicate of its DR primary, which still runs (see
+ * `restore.ts`).
+ */
 export async function disablingDr(
   roles: PerformanceRoleMachine,
   disable: () => Promise<Response>,
@@ -32,7 +41,7 @@ export async function disablingDr(
   return isCopy(roles) && !wasCopy ? warned(response, PERFORMANCE_TEXT.copy) : response;
 }
 
-/** Runs `promote`. A failover may lose changes of filters. */
+/** Runs the DR command `promote`. Warns that an unplanned failover may have lost changes of paths filters. */
 export async function promotingDr(
   roles: PerformanceRoleMachine,
   promote: () => Promise<Response>,

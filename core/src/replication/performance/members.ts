@@ -1,4 +1,7 @@
-/** The clusters of a replication set as they report each other, for the topology. A promotion records their IDs (`gap.ts`). */
+/**
+ * The list of clusters (members) that a performance primary and its secondaries exchange for the topology view. A promotion also
+ * records their secondary IDs (`gap.ts`).
+ */
 import { SECONDARIES_MAX } from '../../base/limits.ts';
 import {
   defaulted,
@@ -43,7 +46,7 @@ const MEMBER = struct({
   drSecondaries: list(DR_SECONDARIES_MAX, struct(CLUSTER)),
 });
 
-/** A secondary sends itself, and a primary every member that it knows. */
+/** The frame that carries the list. A secondary sends only itself, and a primary sends every member that it knows. */
 export const MEMBERS = frame(66, 'members', {
   members: list(SECONDARIES_MAX + 1, MEMBER),
   /** Sent by a primary: every ID with an activation token, whether or not its secondary has connected. */
@@ -51,6 +54,7 @@ export const MEMBERS = frame(66, 'members', {
 });
 export type Members = Of<typeof MEMBERS>;
 
+/** Describes this cluster as a member. */
 export function ownMember(deps: PerformanceDeps, secondaryId: string): SetMember {
   const { clusterName = '', apiAddress } = deps.identity('');
   const drSecondaries = deps.drSecondaries().slice(0, DR_SECONDARIES_MAX);
@@ -72,10 +76,12 @@ export class MemberExchange {
     return this.#received;
   }
 
+  /** Stores the list that the peer sent. */
   take({ members }: Members): void {
     this.#received = members;
   }
 
+  /** Sends the list, unless it equals the one sent last. */
   async offer(
     members: readonly SetMember[],
     send: (frame: Members) => Promise<void>,

@@ -1,4 +1,7 @@
-/** Performance replication of one cluster, as the node, the kernel and sys/replication/performance see it. */
+/**
+ * The facade of performance replication on one cluster, used by the node, the kernel and the sys/replication/performance
+ * endpoints.
+ */
 
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { Refusal } from '../../base/refusal.ts';
@@ -65,7 +68,7 @@ export class Performance {
     return session !== undefined && !session.isSilent && !session.isPaused;
   }
 
-  /** As `PerformanceSecondaryRole.call`. */
+  /** On a secondary: makes a remote call to the primary. See `PerformanceSecondaryRole.call`. */
   call(name: string, body: Json, waitMs: number): Promise<CallResult> {
     const completeAt = () => this.roles.secondary()?.applier.progress.completeAt ?? 0;
     return this.roles.secondary()?.call(name, body, waitMs, completeAt) ?? Promise.reject(new NoPrimary());
@@ -89,7 +92,10 @@ export class Performance {
     return row.mode === 'primary' || (row.mode === 'secondary' && row.former !== undefined);
   }
 
-  /** As `ReplicationControl.settled`. */
+  /**
+   * On a primary: what requests must wait for after a process pause, until it knows that it was not replaced. Undefined if they
+   * need not wait.
+   */
   settled(): Promise<void> | undefined {
     return this.roles.primary()?.settled();
   }
@@ -110,7 +116,10 @@ export class Performance {
     return this.roles.primary()?.server.followers() ?? [];
   }
 
-  /** As `awaitFilterDurability`. */
+  /**
+   * Waits until the changed paths filters of the secondaries `ids` can no longer be lost, and returns warnings. See
+   * `awaitFilterDurability`.
+   */
   async confirmFilters(ids: readonly string[]): Promise<readonly string[]> {
     const role = this.roles.latest();
     if (role?.kind === 'secondary' && role.row.former !== undefined)

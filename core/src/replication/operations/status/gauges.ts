@@ -122,8 +122,8 @@ export class Gauges {
   }
 
   /**
-   * The time since the last automatic failover, which only the promoted cluster has. It is an age, because a counter that begins
-   * at 1 on a newly active node shows no increase.
+   * Returns the seconds since the last automatic failover, on the promoted cluster only. It is published as an age, because a
+   * counter that starts at 1 on a newly active node would show no increase.
    */
   async #sinceAutoFailover({ ledger, self, now }: DrSnapshot): Promise<number | undefined> {
     const { lastFailover } = await readFailoverRecords(this.#dr);

@@ -66,7 +66,7 @@ export class PrimaryLocator {
 
   async topology(): Promise<readonly TopologyCluster[]> {
     const { clusters } = await this.locate();
-    // The other clusters may have taken seconds to respond.
+    // This node may have been sealed in the seconds that the other clusters took to respond.
     if (this.#dr.deps.identity() === undefined) throw sealedRefusal();
     return topologyOf(drSnapshotOf(this.#dr), this.#peers.known(), clusters);
   }
@@ -86,7 +86,10 @@ export class PrimaryLocator {
     };
   }
 
-  /** A standby node has only the stored list, and the active node stores a new peer a moment late. */
+  /**
+   * Returns the API addresses of the other clusters, from storage and from memory. A standby node has only the stored list, and
+   * the active node stores a new peer with a short delay.
+   */
   async peerAddresses(): Promise<readonly string[]> {
     const stored = (await storedPeerList(this.#dr.deps.barrier.ledger))?.peers ?? [];
     const known = isSealed(this.#dr) ? [] : this.#peers.known();

@@ -46,7 +46,7 @@ export class StatusReader {
     const current = await readiness.current();
     const safety = mode === 'primary' ? await safetyStatus(guard) : {};
     const { auto_failover: autoFailover } = await this.#parts.autoFailover.fields();
-    // Facts of the old mode beside the new role would show a replaced primary as active.
+    // Start again if the mode changed meanwhile. Mixing old and new values could show a replaced primary as active.
     if (state.row().mode !== mode) return this.read();
     return drStatus({
       ...drSnapshotOf(this.#dr),

@@ -1,4 +1,4 @@
-/** The write lease and synchronous mode of a primary in its status. */
+/** Builds the fields of a primary's status that describe its write lease and synchronous replication. */
 import type { DurabilityStatus, SafetyStatus, WriteLeaseStatus } from '@holdfast/api/dr-status';
 import { rfc3339 } from '../../../base/time.ts';
 import { durabilityText } from '../../../model/mounts/durability.ts';

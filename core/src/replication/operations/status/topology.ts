@@ -1,4 +1,7 @@
-/** The replication set as this cluster sees it: what each cluster reports, and the links that end here. Pure. */
+/**
+ * Builds the topology view of the replication set: the state that each cluster reports, and the state of this cluster's own
+ * replication connections. This file does no I/O.
+ */
 
 import type { ObservedCluster } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
@@ -57,7 +60,7 @@ export function topologyOf(
       api_address,
       this_cluster,
       primary,
-      // Many sites open only the cluster port to each other.
+      // An unreachable API does not mean that the cluster is down: many sites open only the cluster port to each other.
       state: state === 'unreachable' && link?.lag?.connected ? 'standby' : state,
       nodes: addresses.map((address) => ({ address: shownAddress(address), state: null })),
       connected: link === undefined ? null : (link.lag?.connected ?? false),

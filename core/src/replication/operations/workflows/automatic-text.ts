@@ -1,4 +1,7 @@
-/** The extra report text of an automatic failover: why and when it happened, and how much it can have lost. Pure. */
+/**
+ * Builds the extra report text of an automatic failover: why and when it happened, and the most data that it can have lost. A
+ * `Claim` records how the secondary claimed the primary role at the witness. This file does no I/O.
+ */
 
 import type { AutomaticFailover } from '@holdfast/api/auto-failover';
 import { rfc3339 } from '../../../base/time.ts';
@@ -16,6 +19,7 @@ export function automaticFailoverOf(run: WorkflowRun, claim: Claim): AutomaticFa
   };
 }
 
+/** Returns the label and text rows that the plain-text report shows for an automatic failover. */
 export function automaticRows(run: WorkflowRun, claim: Claim): readonly (readonly string[])[] {
   const bound =
     claim.maxLossMs === 0

@@ -1,4 +1,7 @@
-/** Vault's `secondary/promote`: a promotion outside any workflow. It has Vault's few checks, and is journalled as a failover. */
+/**
+ * Implements Vault's `secondary/promote` endpoint, which promotes without the steps of the `failover` command. It runs only the
+ * few checks that Vault has, and is recorded as a failover in the journal of DR operations.
+ */
 import { CHECKS_THAT_REFUSE_PROMOTE, type Check } from '@holdfast/api/failover';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';

@@ -32,8 +32,8 @@ import type { WorkflowRequest } from './request.ts';
 
 type Route = (signal: Signal) => Promise<Connection>;
 /**
- * The operator's token goes to whichever cluster responds. So under a retired CA, which a revoked cluster shares, only `pins` are
- * accepted.
+ * TLS credentials for calling a primary. The operator's token is sent to whichever cluster responds, and a revoked cluster also
+ * has a certificate of a retired CA. So with a retired CA, only peers whose public key fingerprint is in `pins` are accepted.
  */
 type Credentials = { readonly material: TlsMaterial; readonly pins?: readonly string[] };
 type Found = PeerResponses['introduce'] & { readonly route: Route };
@@ -41,7 +41,7 @@ type Found = PeerResponses['introduce'] & { readonly route: Route };
 /** After the first response, a cluster with a newer epoch has this long to respond. */
 const NEWER_EPOCH_WAIT_MS = 250;
 
-/** Returns a working link to the current primary. */
+/** Enrolls this cluster with the current primary, and returns the verified address and credentials for following it. */
 export async function enroll(
   dr: Dr,
   peers: PeerRegistry,
@@ -119,7 +119,10 @@ export function addressesToTry(row: RoleRow, peers: readonly Peer[]): readonly s
   return [...new Set(all.map(dialAddress).filter((address) => address !== undefined))];
 }
 
-/** A promoted cluster accepts the CA of its former primary, and every primary accepts its own. */
+/**
+ * Returns a dial function for each combination of address and credentials. A promoted cluster accepts the CA of its former
+ * primary, and every primary accepts its own.
+ */
 function routesTo(
   { deps }: DrContext,
   addresses: readonly string[],
@@ -140,7 +143,10 @@ function routesTo(
   });
 }
 
-/** A successor responds to its former primary's server key with an announcement, so the former primary uses a new leaf of its CA. */
+/**
+ * Returns the TLS credentials that the current primary may accept from this cluster. A former primary issues itself a new leaf
+ * certificate, because its successor responds to its server certificate with an epoch announcement.
+ */
 async function credentials(dr: DrContext): Promise<readonly Credentials[]> {
   const { env, barrier } = dr.deps;
   const row = dr.state.row();

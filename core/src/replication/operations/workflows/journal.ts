@@ -1,6 +1,7 @@
 /**
- * The workflow runs of this cluster, newest first, in one row. A run is stored before its first step and after each one. A
- * promotion finishes it in the same commit. The role row decides what is left to do, so a lost entry repeats nothing.
+ * The journal: this cluster's runs of failover, switchover, failback and follow, stored newest first in one entry. A run is
+ * stored before its first step and after each step, and a promotion finishes it in the same commit. The stored replication role
+ * decides what is left to do, so a lost journal write never repeats a step.
  */
 
 import type { Workflow } from '@holdfast/api/failover';
@@ -41,7 +42,7 @@ export type WorkflowRun = {
   readonly byPromote?: true;
   /** No operator started its latest attempt. */
   readonly automatic?: true | undefined;
-  /** The claim of an automatic failover. */
+  /** For an automatic failover: how this cluster claimed the primary role at the witness. */
   readonly claim?: Claim | undefined;
   /** It runs on a warm standby. */
   readonly ofSource?: true | undefined;
@@ -148,13 +149,16 @@ export async function adoptLegacyPromotion(dr: DrContext): Promise<void> {
   });
 }
 
-/** The run that a repeated request would resume. A later run ends it, and so does any other promotion. */
+/**
+ * Returns the unfinished run that a repeated request would resume. A run cannot be resumed after a later run or any other
+ * promotion of this cluster.
+ */
 export function resumableRun(
   ledger: Pick<Ledger, 'epochs'>,
   [latest]: readonly WorkflowRun[],
 ): WorkflowRun | undefined {
   if (latest === undefined || latest.finished !== undefined) return undefined;
-  // A claim at the witness is good for one attempt.
+  // An automatic failover is never resumed: its claim at the witness is valid for one attempt.
   if (latest.claim !== undefined) return undefined;
   const promotedSince = ledger
     .epochs()
@@ -162,7 +166,10 @@ export function resumableRun(
   return promotedSince ? undefined : latest;
 }
 
-/** The first hello of a rejoining primary shows where its WAL ended, which makes the loss of a failover exact (R13). */
+/**
+ * Records where a rejoining former primary's WAL ended, as its first handshake shows. The failover report can then state the
+ * exact data loss (R13).
+ */
 export async function recordFormerPrimaryEnd(
   dr: DrContext,
   { purpose, clusterId, epochs, head }: Hello,
@@ -178,7 +185,7 @@ export async function recordFormerPrimaryEnd(
     promotion?.forced === false &&
     !knows(promotion.epoch.id) &&
     (last.id === from.id || (knows(from.id) && last.clusterId === clusterId)) &&
-    // A primary that comes back from an old disk does not know its end.
+    // A primary that was restored from an old disk does not know where its WAL really ended.
     head.index >= promotion.lastIndex + promotion.knownLost;
   await adoptLegacyPromotion(dr);
   await barrier.transact(async (tx) => {

@@ -1,4 +1,7 @@
-/** The dependencies of the workflows: the commands of `dr/`, and the components that inform their decisions. */
+/**
+ * The dependencies of the DR workflows (failover, switchover, failback and follow): the low-level DR commands, and the components
+ * that inform their decisions.
+ */
 
 import type { Dr } from '../../dr/dr.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';

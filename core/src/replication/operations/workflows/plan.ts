@@ -1,6 +1,6 @@
 /**
- * Plans what a workflow would do on this cluster now, or why it would refuse. The dry run and the real run call the same
- * function.
+ * Plans what a DR workflow (failover, switchover, failback or follow) would do on this cluster now, or why it would refuse. The
+ * dry run and the real run call the same function.
  */
 
 import type { CheckName, ObservedCluster, Plan, Readiness, Workflow } from '@holdfast/api/failover';
@@ -31,7 +31,7 @@ type Situation = DrSnapshot & {
   readonly readiness: Readiness;
   readonly primary: Peer | undefined;
   readonly peers: readonly Peer[];
-  /** The names of this cluster and of `primary`. */
+  /** `here` is the name of this cluster, and `there` the name of `primary`. */
   readonly here: string;
   readonly there: string;
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
@@ -49,7 +49,7 @@ const DATA_CHECKS: readonly CheckName[] = ['epoch', 'lag'];
 export const NO_WITNESS =
   'This cluster cannot use the witness, where the primary may still renew its write lease. Make sure that the primary is stopped, and set "without_witness" (-without-witness).';
 
-/** A plan does not know whether the override was given. */
+/** The note for the plan. It is neutral, because planning does not know whether `without_witness` was set. */
 const WITHOUT_WITNESS =
   'This cluster cannot use the witness, so the primary must be stopped first. A failover with "without_witness" (-without-witness) suspends the write lease: repair the witness afterwards.';
 
@@ -199,7 +199,10 @@ function servingObstacles({ workflow, linked, primary, writers }: Situation): re
   return [...writers.map(({ cluster_id }) => cluster_id), ...(linked && primary ? [primary.clusterId] : [])];
 }
 
-/** Whether the operator must override the witness, judging by the latest call to it. A demoted primary renews nothing there. */
+/**
+ * Whether a failover needs `without_witness`, because the latest call to the witness failed. It is not needed for a demoted
+ * primary, which no longer renews its write lease there.
+ */
 function needsOverride({ workflow, view }: Situation, { settings, witness }: FailoverView): boolean {
   if (workflow !== 'failover' || settings.mode !== 'on' || view.contact?.sealed) return false;
   return witness?.state !== 'ok' && witness?.state !== 'unknown';
@@ -218,7 +221,10 @@ function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number
   return ` First it waits ${durationText(remainingMs)}, until the write lease of ${there} has expired.`;
 }
 
-/** Only the primary knows whether it still lacks the rekey, so the plan warns and the run decides. */
+/**
+ * Warns that the last rejoin stopped because the primary lacks a rekey. Only the primary knows whether that is still so, so the
+ * plan does not refuse.
+ */
 async function lostRekeyWarning(dr: DrContext): Promise<string> {
   const conflict = await currentConflict(dr);
   if (conflict?.state !== 'open') return '';

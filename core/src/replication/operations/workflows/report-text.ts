@@ -1,4 +1,7 @@
-/** Renders a run as a report: when it happened, which clusters took part, what is missing, and what to do next. Pure. */
+/**
+ * Renders a run of a DR workflow (failover, switchover, failback or follow) as a report: when it happened, which clusters took
+ * part, which writes are missing, and what to do next. This file does no I/O.
+ */
 
 import type { MissingWrites, Report, ReportStep, Step } from '@holdfast/api/failover';
 import type { HookDelivery, PublicAddressCheck } from '@holdfast/api/hooks';
@@ -33,7 +36,7 @@ export type CurrentState = {
   readonly unreachableSince: number | undefined;
   /** Whether stranded writes exist, or may still be reported. */
   readonly lostWrites: boolean;
-  /** How the write lease or synchronous mode falls short on this cluster now. */
+  /** Why the write lease or synchronous replication is blocked or suspended on this cluster now. */
   readonly shortfall: string | undefined;
   /** A rekey that one side lacks, or which key shares apply after one. */
   readonly shares?: string | undefined;
@@ -373,7 +376,10 @@ function textOf(run: WorkflowRun, report: Omit<Report, 'text'>): string {
   ].join('\n');
 }
 
-/** A primary can fail its clients while it still sends heartbeats, and this cluster does not know since when. */
+/**
+ * Formats the downtime. A primary can fail client requests while it still sends heartbeats, and this cluster cannot know when
+ * that began.
+ */
 function downtimeText({ claim, promotion, other }: WorkflowRun, gap: string): string {
   if (claim?.isUnfit)
     return `${gap} since the last grant of the write lease. Requests may have failed earlier: see the log of ${clusterNameOf(other)}.`;

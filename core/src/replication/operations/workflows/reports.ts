@@ -1,4 +1,7 @@
-/** Reads the journal, and compares each run with the current state of the cluster. `report-text.ts` renders the result. */
+/**
+ * Reads the journal of DR workflow runs (failover, switchover, failback and follow), and compares each run with the current state
+ * of the cluster. `report-text.ts` renders the result.
+ */
 
 import type { Report } from '@holdfast/api/failover';
 import type { DrContext } from '../../dr/context.ts';

@@ -1,11 +1,17 @@
-/** A request to run a workflow. An operator's tokens are never stored: each attempt supplies them again. */
+/**
+ * A request to run a DR workflow: failover, switchover, failback or follow. An operator's tokens are never stored: each attempt
+ * supplies them again.
+ */
 
 import type { Report, Workflow } from '@holdfast/api/failover';
 import type { Link } from '../../dr/rows.ts';
 import type { Claim } from '../../dr/witness/view.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 
-/** What replaces an operator's tokens: the claim of a failover, or the agreed link of the rejoin after it. */
+/**
+ * What authorizes an automatic run in place of an operator's tokens. For a failover it is the claim of the primary role at the
+ * witness. For the rejoin afterwards it is the address and credentials that the clusters agreed beforehand.
+ */
 type Automatic = { readonly claim?: Claim; readonly link?: Link | undefined };
 
 export type WorkflowRequest = {

@@ -1,4 +1,7 @@
-/** Counts the workflows that this cluster runs, or serves for a peer. Maintenance that ends the active node's term waits for them. */
+/**
+ * Counts the failovers, switchovers and rejoins in progress on this cluster, including those that a peer started. Maintenance
+ * that makes the active node step down waits for them.
+ */
 export class RoleChanges {
   #running = 0;
 

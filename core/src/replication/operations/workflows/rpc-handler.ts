@@ -1,6 +1,7 @@
 /**
- * The primary's side of each workflow. A known secondary may request a switchover, since it could fence the primary by a
- * promotion anyway. An activation token requires a token of this cluster, so a revoked secondary stays out (R23).
+ * Handles the requests that other clusters send to the primary during a failover, switchover or rejoin. Any known secondary may
+ * request a switchover, since it could fence the primary by a promotion anyway. To get an activation token, the caller needs an
+ * operator's token of this cluster, so a revoked secondary cannot enroll itself again (R23).
  */
 
 import { toBase64 } from '../../../base/bytes.ts';
@@ -106,7 +107,8 @@ async function enroll(dr: Dr, request: PeerRequestOf<'enroll'>, from: Connection
     const issue = (name: string) => relay.request({ ...caller, path: `${PRIMARY}/${name}`, body });
     const data = await issue('secondary-token').catch(async (error: unknown) => {
       if (!(error instanceof Refusal) || error.status !== 403) throw error;
-      // The caller has proven its membership by this call, and may run a release that cannot open a rejoin token.
+      // The token may only create an encrypted rejoin token. Decrypt it here: the caller has proven its membership by this call,
+      // and may run a release that cannot decrypt one.
       return openRejoinToken(dr.deps, ENROLMENT, String((await issue('rejoin-token'))['token']));
     });
     return { activation: String(data['token']) };
@@ -115,7 +117,7 @@ async function enroll(dr: Dr, request: PeerRequestOf<'enroll'>, from: Connection
     return await activate();
   } catch (error) {
     if (!(error instanceof Refusal) || error.message !== ENROLL_TEXT.duplicateId(id)) throw error;
-    // An earlier attempt of the same cluster has left its row.
+    // The ID may be taken by an earlier attempt of the same cluster. If so, revoke that registration and retry.
     const existing = await barrier.read((tx) => findSecondary(tx, id));
     const same =
       existing?.usedBy === request.clusterId || existing?.packageKey === toBase64(parsePublicKey(publicKey));
@@ -148,7 +150,7 @@ async function handOver(
 ): Promise<PeerResponse> {
   const { deps } = dr;
   const { target, known, link } = await successorIn(dr, request, from);
-  // An older secondary cannot tell by itself what it would fail to serve.
+  // Check here that the secondary's release supports the data, because an older secondary cannot tell by itself.
   const gap = (await readiness.secondaryVersions()).find(
     ({ subject, state }) => subject === known.id && state === 'stop',
   );

@@ -1,4 +1,7 @@
-/** The steps of each workflow. Every step checks the state of the cluster first, so it can safely run again. */
+/**
+ * The steps of the DR workflows: failover, switchover, failback and follow. Every step checks the state of the cluster first, so
+ * it can safely run again. "The source" is the Vault or OpenBao cluster that a warm standby copies.
+ */
 
 import { counted } from '@holdfast/api/counted';
 import type { Workflow } from '@holdfast/api/failover';
@@ -51,7 +54,10 @@ export type Progress = {
   readonly prepared?: SwitchoverAgreement;
   /** From `hand-over`: the end of the demoted primary's WAL. */
   readonly lastHead?: Head;
-  /** From `last-snapshot`: the operator has yet to be told to stop the source, while its clients are waiting. */
+  /**
+   * Set by `last-snapshot` when it first succeeds. The request then responds at once, so that the operator is told to stop the
+   * source while its clients are waiting.
+   */
   readonly isSnapshotNew?: boolean;
 };
 
@@ -119,6 +125,7 @@ export async function isMidSwitchover(dr: DrContext, workflow: Workflow): Promis
   return !isFollowingPrimary(dr) && (await loadAgreement(dr)) !== undefined;
 }
 
+/** Waits briefly for a secondary to connect to its primary, then asks the other secondaries whether that primary was replaced. */
 export async function awaitLink(dr: Dr, workflow: Workflow, signal: Signal): Promise<void> {
   if (!['secondary', 'syncing'].includes(dr.state.role()) || (await isMidSwitchover(dr, workflow))) return;
   await pollUntil(dr.deps.env.timers, RECONNECT_MS, () => isFollowingPrimary(dr), signal);
@@ -139,7 +146,8 @@ export async function pollUntil(
 
 async function enrollStep({ dr, peers, request, signal }: StepContext, { run }: Progress): StepResult {
   if (isFollowingPrimary(dr) || (await isMidSwitchover(dr, run.workflow))) return {};
-  // The link may have dropped since the request was admitted with a token that is only allowed to wait.
+  // Authorize again: the request may have been admitted with a token that only allows waiting for a catch-up, and the connection
+  // may have dropped since.
   await request.authorize();
   const link = await enroll(dr, peers, request, signal);
   return { link, run: { ...run, other: primaryIn(link) } };
@@ -159,7 +167,7 @@ async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): Step
   const hasEnded = () => isCaughtUp(dr) || dr.state.view().lacksSpace === true;
   await pollUntil(dr.deps.env.timers, CATCH_UP_MS_MAX, hasEnded, signal);
   if (isCaughtUp(dr)) {
-    // In a switchover this would otherwise be part of the outage.
+    // Apply the received WAL entries now. In a switchover this work would otherwise prolong the outage.
     await dr.deps.barrier.ledger.inbox?.drain();
     const stranded = (await dr.deps.barrier.read(listStranded))
       .filter(({ kept }) => kept >= run.started)
@@ -243,7 +251,7 @@ async function sourceStopStep(context: StepContext, { run, isSnapshotNew }: Prog
   return {};
 }
 
-/** The source may be stopped only while this cluster has all its writes. */
+/** Tells the operator what to do with the source next. It may be stopped only while this cluster has all its writes. */
 function cutOverAdvice(source: SourceView): string {
   const { state, cutOver, applied } = source;
   if (cutOver?.stoppedSince !== undefined)

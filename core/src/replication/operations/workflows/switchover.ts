@@ -42,7 +42,10 @@ import { clusterNameOf, secondaryIdFor } from '../facts/words.ts';
 /** A demoted primary dials every second; one attempt may hang for as long as connecting may take. */
 const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
 
-/** Prepares the agreement. This slow work happens before the outage begins, and stores nothing. */
+/**
+ * Prepares the switchover agreement: the new CA and certificates with which the current primary will follow this cluster. This
+ * slow work happens before the outage begins, and stores nothing.
+ */
 export async function prepareAgreement(
   dr: DrContext,
   primaryClusterAddr: string,
@@ -83,7 +86,10 @@ export async function prepareAgreement(
   };
 }
 
-/** Resolves with the last head of the primary, once that one has stopped and waits to follow this cluster. */
+/**
+ * Asks the primary to demote itself. Resolves with its last WAL position, once it has stopped writing and is ready to follow this
+ * cluster.
+ */
 export async function demotePrimary(dr: Dr, prepared: SwitchoverAgreement, parent: Signal): Promise<Head> {
   const { link } = requireLink(dr);
   const name = clusterNameOf(primaryIn(link));

@@ -30,7 +30,10 @@ import { awaitLink, type Progress, pollUntil, STEPS, stepsOf } from './steps.ts'
 
 /** How long the response to a switchover waits for the former primary to reconnect. Clients are served meanwhile. */
 const REJOIN_WAIT_MS_MAX = 3000;
-/** How long it waits for the former primary to fail its health checks, so that a script then finds one healthy cluster. */
+/**
+ * How long the response waits for the former primary to start failing its health checks, so that a script then finds only one
+ * healthy cluster.
+ */
 const OVERLAP_WAIT_MS_MAX = 15_000;
 
 const TITLES: { readonly [workflow in Workflow]: string } = {
@@ -197,6 +200,7 @@ export class Workflows {
   }
 }
 
+/** Throws Refusal 400 unless `cluster` is empty, or is the name or ID of this cluster. */
 export function checkCluster(self: Peer, cluster: string): void {
   const names = ['', self.clusterId, clusterNameOf(self)].map((name) => name.toLowerCase());
   if (!names.includes(cluster.trim().toLowerCase()))

@@ -1,4 +1,7 @@
-/** disable: this cluster leaves its performance replication set. It keeps its data, and writes all of it from then on. */
+/**
+ * The `disable` command: this cluster leaves its performance replication set. It keeps its data, and the shared data becomes
+ * writable here.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { paceOf } from '../../../base/pace.ts';

@@ -1,4 +1,7 @@
-/** What the commands need to know of the migration of cluster-local data, which `primary/enable` begins. */
+/**
+ * Lets commands wait for, or refuse during, the migration that `primary/enable` starts. That migration moves cluster-local
+ * entries out of the replicated `shared/` prefix.
+ */
 
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';

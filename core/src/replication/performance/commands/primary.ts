@@ -77,6 +77,7 @@ export function demote(roles: PerformanceRoleMachine): Promise<Response> {
   });
 }
 
+/** Issues the activation token for a new performance secondary. */
 export async function secondaryToken(
   roles: PerformanceRoleMachine,
   tx: Tx,
@@ -108,7 +109,10 @@ export async function secondaryToken(
   return warnings.length === 0 ? response : { ...response, warnings };
 }
 
-/** The IDs of filters without a secondary. One of them may be meant for a secondary that gets a token under another ID. */
+/**
+ * Returns the IDs of paths filters that have no secondary. One of them may have been meant for the secondary that now gets a
+ * token under another ID.
+ */
 async function unusedFilters(tx: Tx): Promise<readonly string[]> {
   const enrolled = new Set((await SECONDARIES.list(tx)).map(({ id }) => id));
   return (await allFilters(tx)).map(({ id }) => id).filter((id) => !enrolled.has(id));

@@ -1,4 +1,7 @@
-/** promote: the only way from performance secondary to primary. One commit opens the epoch and adds a key to the set keyring. */
+/**
+ * The `promote` command, the only way from performance secondary to primary. One commit starts a new epoch and adds a key to the
+ * keyring of the shared data. If writes may be lost, it also records that changes of paths filters may be among them (`openGap`).
+ */
 
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
@@ -63,7 +66,8 @@ export function promote(
         await openGap(tx, row.memberId, {
           cause: 'promotion',
           known: [...(progress.siblings ?? []), ...(link ? [link.secondaryId] : [])],
-          // The filter of an absent secondary was acknowledged once this cluster had it, or by a primary that it never followed.
+          // The secondaries whose own paths filter can be trusted; undefined means all. A filter change was acknowledged without
+          // its secondary only once this cluster had it, or by a primary that this cluster never followed.
           witnesses:
             staging !== undefined || mayLackFilter(roles.deps, progress)
               ? []

@@ -1,11 +1,12 @@
 /**
- * Handles departures: shared mounts that replication disables, moves or filters. This cluster revokes its own leases and tokens
- * of that mount, and deletes the mount's local data. If a promotion or a restore has only lost the mount, it retains them.
+ * Cleans up after departures. A departure is a stored record that replication has disabled, moved or filtered out a shared mount.
+ * This cluster then revokes its own leases and tokens of that mount, and deletes the mount's local data. If a promotion or a
+ * restore has only lost the mount, it retains them.
  *
  * Invariants
- *   -    A departure is stored before the commit that causes it. So a crash, a DR failover or a promotion only continues the work.
- *   -    No step runs between the two, nor while the data is partial: it would find the mount in place, and forget it.
- *   -    Replication waits for no external system, and continues when a step fails.
+ *   -    A departure is stored before the replicated commit that causes it, so the cleanup continues after a crash, a DR failover or a promotion.
+ *   -    No cleanup runs between those two commits, or during a Merkle sync: it would find the mount still in place, and drop the departure.
+ *   -    Replication waits for no external system, and continues when a cleanup step fails.
  */
 import { messageOf } from '@holdfast/api/values';
 import { Jobs } from '../../../base/jobs.ts';
@@ -75,7 +76,10 @@ export class Departures {
     return departures;
   }
 
-  /** Runs the `commit` of `change`. When it returns, the tokens of the departed mounts are revoked. */
+  /**
+   * Stores the departures that `change` causes, then runs its `commit`. When it returns, the tokens of the departed mounts are
+   * revoked.
+   */
   around(change: ReplicatedCommit, commit: () => Promise<void>): Promise<void> {
     return this.#mutex.run(async () => {
       await this.#prepare(change);

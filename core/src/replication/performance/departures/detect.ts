@@ -1,4 +1,8 @@
-/** Detects which shared mounts a replicated commit may remove from their paths. It runs before that commit, and writes nothing. */
+/**
+ * Detects which shared mounts a replicated commit may disable, move or filter out on this secondary. Each becomes a `Departure`,
+ * a record that drives the cleanup of its leases and local data. A mount is "held" if this cluster's paths filter lets it have
+ * the mount's data. Detection runs before the commit, and writes nothing.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -33,12 +37,14 @@ export type ReplicatedCommit = {
   /** The mounts that this cluster holds after the commit. */
   readonly held: MountSet;
   readonly filter?: PathsFilter | undefined;
+  /** The commit is part of an unfinished sync, so the data is not consistent after it. */
   readonly partial: boolean;
 };
 
 type Deps = Pick<PerformanceDeps, 'env' | 'barrier'>;
 type Leaving = { readonly mount: MountEntry; readonly stage: 'suspected' | 'moved' };
 
+/** Returns a departure for each mount that `commit` may remove from its path. */
 export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCommit): Promise<Departure[]> {
   const pace = paceOf(deps.env);
   const found = writtenUnheld(commit);

@@ -1,6 +1,6 @@
 /**
- * Determines what has become of a shared mount that may have departed. Only a disable, a filter or an operator deletes its local
- * data.
+ * Determines what became of a shared mount that replication may have removed from this cluster (a departure). Its local data is
+ * deleted only after a disable, a paths filter or an operator's command, never because a failover lost the mount.
  */
 
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
@@ -14,11 +14,18 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { ownFilter } from '../filters/withheld.ts';
 import { type Departure, sharedId } from './rows.ts';
 
+/**
+ * `held`: the mount is still here. `ended`: it was disabled, filtered out or discarded. `absent`: it is missing and may return.
+ * `undecided`: that is not known until the Merkle roots have matched.
+ */
 export type DepartureOutcome =
   | { readonly kind: 'held'; readonly mount: MountEntry }
   | { readonly kind: 'ended' | 'absent' | 'undecided' };
 
-/** `isVerified`: the Merkle roots have matched since the filter last narrowed. */
+/**
+ * Returns the outcome of a departure. `isVerified` means that the Merkle roots have matched since the paths filter was last
+ * narrowed.
+ */
 export async function departureOutcomeOf(
   tx: ReadTx,
   departure: Departure,

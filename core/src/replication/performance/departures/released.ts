@@ -1,6 +1,6 @@
 /**
  * A plugin needs the shared data of a disabled mount to revoke its leases. So the primary keeps that data until every secondary
- * has released the mount in its pings.
+ * has released the mount, by reporting in its heartbeats that it has no leases of it left.
  */
 import { needsStorage } from '../../../model/leases/owned.ts';
 import { removedPluginEngines, removedPluginMount } from '../../../model/mounts/deletions.ts';

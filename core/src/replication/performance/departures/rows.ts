@@ -1,4 +1,7 @@
-/** The stored list of shared mounts that have left their path on this cluster, or may be about to, and what is left to do. */
+/**
+ * Stores departures. A departure records that replication has disabled, moved or filtered out a shared mount on this cluster, or
+ * may be about to, and how far the cleanup of its leases and local data has progressed.
+ */
 
 import type { Pace } from '../../../base/pace.ts';
 import type { MountId } from '../../../model/mounts/mount.ts';
@@ -10,10 +13,11 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 export const DEPARTURES_PREFIX = 'local/core/mount-departures/';
 
 /**
- *   suspected  its leases end if it turns out to be disabled, filtered or elsewhere; it stays so while it is only absent
- *   moved      its leases end in any case
- *   revoked    they have ended; its data is deleted when no revocation needs it
- *   deleting   a part of its local data is deleted, so the rest must be deleted too
+ * The stages of the cleanup:
+ *   suspected  revoke the leases if the mount turns out to be disabled, filtered or moved; a mount that is only missing stays in this stage
+ *   moved      revoke the leases in any case
+ *   revoked    the leases are revoked; delete the data when no revocation needs it
+ *   deleting   part of the local data is deleted, so the rest must be deleted too
  */
 export type DepartureStage = 'suspected' | 'moved' | 'revoked' | 'deleting';
 
@@ -25,7 +29,10 @@ export type Departure = Pick<MountId, 'table' | 'uuid'> & {
   readonly stage: DepartureStage;
   /** The stream has delivered the deletion of its data. A primary of 0.2.0 writes no tombstone. */
   readonly isDisabled?: true;
-  /** It was missing from the table. It may return there before the filter lets it pass, which then deletes nothing. */
+  /**
+   * The mount was missing from the mount table. If it reappears there before the paths filter includes it again, its data is not
+   * deleted.
+   */
   readonly wasAbsent?: true;
   /** The filter has dropped it without a new write by an operator. */
   readonly isUnordered?: true;
@@ -49,6 +56,7 @@ export function findDeparture(tx: ReadTx, uuid: string): Promise<Departure | und
   return getJson<Departure>(tx, DEPARTURES_PREFIX + uuid);
 }
 
+/** Returns the mounts that the paths filter dropped without an operator having changed it. */
 export async function unintendedDepartures(tx: ReadTx, pace: Pace): Promise<MountSet> {
   const uuids: string[] = [];
   for (const uuid of await tx.list(DEPARTURES_PREFIX)) {

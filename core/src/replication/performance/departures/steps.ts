@@ -1,4 +1,7 @@
-/** The work on one departure, in steps that each fit a transaction. */
+/**
+ * The cleanup of one departure (a shared mount that replication has disabled, moved or filtered out): revoking its leases and
+ * deleting its data, in steps that each fit in a transaction.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import { REVOCATION_LEASES_INLINE_MAX } from '../../../base/limits.ts';
@@ -124,7 +127,7 @@ export async function clearStep(tx: Tx, ledger: Reading, departure: Departure): 
   return 'again';
 }
 
-/** A revocation may fail for ever, and the shared data of a filtered mount must not wait for it. */
+/** Requests the WAL purge of a filtered mount's shared data early, because a lease revocation may keep failing forever. */
 async function purgeShared(tx: Tx, ledger: Reading, departure: Departure): Promise<void> {
   if (departure.isPurged || includesMount(await heldMounts(tx), departure.uuid)) return;
   if ((await tx.scan(mountPrefix(sharedId(departure)), 1)).length > 0) return;
@@ -132,6 +135,7 @@ async function purgeShared(tx: Tx, ledger: Reading, departure: Departure): Promi
   storeDeparture(tx, { ...departure, isPurged: true });
 }
 
+/** Deletes one batch of the mount's local data. */
 export async function deleteLocalStep(tx: Tx, departure: Departure): Promise<StepResult> {
   const keys = await tx.scan(mountPrefix({ ...departure, local: true }), DELETED_KEYS_MAX);
   for (const key of keys) tx.delete(key);

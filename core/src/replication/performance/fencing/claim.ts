@@ -1,6 +1,7 @@
 /**
- * The claim that an epoch of a replication set exists. It counts only with a MAC under a key from the set keyring, so a
- * certificate alone cannot fence a primary. It needs no challenge: a replayed claim is still true.
+ * An epoch claim tells a peer that an epoch of the performance replication set exists, which fences a primary of an older epoch.
+ * It is valid only with a MAC (`proof`) under a key that the set's clusters share, so a TLS certificate alone cannot fence a
+ * primary. Replays are harmless, because a replayed claim is still true.
  */
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
@@ -8,7 +9,7 @@ import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { FrameWriter } from '../../link/frames/wire.ts';
 import type { SetEpoch } from '../rows.ts';
 
-/** The names are those of the epoch's primary, '' when unknown. No fence depends on them. */
+/** An epoch with the ID, name and address of its primary, each '' when unknown. Fencing does not depend on them. */
 export type NamedEpoch = {
   readonly epoch: SetEpoch;
   readonly memberId: string;

@@ -51,7 +51,7 @@ export class SharedDataFencer {
     this.#newer = await this.#deps.barrier.read(loadNewerPrimary);
   }
 
-  /** Handles the first frame of a peer that has dialled this cluster. `pin` is that of its certificate. */
+  /** Handles the first frame of a peer that has dialled this cluster. `pin` is the public key fingerprint of its certificate. */
   async onPeerFrame(peer: Hello | Announce, pin: string): Promise<FencingState> {
     const { barrier, env } = this.#deps;
     const claim =
@@ -63,7 +63,7 @@ export class SharedDataFencer {
     return this.fencingState();
   }
 
-  /** Handles the claim of a primary that this cluster has dialled. */
+  /** Handles the epoch that a dialled peer reports. If it is authentic and newer, it is stored, and a primary is fenced. */
   async learn(claim: EpochClaim): Promise<FencingState> {
     await this.#deps.barrier.transact((tx) => this.#learn(tx, claim));
     return this.fencingState();

@@ -1,4 +1,4 @@
-/** The newest epoch that this cluster has learned of without following it. */
+/** Stores the newest performance primary that this cluster has learned of but does not follow yet. */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { compareEpochs, currentEpoch, loadProgress, type SetEpoch } from '../rows.ts';

@@ -37,6 +37,7 @@ type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config'>;
 const COUNTED_OF_MOUNT_MAX = 10_000;
 const COUNTED_MAX = 100_000;
 
+/** Returns the mounts that the filter of the secondary `id` lets through: all, if it has no filter. */
 export async function mountsFor(tx: ReadTx, id: string): Promise<MountSet> {
   return (await findFilter(tx, id))?.mounts ?? ALL_MOUNTS;
 }
@@ -59,7 +60,7 @@ export async function changeFilter(
   return NO_CONTENT;
 }
 
-/** Reports the mounts that are not in `present`. */
+/** Lists the shared mounts and namespaces that are filtered out, which are those not in `present`. */
 export async function dynamicFilter(deps: FilterDeps, tx: ReadTx, present: MountSet): Promise<DynamicFilter> {
   const absent = await sharedMountsIn(tx, complement(present), paceOf(deps.env));
   const namespaces = new Set(

@@ -1,6 +1,7 @@
 /**
- * A gap is the latest event at which the primary may have lost writes of paths filters, with the secondaries that have been
- * cleared since (docs/decisions/0093-lost-filters.md). The entry is shared, so every later primary inherits it.
+ * Stores the filter gap: a record of the latest failover, promotion or rollback that may have lost changes of paths filters
+ * (docs/decisions/0093-lost-filters.md). A secondary whose filter may be lost must get no data, so the gap also tracks which
+ * secondaries have been checked since. The entry is replicated, so every later primary inherits it.
  */
 
 import { allFilters } from '../../../model/mounts/paths-filter.ts';
@@ -16,13 +17,19 @@ const LISTED_MAX = 1000;
 
 export type FilterGap = {
   readonly cause: 'failover' | 'promotion' | 'rollback';
-  /** The IDs that had a secondary or a filter. */
+  /** The secondary IDs that had a secondary or a filter when the gap was opened. */
   readonly known: readonly string[];
-  /** Member IDs of the clusters that received every acknowledged filter of their own. Absent for all clusters. */
+  /**
+   * The member IDs of the clusters that had received every acknowledged change of their own filter, so that their report of it
+   * can be trusted. Undefined means all clusters.
+   */
   readonly witnesses?: readonly string[] | undefined;
-  /** The IDs that have since been served, paused, or given a filter by an operator. */
+  /** The secondary IDs that need no further check: they have since been sent data, paused, or given a filter by an operator. */
   readonly settled: readonly string[];
-  /** The cluster that opened the gap, then those that have been served since, each with the hash of the position that it came from. */
+  /**
+   * The cluster that opened the gap, then those that have been sent data since, each with the hash of the WAL position that it
+   * connected with.
+   */
   readonly members: readonly { readonly memberId: string; readonly from?: string | undefined }[];
 };
 
@@ -50,6 +57,7 @@ export async function openGap(
   } satisfies FilterGap);
 }
 
+/** Whether this cluster's report of its own filter can be trusted after the gap. */
 export function isWitness({ witnesses }: FilterGap, memberId: string): boolean {
   return witnesses?.includes(memberId) ?? true;
 }
@@ -58,6 +66,7 @@ export function memberOf({ members }: FilterGap, memberId: string): FilterGap['m
   return members.find((member) => member.memberId === memberId);
 }
 
+/** Records that the filter of the secondary `id` needs no further check. */
 export async function settleId(tx: Tx, id: string): Promise<void> {
   const gap = await loadGap(tx);
   if (gap !== undefined && !gap.settled.includes(id))

@@ -1,8 +1,9 @@
 /**
- * Handles changes of paths filters that a failover, a promotion or an old disk has lost (docs/decisions/0093-lost-filters.md).
+ * Handles changes of paths filters that a failover, a promotion or an old disk has lost (docs/decisions/0093-lost-filters.md). A
+ * secondary reports the filters that it has when it connects. If the primary has never seen one of those revisions, it narrows
+ * its own filter to match and marks it `undecided` until an operator rewrites it.
  *
- * Invariant: before a primary sends a secondary any data, it withholds what each filter on that secondary withholds, unless it
- * has had that revision itself. Only an operator lifts this.
+ * Invariant: this happens before the primary sends that secondary any data.
  */
 
 import { paceOf } from '../../../base/pace.ts';
@@ -46,6 +47,7 @@ export async function reportedFilters(tx: ReadTx, id: string): Promise<Pick<Foll
   return { applied: await loadAppliedFilter(tx), filters };
 }
 
+/** Merges the filters that a connecting secondary reports into this primary's filters. */
 export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Follow): Promise<void> {
   const { barrier } = deps;
   const { ledger } = barrier;
@@ -76,10 +78,12 @@ export function keepLostFilter(deps: Deps, lost: PathsFilter): Promise<void> {
   });
 }
 
+/** Whether this primary has had this revision of the filter, or has already merged it. */
 export async function isKnownFilter(tx: ReadTx, filter: PathsFilter): Promise<boolean> {
   return (await hasRevision(tx, filter.id, revisionOf(filter))) || hasRevision(tx, filter.id, markOf(filter));
 }
 
+/** Records that a lost filter was handled, so that it is not merged again. */
 export async function noteLostFilter(tx: Tx, lost: PathsFilter): Promise<void> {
   await addRevision(tx, lost.id, markOf(lost));
 }

@@ -1,7 +1,8 @@
 /**
- * Paused links. A link carries no data while a filter may be lost that no remaining cluster has seen
- * (docs/decisions/0093-lost-filters.md). The pause is part of the filter's `undecided`, so any write or deletion of the filter
- * ends it.
+ * Pauses replication to a performance secondary whose paths filter may have been lost, so that it cannot receive data that it
+ * must not have (docs/decisions/0093-lost-filters.md). The "gap" (`gap.ts`) records the last event that may have lost filters,
+ * and a secondary ID is "settled" once it has been checked since. The pause is stored in the filter's `undecided` field, so any
+ * write or deletion of the filter ends it.
  */
 
 import { addRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
@@ -43,7 +44,7 @@ export async function pauseLink(
 ): Promise<void> {
   const stored = await findFilter(tx, id);
   const filter = stored ?? openFilter(id);
-  // After a second loss, no position can show that the secondary is current.
+  // After a second loss, no WAL position can prove that the secondary has the latest filter.
   const pause = filter.undecided?.pause === undefined ? given : {};
   const undecided = { ...undecidedFrom(filter, env.clock.now()), pause };
   // A new revision of an allow list would remove the mounts whose creation was lost.
@@ -90,7 +91,7 @@ export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Foll
   const id = hello.secondaryId;
   const filter = await findFilter(tx, id);
   const fork = filter?.undecided?.pause?.fork;
-  // It came back to the former primary, which sent it the filter before this position.
+  // The secondary reconnected to the former primary after the fork point, so it received its filter there.
   const wasBack =
     fork !== undefined &&
     !mayLackFilter &&
@@ -174,7 +175,8 @@ async function isCleared(
   // It knows nothing of this ID's past. For a new ID the operator has decided, with the activation token.
   if (epoch.counter === 0 || memberOf(gap, memberId) !== undefined) return !gap.known.includes(secondaryId);
   if (mayLackFilter || !isWitness(gap, memberId)) return false;
-  // A primary that this cluster never followed has acknowledged filters without regard to it.
+  // The secondary must have followed one of this cluster's own epochs. Any other primary acknowledged filters without replicating
+  // them here.
   if (gap.cause === 'failover' && position !== undefined)
     return barrier.ledger.epochs().some(({ id }) => id === position.epoch.id);
   const epochs = await loadEpochs(tx);

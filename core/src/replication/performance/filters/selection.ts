@@ -1,4 +1,4 @@
-/** The entries that a set of mounts selects: those of the replication set, without the data of other mounts. */
+/** Turns a set of mounts into a key filter (`Selection`) that includes all shared entries except the data of other mounts. */
 
 import { type MountSet, membership } from '../../../model/mounts/mount-set.ts';
 import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../../storage/barrier/set-keys.ts';

@@ -1,4 +1,7 @@
-/** The mounts that this secondary's paths filter withholds from it. Its DR secondaries have the same rows. */
+/**
+ * Determines which mounts this secondary's paths filter excludes. Its DR secondaries have the same entries, so they get the same
+ * result.
+ */
 import type { FilterPurge } from '@holdfast/api/performance-status';
 import {
   complement,
@@ -27,13 +30,16 @@ export async function ownFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   return (await loadAppliedFilter(tx)) ?? (link && findFilter(tx, link.secondaryId));
 }
 
-/** Returns the withheld mounts. They never include a held mount, so an outdated filter removes nothing that is in use. */
+/**
+ * Returns the excluded mounts. A mount whose data this cluster still receives is never among them, so an outdated filter removes
+ * nothing that is in use.
+ */
 export async function withheldMounts(tx: ReadTx): Promise<MountSet> {
   const filter = await ownFilter(tx);
   return filter ? complement(union(filter.mounts, await heldMounts(tx))) : mountSet('only', []);
 }
 
-/** Returns the purge of filtered mounts, or undefined if no filter has removed one. */
+/** Returns the progress of purging the data of filtered mounts, or undefined if no filter has removed a mount. */
 export async function filterPurge(tx: ReadTx): Promise<FilterPurge | undefined> {
   const withheld = await withheldMounts(tx);
   for (const key of await tx.scan(DEPARTURES_PREFIX, DEPARTURES_READ_MAX)) {

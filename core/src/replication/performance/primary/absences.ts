@@ -1,9 +1,10 @@
 /**
- * Tells the DR secondaries which performance secondaries are disconnected, and pauses the links to those after a failover. After
- * any other loss of WAL entries that this cluster knows of, it pauses every link.
+ * Records which performance secondaries are disconnected (absent), in an entry that DR replicates. Such a secondary may have
+ * missed a change of its paths filter, so after a DR failover replication to it is paused. After any other known loss of WAL
+ * entries, replication to every secondary is paused.
  *
- * Invariant: a DR secondary that has the WAL entry `recordedAt(id)` pauses the link to `id` if it is promoted now. So does any
- * DR secondary for an activation token that is unused.
+ * Invariant: a DR secondary that has the WAL entry `recordedAt(id)` pauses the link to `id` if it is promoted now. Every DR
+ * secondary does so for an ID whose activation token is unused.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -48,6 +49,7 @@ export class Absences {
     this.#started = deps.env.clock.monotonic();
   }
 
+  /** Returns the WAL index at which the absence of `id` was stored. Undefined if it is connected or not recorded. */
   recordedAt(id: string): number | undefined {
     return this.#isConnected(id) ? undefined : this.#recorded.get(id);
   }

@@ -1,4 +1,7 @@
-/** Whether a primary accepts a hello. The first one that it accepts binds the activation token to that secondary. */
+/**
+ * Decides whether a performance primary accepts a secondary's handshake (`Hello`). The first accepted handshake binds the
+ * activation token to that secondary.
+ */
 
 import { toBase64 } from '../../../base/bytes.ts';
 import { loadMigration } from '../../../model/mounts/layout.ts';
@@ -12,7 +15,7 @@ import type { Hello, Refuse } from '../protocol/frames.ts';
 import { compareEpochs, currentEpoch, NO_EPOCH, type PrimaryRow, SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT as TEXT } from '../texts.ts';
 
-/** Returns a refusal, or undefined if the secondary is admitted. `pin` is that of the peer's certificate. */
+/** Returns a refusal, or undefined if the secondary is admitted. `pin` is the public key fingerprint of the peer's certificate. */
 export async function admit(
   { barrier, env, recordEvent }: PerformanceDeps,
   tx: Tx,
@@ -60,7 +63,8 @@ export function refusalOfHello(
   const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
   if (deps.dr.service() !== 'serving') return { ...refuse(TEXT.outOfService), isFinal: false };
-  // Its promoted DR secondary is not a clone.
+  // The same WAL epoch in two processes means a cloned secondary. Its promoted DR secondary has a newer epoch, and is not a
+  // clone.
   const isClone = elsewhere !== undefined && compareEpochs(elsewhere.walEpoch, hello.walEpoch) === 0;
   return isClone ? { ...refuse(TEXT.connectedElsewhere), isFinal: false } : undefined;
 }

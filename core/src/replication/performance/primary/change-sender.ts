@@ -153,7 +153,7 @@ export class ChangeSender implements Sender<SessionView> {
         return this.session.deliver(frame);
       case 'ack':
         this.#feed.shipper.acknowledge(frame.index);
-        // The writer of a filter waits there for secondaries of both kinds.
+        // A request that changed a paths filter waits on DR's signal for both DR and performance secondaries.
         return deps.dr.wake();
       case 'root-key-request':
         return this.session.send(await rootKeyFor(deps, this.hello, frame));
@@ -197,7 +197,10 @@ export class ChangeSender implements Sender<SessionView> {
     return this.#parts.deps.barrier.read((tx) => isPaused(tx, this.hello.secondaryId));
   }
 
-  /** The secondary is about to take this cluster's set keyring, and keeps its data of the mounts that this cluster lacks. */
+  /**
+   * Adopts the keys of the secondary's keyring if this primary lacks some mounts. The secondary is about to replace its keyring
+   * with this cluster's, and must still decrypt its data of those mounts.
+   */
   async #keepKeys(keyring: Bytes): Promise<void> {
     const { barrier } = this.#parts.deps;
     if (keyring.length === 0 || sameMounts(await barrier.read(heldMounts), ALL_MOUNTS)) return;
@@ -254,6 +257,7 @@ export class ChangeSender implements Sender<SessionView> {
   }
 }
 
+/** Responds to a secondary's request for the root key, if the public key in the request is registered for that secondary. */
 export function rootKeyFor(
   { env, barrier }: PerformanceDeps,
   { secondaryId }: Hello,

@@ -1,14 +1,15 @@
 /**
- * A change of a paths filter takes effect with its commit, and is acknowledged only when no failover or promotion can lift it:
+ * Delays the response to a change of a paths filter until no failover or promotion can undo it. The change takes effect with its
+ * commit, and is acknowledged when either:
  *
- *   its own secondary has it, and will report it to the next primary (`../filters/lost-filters.ts`) or be paused, or
- *   every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`)
+ *   -  the filter's own secondary has it, and will report it to the next primary (`../filters/lost-filters.ts`) or be paused, or
+ *   -  every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`).
  *
- * A secondary in its initial sync cannot be promoted, and counts among the others as soon as it cannot finish without the change.
+ * A secondary in its initial sync cannot be promoted, and counts as having the change once its sync cannot finish without it.
  *
- * An ID that never had a secondary here gets only a warning. Its activation here hands it the filter, which meets the first condition,
- * so it is not held back. A cluster that takes over first needs a decision if it knows the ID, and a new activation token otherwise
- * (docs/decisions/0093-lost-filters.md).
+ * If no secondary has ever used the filter's ID here, a timeout only warns. A secondary that activates here later receives the
+ * filter, which meets the first condition. If another cluster takes over first, it needs an operator's decision if it knows the
+ * ID, and a new activation token otherwise (docs/decisions/0093-lost-filters.md).
  */
 
 import { Refusal } from '../../../base/refusal.ts';

@@ -37,7 +37,7 @@ const INDEX_IDLE_MS = 60_000;
 export type PrimaryParts = {
   readonly fencer: SharedDataFencer;
   readonly changeRole: ChangeRole;
-  /** No node of this cluster was serving before this role, so a secondary may have been promoted. */
+  /** No node of this cluster was serving before this role started, so a secondary may have been promoted meanwhile. */
   readonly wasDown: boolean;
 };
 
@@ -128,7 +128,7 @@ export class PerformancePrimaryRole {
     await this.server.port.close();
   }
 
-  /** What requests wait for after a process pause. */
+  /** After a process pause: what requests wait for until this cluster knows that it was not replaced. */
   settled(): Promise<void> | undefined {
     return this.#check.settled();
   }

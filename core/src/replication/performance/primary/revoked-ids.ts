@@ -1,4 +1,7 @@
-/** The IDs of revoked secondaries. A cluster that has missed a revocation and takes over would trust that secondary's report of its filter. */
+/**
+ * Remembers the IDs of revoked performance secondaries. Their paths filters still matter: a cluster that missed the revocation
+ * and takes over would accept such a secondary, and trust its report of its filter.
+ */
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 

@@ -66,7 +66,8 @@ export class PerformanceServer {
       },
       async store(tx, certificates) {
         storeRole(tx, { ...(await loadRole(tx)), ...certificates });
-        // Their credentials are never renewed. They still learn of this primary's epoch.
+        // Drop the secondaries from this cluster's earlier time as primary, whose credentials are never renewed. They still learn
+        // of this primary's epoch.
         await deleteAll(tx, FORMER_SECONDARIES_PREFIX);
       },
       isInherited: () => isReplicatedToDr(deps),

@@ -1,4 +1,7 @@
-/** The performance protocol on the cluster port, for a primary or a former primary. */
+/**
+ * Listens for performance replication connections on the cluster port, on a primary or a former primary. It handles certificate
+ * renewals itself, and passes other connections to `serve`.
+ */
 import type { Signal } from '../../../base/env.ts';
 import type { Scope } from '../../../base/scope.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
@@ -21,7 +24,7 @@ export type ServePeer = (
 
 export function performancePort(
   deps: PerformanceDeps,
-  /** A former primary renews nothing. */
+  /** A former primary renews no certificates, so it has no `answer`. */
   issuer: Pick<Issuer, 'certificates'> & Partial<Pick<Issuer, 'answer'>>,
   scope: Scope,
   serve: ServePeer,
