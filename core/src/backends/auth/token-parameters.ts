@@ -85,7 +85,7 @@ export function withTokenFields(before: TokenParameters, given: GivenTokenFields
   return after;
 }
 
-/** Refusal 403 for a login from an address that its token could not be used from. */
+/** Throws Refusal 403 for a login from an address that its token could not be used from. */
 export function checkBoundCidrs({ boundCidrs }: TokenParameters, address: string): void {
   if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
 }
@@ -129,7 +129,10 @@ export function shownTokenFields(parameters: TokenParameters): Readonly<Record<s
   };
 }
 
-/** The format of a role or user with these parameters. A templated denial may depend on the alias metadata. */
+/**
+ * Returns the storage format version for a role or user with these parameters. Alias metadata needs the newer format, because a
+ * templated policy that denies access may depend on it.
+ */
 export function formatOf(parameters: TokenParameters): DocumentFormat {
   return parameters.aliasCustomMetadata === undefined ? 2 : 3;
 }

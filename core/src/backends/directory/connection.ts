@@ -1,4 +1,7 @@
-/** A mount's LDAP connection as it is stored. The bind password has an entry of its own. */
+/**
+ * The stored LDAP connection of a mount, shared by the LDAP auth method and the LDAP secrets engine. "Root" is the mount's own
+ * account (binddn). Its bind password is stored in a separate entry.
+ */
 
 import type { Endpoint, Fields } from '@holdfast/api';
 import { type LDAP_CONNECTION, LDAP_SETTINGS, PAGE_SIZE_MAX } from '@holdfast/api/endpoints/ldap-connection';
@@ -41,7 +44,10 @@ export type Connection = {
   readonly usesPhrases?: boolean;
 };
 
-/** Everything needed to bind as the mount's own account. The seed is in base64. */
+/**
+ * Everything needed to bind as the mount's own account. `seed` is the mount's secret from which rotated passwords are derived, in
+ * base64.
+ */
 export type Root<C extends Connection = Connection> = {
   readonly connection: C;
   readonly password: Password;
@@ -117,6 +123,7 @@ export async function bindPasswordAfter(
   return fields.bindpass || (isKept ? (stored?.current ?? '') : '');
 }
 
+/** Stores the connection and its bind password, and schedules an immediate run of the password's rotation task. */
 export async function storeConnection(call: ConfigCall, connection: Connection): Promise<void> {
   const { view, env } = call;
   const current = await bindPasswordAfter(call, connection);
@@ -163,6 +170,7 @@ export function urlsIn(field: string, list: string): readonly string[] {
   });
 }
 
+/** Converts the settings to the addresses, TLS options and timeouts of the LDAP client. */
 export function targetOf(settings: Settings, url = settings.url): DirectoryTarget {
   const urls = urlsIn('url', url);
   const usual = DEFAULT_SETTINGS.connection_timeout;

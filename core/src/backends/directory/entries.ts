@@ -35,11 +35,13 @@ export async function dnOfAccount(
   return entry.dn;
 }
 
+/** Returns the DN of the mount's own account, and searches for it if binddn is not a DN. */
 export async function dnOfRoot(session: DirectorySession, settings: Settings): Promise<string> {
   if (parseDn(settings.binddn) !== undefined) return settings.binddn;
   return (await theOnly(session, settings, searchFor(settings, ...principalOf(settings)))).dn;
 }
 
+/** Sets the password of the entry `dn`. Throws SharedWrite if this cluster may no longer write to the mount. */
 export async function setPassword(
   external: ExternalContext,
   session: DirectorySession,

@@ -19,10 +19,12 @@ export function isUsableName(name: string): boolean {
   return name.trim() !== '' && name.length <= NAME_LENGTH_MAX && !/[\p{Cc}\p{Cs}]/u.test(name);
 }
 
+/** Escapes a value for use in a search filter. */
 export function inFilter(value: string): string {
   return value.replace(/[*()\\\0]/g, hexEscape);
 }
 
+/** Escapes a value for use in a DN. */
 export function inDn(value: string): string {
   return value.replace(/^[ #]| $|["+,;<>=\\\0]/g, hexEscape);
 }

@@ -12,7 +12,10 @@ import type { Task } from '../accounts/agenda.ts';
 import { derivedPasswordEntropy, type Password, passwordPolicy } from '../accounts/password.ts';
 import type { Connection, Root } from './connection.ts';
 
-/** Vault's length and characters. One of each class meets the complexity rule of Active Directory. */
+/**
+ * The default length and character classes, as in Vault. One character of each class meets the complexity rule of Active
+ * Directory.
+ */
 const LENGTH = 64;
 const CHARSETS = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789'];
 /** LDIF drops or interprets these at either end of a value, and OpenLDAP reads `{...}` as a hash scheme. */
@@ -41,7 +44,10 @@ export function newPassword(entropy: Entropy, policy: PasswordPolicy): string {
   );
 }
 
-/** Derives the password after `stored`. The derivation is a stored format: both clusters of a pair must compute the same one. */
+/**
+ * Derives the password that follows `stored` from it and the mount's secret seed. The derivation must never change: a primary and
+ * its secondary must compute the same password.
+ */
 export async function successor(
   external: ExternalContext,
   { connection, seed }: Root,

@@ -1,9 +1,18 @@
+/**
+ * Put-back for the LDAP auth method and secrets engine: reapplies a write to the connection, or a rotation of its bind password,
+ * that a failover lost.
+ */
 import type { PutBack } from '../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import { deletePassword } from '../accounts/password.ts';
 import { adoptSeed, withPassword } from '../accounts/put-back.ts';
 import { CONNECTIONS, type Connection, getConnection, ROOT } from './connection.ts';
 
+/**
+ * Returns the put-back rule of the connection and its bind password. `rotationPath` is the mount's API path for rotating that
+ * password. `replace` adopts the lost seed from which passwords are derived, and returns whether the lost connection binds as
+ * another account.
+ */
 export function connectionPutBack(rotationPath: string): PutBack {
   return withPassword({
     kind: 'config',

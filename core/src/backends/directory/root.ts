@@ -1,6 +1,7 @@
 /**
- * Binds as the mount's own account. Each of its passwords derives from the previous one, so a cluster that missed a rotation
- * finds the current password among the successors of its stored one (docs/decisions/0077-ldap.md).
+ * Binds as the mount's own account ("root"). Each rotated password is derived from the previous one, and is called its successor.
+ * So a cluster that missed a rotation finds the current password by trying the successors of its stored one
+ * (docs/decisions/0077-ldap.md).
  */
 
 import type { DirectorySession } from '../../base/directories.ts';
@@ -32,6 +33,7 @@ type Recovery = {
 
 const RECOVERY: Slot<Recovery> = { create: () => ({}) };
 
+/** Runs `work` in a session that is bound as the mount's own account. */
 export function asRoot<T>(
   external: ExternalContext,
   root: Root,
@@ -45,6 +47,10 @@ export function asRoot<T>(
   return inSession(external, root.connection.settings, bound, url);
 }
 
+/**
+ * Binds with the stored password. If that is rejected, it tries the latest stored, pending and previous passwords, and then the
+ * successors. Throws DirectoryFailure if none works.
+ */
 export async function bindAsRoot(
   external: ExternalContext,
   session: DirectorySession,
@@ -72,7 +78,10 @@ export async function bindAsRoot(
     throw new DirectoryFailure('denied', `failed to bind as binddn: ${denial.message}`, denial.code);
 }
 
-/** Concurrent requests share one search, and none follows it for a while. */
+/**
+ * Searches for the current password among the successors. Concurrent requests share one search, and its result is reused for
+ * GUESS_PAUSE_MS.
+ */
 function searchOnce(
   external: ExternalContext,
   root: Root,

@@ -1,6 +1,7 @@
 /**
- * Rotates the bind password or a static role's, and reconciles store and directory after a crash or a failover. The new password
- * is stored as pending before it is sent to the directory.
+ * Rotates the bind password ("root") or a static role's password, and reconciles the store with the directory after a crash or a
+ * failover. The new password is stored as pending before it is sent to the directory. Each password is derived from the previous
+ * one and a salt; it is called that one's successor, and the sequence is a chain.
  */
 
 import {
@@ -35,6 +36,7 @@ import { successor } from './passwords.ts';
 import { asRoot, bindAsRoot, GUESSES_MAX } from './root.ts';
 import { bindName, denialOf } from './session.ts';
 
+/** A directory account whose password the mount manages. `owner` names its stored password and its background task. */
 export type Account = Named & { readonly owner: Task };
 
 /** Returns when a password is next rotated, ms since 1970; undefined for never. */
@@ -56,6 +58,7 @@ export function rootAccount({ connection }: Root): Account {
   return { owner: ROOT, name: connection.settings.binddn };
 }
 
+/** Whether the mount has both a binddn and a bind password. */
 export function hasRootAccount({ connection, password }: Root): boolean {
   return connection.settings.binddn !== '' && password.current !== '';
 }
@@ -90,6 +93,7 @@ export function maintainPassword(
   });
 }
 
+/** The background task that reconciles the bind password, and rotates it on schedule. */
 export const rootDuty: Duty = {
   prefix: CONNECTIONS,
   async run(external) {
@@ -126,16 +130,17 @@ async function withAccountSession<T>(
   );
 }
 
+/** Sets the next password in the directory, and stores it. */
 async function change(bound: AccountSession, before: Password): Promise<Password> {
   const { external, root, session, account, dn } = bound;
   const { pending: retried, ...settledOn } = await withActiveSalt(external, before);
-  // A refusal of this attempt says nothing about the earlier one.
+  // Keep the pending password of an earlier attempt as `abandoned`: the directory may have it, even if it refuses this attempt.
   const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
   const replace = (after: Password) => replacePassword(external, account.owner, stored, after);
   const pending = await successor(external, root, account, stored);
   await replace({ ...stored, pending });
   await setPassword(external, session, root.connection, dn, pending).catch(async (error: unknown) => {
-    // The directory's own rules would refuse the same successor at every attempt.
+    // The directory's password rules would refuse the same successor at every attempt, so a rejection gets a new salt.
     const isRejected = hasResult(error, RESULT.constraintViolation);
     if (failedAs(error, 'refused', 'unreached'))
       await replace(isRejected ? withNewSalt(external, stored) : stored);
@@ -143,7 +148,8 @@ async function change(bound: AccountSession, before: Password): Promise<Password
   });
   // With the wrong schema a directory may store the password in an attribute that binds never read.
   if (account.owner === ROOT && !(await binds(bound, pending))) {
-    // A replica that forwards changes looks the same until the change is replicated back to it.
+    // A replica that forwards changes also keeps the old password until the change is replicated back to it, so remember the new
+    // one.
     if (await binds(bound, stored.current)) await replace({ ...stored, abandoned: pending });
     throw new DirectoryFailure(
       'refused',
@@ -185,7 +191,10 @@ async function reconcile(bound: AccountSession): Promise<Password> {
   return change(bound, withNewSalt(external, after));
 }
 
-/** Active Directory accepts the previous password for an hour, so only a failed bind shows where the chain ends. */
+/**
+ * Finds the newest successor that binds. Active Directory accepts the previous password for an hour, so only a failed bind shows
+ * where the chain ends.
+ */
 async function newestSuccessor(
   bound: AccountSession,
   stored: Password,

@@ -114,6 +114,7 @@ export async function find(
   }
 }
 
+/** Returns the values of an attribute as text, without those that are not UTF-8. */
 export function textsOf(entry: Entry, attribute: string): readonly string[] {
   return (entry.attributes.get(attribute.toLowerCase()) ?? []).flatMap((value) => tryText(value) ?? []);
 }

@@ -1,4 +1,4 @@
-/** The rows of a connection to a directory, in the key tables of the LDAP engine and the LDAP auth method. */
+/** The storage keys of an LDAP connection, for the key tables of the LDAP secrets engine and the LDAP auth method. */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
 import { recoverPassword, withLastAccount } from '../accounts/recovery.ts';
@@ -6,6 +6,10 @@ import { agendaRows, seedRow } from '../accounts/storage-keys.ts';
 import { CONNECTIONS, type Connection, DIRECTORY, ROOT } from './connection.ts';
 import { connectionPutBack } from './put-back.ts';
 
+/**
+ * The settings that determine where, and for which account, the bind password is sent. If one has changed since a snapshot,
+ * recovery keeps the latest settings.
+ */
 const ACCOUNT_SETTINGS = [
   'url',
   'binddn',
@@ -26,6 +30,7 @@ const recoverConnection = withLastAccount<Connection>(
   ],
 );
 
+/** Returns the key table rows of the connection, its bind password, its seed and its scheduled tasks. */
 export function connectionRows(rotationPath: string): readonly KeyRow[] {
   const putBack = [connectionPutBack(rotationPath)];
   return [

@@ -11,20 +11,23 @@ import type { Credentials } from './person.ts';
 /** The LDAP login data that a token stores for its renewals. */
 export type LdapLogin = Credentials & { readonly alias: string };
 
+/** Returns the check that authenticates the user against the directory again before a renewal. */
 export const ldapRenewalCheck: NonNullable<Backend['renewalCheck']> = async (view, token, { instance }) => {
   const root = await rootForLogins(view);
   const login = loginOf(token);
-  // Otherwise an administrator of the mount could collect the passwords of past logins.
+  // Send the password only to servers that the login used. Otherwise an administrator of the mount could collect the passwords of
+  // past logins.
   const urls = urlsOf(root.connection).filter((url) => login.urls.includes(url));
   if (urls.length === 0)
     throw badRequest('failed to renew entry: url has changed since the login, not renewing');
-  // The request's own external context is that of auth/token.
+  // Use this mount's external context: that of the request belongs to auth/token.
   return () =>
     instance.runExternal((external) => authenticateUser(external, root, { ...login, urls }), {
       isReadOnly: true,
     });
 };
 
+/** Returns the TTLs and group aliases of a renewal. Throws Refusal 400 if the password, the alias or the policies no longer match. */
 export const ldapRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, { checked }) => {
   assert(checked !== undefined, 'the directory is asked before each renewal');
   // `ldapRenewalCheck` has returned it.

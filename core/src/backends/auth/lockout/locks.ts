@@ -15,7 +15,7 @@ import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 export type Lock = {
   /** The user's alias name. */
   readonly user: string;
-  /** Absent in locks of older versions. */
+  /** When the lock began, ms since 1970. Absent in locks of older versions. */
   readonly since?: number;
   /** When it ends, ms since 1970. */
   readonly until: number;
@@ -55,8 +55,8 @@ export async function lockedUsers(
 }
 
 /**
- * Deletes expired locks and redates those in the future, at most a page of them, and returns their number. Also reports how many
- * users are locked out.
+ * Deletes expired locks and moves those that begin far in the future to the present, at most a page of them, and returns their
+ * number. Also reports how many users are locked out.
  */
 export async function endLocks(store: Store, env: Env): Promise<number> {
   const now = env.clock.now();

@@ -20,7 +20,10 @@ import { newTokenPolicies } from './new-policies.ts';
 import { recordOnCallExpiry } from './on-call-expiry.ts';
 import type { TokenRole } from './role.ts';
 
-/** Vault warns here about a weaker hash. Ours is the same for all tokens, but a custom ID may be guessable. */
+/**
+ * The warning for a token with a custom ID. Vault warns here about a weaker hash. Holdfast hashes all tokens alike, but a custom
+ * ID may be guessable.
+ */
 const CUSTOM_ID =
   'A token with a custom ID is only as hard to guess as that ID. Leave out "id" to get a random token.';
 

@@ -1,8 +1,8 @@
 /**
- * When the last on-call token expires, for the alert rules. Batch tokens are not stored, so issuing one from an on-call role records the time.
- *
- * The time is encrypted like the token, so whatever revokes the token also makes the entry unreadable: a root key rotation here, on the
- * performance primary or by an older version, even if a restore follows. The associated data differs, so the entry is not a token.
+ * Records when the last on-call token expires, for the alert rules. Batch tokens are not stored, so issuing one from an on-call
+ * role records the time. The time is encrypted with the same key as the token, so whatever revokes the token also makes the entry
+ * unreadable: a root key rotation on this cluster, on the performance primary or by an older version, even if a restore follows.
+ * The associated data differs, so the entry cannot be used as a token.
  */
 
 import { ON_CALL, onCallRoleOf } from '@holdfast/api/operator-policies';
@@ -14,11 +14,15 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import { getRole } from './role.ts';
 
-/** `role` has issued that token. 0.4.0 stores none, and knows only `on-call`. */
+/**
+ * `sealed` is the encrypted expiry time, and `role` is the role that issued the token. Version 0.4.0 stores no role, and knows
+ * only `on-call`.
+ */
 type StoredExpiry = { readonly sealed: string; readonly role?: string };
 
 export const ON_CALL_GAUGES: RegExp = /^holdfast\.on_call_token\./;
 const AAD = utf8('token/on-call-expiry');
+/** The expiry time that is reported when the entry can no longer be decrypted. */
 const REVOKED = 0;
 
 /**
@@ -33,7 +37,10 @@ export async function recordOnCallExpiry(tx: Tx, deps: TokenDeps, token: TokenEn
   putJson(tx, ON_CALL_EXPIRY_KEY, { sealed, role } satisfies StoredExpiry);
 }
 
-/** Deleting the role withdraws the gauge: a cluster that no longer uses such tokens would otherwise page forever. */
+/**
+ * Publishes the expiry time as a gauge. Deleting the role withdraws the gauge: a cluster that no longer uses such tokens would
+ * otherwise page forever.
+ */
 export async function gaugeOnCallExpiry(store: Pick<Store, 'read'>, deps: TokenDeps): Promise<void> {
   const expireTime = await store.read((tx) => recordedExpiry(tx, deps));
   if (expireTime === undefined) deps.env.metrics.withdraw(ON_CALL_GAUGES);

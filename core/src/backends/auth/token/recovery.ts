@@ -1,4 +1,7 @@
-/** Token roles from a snapshot. Tokens are never recovered. */
+/**
+ * Recovery of token roles from a snapshot. Tokens are never recovered. The roles are stored outside the mount's own storage, so
+ * the plan gets the views from `rolesIn`, for the snapshot (`past`) and for the live cluster.
+ */
 import { type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { rolesIn } from './role.ts';
 

@@ -56,7 +56,7 @@ async function renewalInputOf(
   increment: number,
 ): Promise<RenewalInput> {
   const mount = (await findMountInCluster(call.tx, entry.path))?.mount;
-  // It cannot check whether the login would still succeed.
+  // A closed auth method cannot check whether the login would still succeed.
   if (mount?.closed) throw badRequest('lease is not renewable: its auth method is closed (see sys/closed)');
   return { call, entry, text, increment, mount };
 }
@@ -74,6 +74,7 @@ function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<Renewa
   });
 }
 
+/** Returns the auth method's check against an external server, or undefined if the renewal needs none. */
 async function externalCheck({ call, mount, entry, increment }: RenewalInput) {
   if (mount === undefined || entry.type === 'batch') return undefined;
   const renewal = { ...renewalAt(call, mount, entry), incrementMs: boundedIncrement(increment) };
@@ -158,7 +159,7 @@ async function timesOfRole(call: Context, entry: TokenEntry): Promise<RenewedTim
   };
 }
 
-/** 0 sets no limit. */
+/** Returns the lower of two limits, where 0 means unlimited. */
 function lesser(a: number, b: number): number {
   return a === 0 || b === 0 ? a || b : Math.min(a, b);
 }

@@ -59,7 +59,10 @@ async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Res
   return NO_CONTENT;
 }
 
-/** An accessor in place of its token looks like a custom token ID. */
+/**
+ * Whether an unknown token may be one that a failover or restore lost. An accessor that was sent in place of its token looks like
+ * a custom token ID, and does not count.
+ */
 async function mayBeLost(call: Context, text: string): Promise<boolean> {
   if (!isServiceText(text) || (await tokenIdOfAccessor(call.tx, text)) !== undefined) return false;
   return mayLackWrites(call, 'token');

@@ -6,7 +6,10 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { withoutWrites } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 
-/** The clusters of a performance replication set share their token roles. */
+/**
+ * The storage prefix of token roles. They move from `from` to `to` because the clusters of a performance replication set share
+ * them.
+ */
 export const ROLES: Relocation = { from: 'local/token/roles/', to: 'shared/token/roles/', paths: [''] };
 
 export type TokenRole = {

@@ -1,4 +1,8 @@
-/** Lost users. A replaced password is a restriction of its own, so that it can be set without the rest. */
+/**
+ * Put-back for the userpass auth method: reapplies writes to users that a failover lost. `restrictions` lists the access that
+ * such a write took away, where `{}` stands for the whole write. A replaced password is listed separately, so that it can be set
+ * without overwriting this cluster's other changes to the user.
+ */
 
 import { namedRows, onlyRow, type PutBack, type Restriction } from '../../../model/logical/lost-writes.ts';
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';

@@ -27,6 +27,7 @@ const USER: Recoverable = {
   },
 };
 
+/** Recovers a user of a whole mount, with the latest password. */
 export const recoverUser: RecoverKey = keepingReplaced(PASSWORD);
 
 export const userpassRecovery: Recovery = {

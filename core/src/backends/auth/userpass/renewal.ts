@@ -8,9 +8,9 @@ import { checkPolicies } from '../role-renewal.ts';
 import { getUser } from './user.ts';
 
 /**
- * `view` is the storage of the mount the login came through. Refusal 400 when the user is gone (Vault returns an empty success
- * and renews nothing) or has other policies than the token. The explicit maximum is that of the login: it is written into the
- * token.
+ * Returns the user's current TTLs. `view` is the storage of the mount that the login came through. Throws Refusal 400 if the user
+ * is deleted (Vault returns an empty success and renews nothing) or has other policies than the token. The explicit maximum stays
+ * that of the login, which is stored in the token.
  */
 export async function userpassRenewal(view: ReadTx, token: TokenEntry): Promise<RenewedTimes> {
   const user = await getUser(view, token.metadata['username'] ?? '');

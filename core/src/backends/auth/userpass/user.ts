@@ -14,6 +14,7 @@ export type User = {
   /** bcrypt. */
   readonly passwordHash: string;
   readonly token: TokenParameters;
+  /** The deprecated field names with which the user was written. Reads show them too. */
   readonly legacy: readonly OldTokenField[];
 };
 
@@ -29,7 +30,7 @@ export function userName(given: string): string {
   return name;
 }
 
-/** A migrated user may have a longer name. */
+/** Throws Refusal 400 if a name is too long for a new user. A migrated user may have a longer one. */
 export function checkNewName(name: string): void {
   if (utf8(name).length > USER_NAME_BYTES_MAX)
     throw badRequest(`username length exceeds ${USER_NAME_BYTES_MAX} bytes`);

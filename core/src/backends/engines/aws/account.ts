@@ -50,6 +50,7 @@ export function serverAccessOf({
   return hasOwnKey(root) ? undefined : { region, iamEndpoint };
 }
 
+/** Returns an account without an access key, which uses the server's own credentials. */
 export function accountOfServer(access: ServerAccess): Account {
   return { ...UNCONFIGURED, settings: { ...UNCONFIGURED.settings, ...access } };
 }
@@ -60,6 +61,7 @@ export async function findAccount(view: ReadTx): Promise<Account | undefined> {
   return settings && { settings, root: await getRootKey(view) };
 }
 
+/** Returns the configured account, or else the local copy, or else the defaults. */
 export async function getAccount(view: ReadTx): Promise<Account> {
   return (await findAccount(view)) ?? (await getFrozenJson<Account>(view, KEPT)) ?? UNCONFIGURED;
 }

@@ -1,4 +1,4 @@
-/** Limits on every write of settings and roles. */
+/** Limits on the size of the AWS engine's settings and roles, and on role names. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';

@@ -1,4 +1,4 @@
-/** The events that are derived from the entries of the engine. */
+/** The events that the AWS secrets engine publishes. They are derived from committed writes to its storage entries. */
 import type { EventSource } from '../../../model/logical/mount-events.ts';
 import { ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
 import { AWS_EVENTS } from '../../accounts/events.ts';

@@ -1,4 +1,8 @@
-/** Dynamic IAM users: created after their lease is stored (docs/decisions/0027-secrets-made-outside.md), and deleted with it. */
+/**
+ * Dynamic IAM users. Each is created after a write-ahead lease is stored for it (docs/decisions/0027-secrets-made-outside.md),
+ * and is deleted with its lease. A user's name normally contains a mark: characters from a keyed hash, which show that this mount
+ * generated it.
+ */
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
 import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
 import { OUTAGE_STATUS } from '../../../base/outage.ts';
@@ -42,11 +46,11 @@ import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
 import { userName } from './names.ts';
 import type { Role } from './role.ts';
 
-/** A dynamic IAM user, stored as the `internal` of its lease. That of STS credentials is empty. */
+/** A dynamic IAM user, stored as the `internal` data of its lease. The lease of STS credentials has no such data. */
 export type User = UserId & {
   readonly name: string;
   readonly role: string;
-  /** The name carries a mark, so no unrelated user has it. */
+  /** True if the name contains the mark, so that no unrelated user has it. */
   readonly isUnique: boolean;
   /** ms since 1970. Absent in the leases of version 0.2.0. */
   readonly createTime?: number;
@@ -73,6 +77,7 @@ const ATTACHMENTS = [
   ['ListGroupsForUser', 'Groups', 'GroupName', 'RemoveUserFromGroup'],
 ] as const;
 
+/** Computes the TTL and the name of a new user, and records the intent to create it. */
 export async function prepareUser(
   call: Context<typeof awsCreds>,
   account: Account,
@@ -104,7 +109,7 @@ export async function prepareUser(
   return { kind: 'user', account, role, user, life, maxTtlMs: times.maxTtlMs };
 }
 
-/** Creates the user and its access key. After a refusal other than NothingMade, the write-ahead lease cleans up the user. */
+/** Creates the user and its access key. After a refusal other than NothingCreated, the write-ahead lease cleans up the user. */
 export async function createUser(order: UserRequest, external: ExternalContext): Promise<Response> {
   const { account, user, life, maxTtlMs } = order;
   const iam = iamOf(external, account);
@@ -209,7 +214,8 @@ async function revokeUser(user: User, external: ExternalContext, account?: Accou
 }
 
 /**
- * A lease of 0.2.0 does not record which account created the user. The server's is not tried, because "not found" there would
+ * Deletes a user whose mount has moved to another namespace, with the server's own credentials if those created it. A lease of
+ * version 0.2.0 does not record that. The server's credentials are not tried for it, because "not found" in another account would
  * count as revoked.
  */
 function revokeMoved(user: User, runExternal: RunExternal): Promise<void> {
@@ -222,6 +228,7 @@ function isUser(internal: Json): internal is User {
   return 'serial' in internal;
 }
 
+/** The lease callbacks of the engine. Leases of STS credentials have nothing to revoke. */
 export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, external) {
     if (isUser(user)) await revokeUser(user, external).catch(refusedAs(failure));

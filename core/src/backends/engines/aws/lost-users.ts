@@ -1,6 +1,6 @@
 /**
  * The search for IAM users whose leases a failover has lost: lists the account's users, and determines their roles and expiry
- * times.
+ * times. The engine recognizes its users by the mark in their names: characters from a keyed hash.
  */
 
 import { hasAwsCode } from '../../../base/aws.ts';
@@ -26,8 +26,8 @@ import { markOf, type Namer } from './names.ts';
 import { ROLES } from './role.ts';
 
 /**
- * The key of the search's entry, and the name of its task. Only a mount that has had a role for IAM users has them, so no other
- * needs iam:ListUsers.
+ * The key of the search's entry, and the name of its task. Only a mount that has had a role for IAM users has the entry and the
+ * task, so no other mount needs iam:ListUsers.
  */
 export const SEARCH = 'search/iam';
 
@@ -103,7 +103,10 @@ async function likeliestRole(
   return best.roleName;
 }
 
-/** The policy that Vault's manual recommends lacks this permission, so a refusal is not retried every minute. */
+/**
+ * Logs that AWS denied iam:ListUsers, and returns the time of the next attempt, or undefined if the failover is long past. The
+ * policy that Vault's manual recommends lacks this permission, so a denial is retried only hourly.
+ */
 function afterRefusal({ env, epochs }: ExternalContext, mount: MountEntry): number | undefined {
   env.metrics.increment('holdfast.aws.upkeep_failures');
   env.log

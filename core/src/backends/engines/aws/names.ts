@@ -1,4 +1,7 @@
-/** Names of IAM users and STS sessions, from the template of the mount. */
+/**
+ * Generates the names of IAM users and STS sessions from the mount's template. The "random" characters of a user's name come from
+ * a keyed hash. They are its mark, by which the engine recognizes its own users after a failover has lost their leases.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -6,9 +9,10 @@ import { failure } from '../../accounts/failure.ts';
 import { matchScore, type Naming, nameOf, templateWarnings } from '../../accounts/names/mark.ts';
 import type { Settings } from './account.ts';
 
+/** The inputs for generating one name. */
 export type Namer = {
   readonly settings: Settings;
-  /** The random characters derive from it. */
+  /** The hash from which the template's random characters are derived. */
   readonly hash: Bytes;
   readonly roleName: string;
 };
@@ -31,7 +35,10 @@ export function checkTemplate(env: Env, settings: Settings): readonly string[] {
   return templateWarnings(env, templateOf(settings), { Type: 'IAM', PolicyName: 'role' });
 }
 
-/** An assumed role's session is named like an IAM user. */
+/**
+ * Renders the name of an STS session. `type` is "STS" for a federation token, and "IAM" for an assumed role, whose session is
+ * named like an IAM user.
+ */
 export function sessionName(env: Env, namer: Namer, type: 'IAM' | 'STS', displayName: string): string {
   return checked(nameOf(env, namingOf(namer, type), allowedInNames(displayName)), type);
 }
@@ -57,6 +64,7 @@ export function markOf(env: Env, namer: Namer, name: string): number {
   return matchScore(env, namingOf(namer, 'IAM', PART_LENGTH_MIN), name);
 }
 
+/** Replaces each character that IAM does not allow in names with "_". */
 export function allowedInNames(text: string): string {
   return text.replace(/[^\w+=,.@-]/g, '_');
 }

@@ -1,4 +1,7 @@
-/** Put-back of lost settings, roles and keys. A key that is put back may since have been deleted in AWS, so the job checks it. */
+/**
+ * Put-back for the AWS secrets engine: reapplies the writes to config/root, roles, static roles and their access keys that a
+ * failover lost. A key that is put back may since have been deleted in AWS, so the background job checks it.
+ */
 
 import {
   copyRows,
@@ -28,6 +31,7 @@ import {
   type StaticRole,
 } from './static-role.ts';
 
+/** The rule for config/root and its access key. */
 export const rootPutBack: PutBack = rootKeyRows(SETTINGS, ifPresent);
 
 export const rolePutBack: PutBack = {
@@ -37,6 +41,10 @@ export const rolePutBack: PutBack = {
   plan: planRole,
 };
 
+/**
+ * The rule for a static role and its access key. A lost change to a role that exists on this cluster may have taken access away,
+ * so `restrictions` reports the whole write (`{}`).
+ */
 export const staticRolePutBack: PutBack = {
   kind: 'static-role',
   withMount: true,
@@ -50,8 +58,8 @@ export const staticRolePutBack: PutBack = {
 };
 
 /**
- * The first role for IAM users brings the seed of their names. A seed that this cluster has generated since is in use, and is
- * kept.
+ * Plans the put-back of a role. The first role for IAM users also brings the lost seed, the secret from which user names are
+ * derived, and starts the search for users without leases.
  */
 async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const { view, related, env } = at;
@@ -69,7 +77,10 @@ async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan
   };
 }
 
-/** Of two keys the newer one stays: the other cluster's rotation may have deleted the older one. */
+/**
+ * Plans the put-back of a static role and its key. If both clusters have a key, the newer one is kept, because its rotation may
+ * have deleted the older one in AWS.
+ */
 async function planStatic(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view } = at;
   const name = staticName(onlyRow(rows)[0]) ?? '';

@@ -1,6 +1,7 @@
 /**
- * Recovery of roles, static roles and mounts from a snapshot. A deleted static role has lost its access key, and the job creates
- * one.
+ * Recovery of the AWS secrets engine's roles, static roles and whole mounts from a snapshot. Deleting a static role also deleted
+ * its access key in AWS, so the background job creates a new one. `accounts` lists the IAM users of the static roles, which only
+ * one mount may manage.
  */
 
 import { type Recovery, recoverableDocuments } from '../../../model/logical/recovery.ts';

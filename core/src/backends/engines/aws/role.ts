@@ -6,7 +6,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
 /** A role, with the API's field names; durations are in ms. A field that was never given is absent. */
 export type Role = Partial<Omit<Fields<typeof awsRole>, 'name' | 'credential_type' | 'policy' | 'arn'>> & {
-  /** One, except for a role with the deprecated `policy`. */
+  /** The credential types. There is one, except for a role written with the deprecated `policy`. */
   readonly types: readonly string[];
   /** Marks a converted legacy role until it is next written: only creds/ issues its users, and only sts/ its sessions. */
   readonly hasOnePath?: boolean;

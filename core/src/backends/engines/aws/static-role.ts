@@ -30,9 +30,12 @@ export type StaticKey = Migrated & {
   /** When it was created, and when it is rotated; ms since 1970. */
   readonly time: number;
   readonly expireTime: number;
-  /** In any other epoch, a newer key of the user postpones the rotation once. */
+  /**
+   * The epoch in which the key was stored. In any other epoch, finding a newer key of the user in AWS postpones the rotation
+   * once.
+   */
   readonly epoch: string;
-  /** The epoch in which it was imported. It counts while `epoch` is empty. */
+  /** The epoch in which the key was imported. It is used while `epoch` is empty. */
   readonly importEpoch?: string | undefined;
 };
 

@@ -103,7 +103,10 @@ export async function maintainStatic(external: ExternalContext, name: string): P
     : expireTime;
 }
 
-/** Whether only a migration or a switchover has caused this check. */
+/**
+ * Whether the key is being checked only because of a migration or a switchover: its epoch is over, no write was lost since, and
+ * it is not due for rotation.
+ */
 function isAfterPlannedMove(
   external: ExternalContext,
   { epoch, importEpoch = '', expireTime }: StaticKey,
@@ -139,7 +142,10 @@ export async function rotateStatic(
   return expireTime;
 }
 
-/** Deletes the keys of a deleted role in AWS. The lock keeps the job from mistaking the request's deletion for lag. */
+/**
+ * Deletes the keys of a deleted role in AWS. It holds a lock, so that the background job does not mistake a key that a request
+ * has just deleted for a new one that IAM does not show yet.
+ */
 export function deleteRetired(external: ExternalContext, id: string): Promise<undefined> {
   return exclusively(external, RETIRED + id, () => deleteKeys(external, id));
 }
@@ -170,7 +176,7 @@ function storeKey(
   key: StaticKey,
 ): Promise<void> {
   return external.write(async (view) => {
-    // Put-back takes no lock.
+    // A put-back may have replaced the role meanwhile, because it does not take the role's lock.
     if ((await getStaticRole(view, name))?.userId !== userId)
       throw failure('the role was deleted concurrently');
     putJson(view, STATIC_KEYS + name, key);

@@ -29,7 +29,7 @@ export type TokenRequest = {
 };
 
 const TTL_MS_DEFAULT = 3_600_000;
-/** AWS's bounds. */
+/** The shortest session that AWS grants. */
 const TTL_MS_MIN = 900_000;
 const SESSION_NAME_LENGTH_MAX = 64;
 

@@ -1,6 +1,7 @@
 /**
- * A database user whose password the engine manages. Each password derives from the previous one and the mount's seed, so a
- * cluster that missed rotations finds the current password by trying the successors of its stored one.
+ * Logins as a database user whose password the engine manages. Each rotated password is derived from the previous one and the
+ * mount's secret seed, and is called its successor. So a cluster that missed rotations finds the current password by trying
+ * ("guessing") the successors of its stored one.
  */
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
@@ -25,25 +26,29 @@ import { isPrivateKey, newPrivateKey } from './rsa-key.ts';
 import { inSession, logIn, type SessionOptions } from './session.ts';
 import type { Work } from './users.ts';
 
+/** A database user whose password the engine manages. `owner` names its stored password and its background task. */
 export type Account = {
   readonly owner: Task;
   readonly connection: Connection;
   readonly name: string;
   readonly policy: string;
   readonly statements: readonly string[];
-  /** It changes its own password, so no other user can reset it. */
+  /** True if the user changes its own password, and no root user can reset it. */
   readonly isOnItsOwn: boolean;
-  /** Its rotations generate RSA keys of this size, which form no chain. */
+  /** If set, rotations generate random RSA keys of this size instead of derived passwords. */
   readonly keyBits?: number;
 };
 
 /** The number of successors to try. Each wrong one is a failed login, which a database may count against the user. */
 const GUESSES_AFTER_FAILOVER_MAX = 64;
 export const GUESSES_MAX = 2;
-/** Rotations that a performance secondary can miss between two logins while it is cut off. */
+/**
+ * The number of successors that a performance secondary tries: the rotations that it can miss between two logins while it is cut
+ * off.
+ */
 const GUESSES_OF_SECONDARY_MAX = 8;
 const GUESS_PAUSE_MS = 300_000;
-/** A rotation may overtake a request that waits for the session. */
+/** The maximum login attempts of one request. A rotation may change the password while the request waits for the session. */
 const LOGINS_MAX = 3;
 
 export function rootAccount(connection: Connection): Account {
@@ -57,6 +62,7 @@ export function rootAccount(connection: Connection): Account {
   };
 }
 
+/** Runs `work` as the connection's root user. If the password is rejected, it searches for the current one and tries again. */
 export async function asRoot<T>(
   external: ExternalContext,
   connection: Connection,
@@ -177,6 +183,7 @@ export async function guess(
   return undefined;
 }
 
+/** Stores a password that was found by guessing as the current one, and logs the recovery. */
 export function adopt(
   external: ExternalContext,
   account: Account,
@@ -205,6 +212,7 @@ export async function denialOf(
   }
 }
 
+/** Returns the credential for the next rotation: the password derived from `stored`, or an RSA key. */
 export async function successor(
   external: ExternalContext,
   account: Account,

@@ -19,6 +19,7 @@ const KEYWORD = /(\w+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|((?:[^\s\\]|\\.)*))/gs;
 
 type Protection = Pick<Destination, 'tls' | 'trust'>;
 
+/** Returns the connection's destinations before and after a write, and which stored secrets would be sent to them. */
 export async function addressChange(
   view: ReadTx,
   old: Connection | undefined,
@@ -60,7 +61,10 @@ export function destinationsOf(connection: Connection): readonly Destination[] {
   return [{ address: url, shown: `${servers.join()} (${shown})`, ...protection }];
 }
 
-/** As in the driver, the last value of a setting counts, and a CA alone accepts every server name. */
+/**
+ * Returns the TLS protection of a PostgreSQL connection. As in the driver, the last value of a setting counts, and a CA alone
+ * accepts every server name.
+ */
 function ofPostgresql({ tls, tls_ca, ca_cert, tls_server_name }: Details, url: string): Protection {
   const query = /^\s*\w+:\/\/[^?]*\??(.*)/s.exec(url)?.[1];
   const found = query === undefined ? url.matchAll(KEYWORD) : query.matchAll(IN_QUERY);
@@ -77,7 +81,7 @@ function ofPostgresql({ tls, tls_ca, ca_cert, tls_server_name }: Details, url: s
   return { tls: isRequired ? 'unverified' : 'optional' };
 }
 
-/** In a DSN of MySQL the first value counts. */
+/** Returns the TLS protection of a MySQL or Redis connection. In a MySQL DSN the first value of a setting counts. */
 function ofOthers(details: Details, url: string, isMysql: boolean): Protection {
   const { tls, tls_ca, ca_cert, tls_server_name, tls_certificate, tls_certificate_key } = details;
   const trust = [tls_ca || ca_cert, tls_server_name];

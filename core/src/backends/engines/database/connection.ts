@@ -24,7 +24,10 @@ export type Details = Partial<
 export type Connection = {
   readonly name: string;
   readonly plugin: string;
-  /** Absent: the built-in plugin serves it, whatever the catalog holds. `secrets` are the undeclared fields that reads hide. */
+  /**
+   * Set if an external plugin serves the connection. If absent, the built-in plugin does, whatever the catalog holds. `secrets`
+   * are the plugin's own fields that reads hide.
+   */
   readonly external?: { readonly version: string; readonly secrets: Json };
   readonly details: Details;
   /** The details in the types that the client sent, without secrets: clients compare them with their own. */
@@ -59,6 +62,7 @@ export async function needConnection(view: ReadTx, name: string): Promise<Connec
   return connection;
 }
 
+/** Returns a role's connection. Throws Refusal 400 if it does not exist or does not allow the role. */
 export async function connectionFor(
   view: ReadTx,
   role: { readonly name: string; readonly connection: string },
@@ -74,6 +78,7 @@ export function putConnection(view: Tx, connection: Connection): void {
   view.delete(RETIRED + connection.name);
 }
 
+/** Deletes a connection, but keeps a retired copy for as long as it has dynamic users to drop. */
 export async function retireConnection(view: Tx, connection: Connection): Promise<void> {
   view.delete(CONNECTIONS + connection.name);
   putJson(view, RETIRED + connection.name, connection, formatOf(connection));
@@ -108,6 +113,7 @@ export function pluginOfConnection({ plugin, external }: Connection): PluginId |
   return external && { kind: 'database', name: plugin, version: external.version };
 }
 
+/** Yields the external plugin of each connection, or undefined for a built-in one. */
 export async function* pluginsIn(view: ReadTx): AsyncGenerator<PluginId | undefined> {
   for (const name of await view.list(CONNECTIONS)) {
     const connection = await getConnection(view, name);

@@ -47,7 +47,10 @@ export function shownCredential({ type, config }: Credential): Json {
   return { credential_type: type, ...(Object.keys(config).length > 0 && { credential_config: config }) };
 }
 
-/** An external plugin names its types when the connection is written. */
+/**
+ * Throws Refusal 400 unless the connection supports the credential type. An external plugin reports its supported types when the
+ * connection is written.
+ */
 export function checkCredential(credential: Credential, connection: Connection): void {
   const kind = dialectOf(connection)?.kind;
   const named = kind

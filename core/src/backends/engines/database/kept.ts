@@ -17,8 +17,8 @@ import { type Connection, getConnectionOrRetired } from './connection.ts';
 export const KEPT = 'kept/';
 
 /**
- * The local copy. A rotation and the deletion may arrive together; with the seed, in base64, the newer password can be
- * recomputed.
+ * The local copy. `seed` is the mount's secret from which passwords are derived, in base64. A rotation and the deletion may be
+ * replicated together, and the seed allows the newer password to be recomputed.
  */
 type LocalCopy = { readonly connection: Connection; readonly password: Password; readonly seed: string };
 
@@ -26,10 +26,12 @@ export function getLocalCopy(view: ReadTx, name: string): Promise<LocalCopy | un
   return getFrozenJson<LocalCopy>(view, KEPT + name);
 }
 
+/** Returns the connection through which its dynamic users are dropped: the live one, else the retired one, else the local copy. */
 export async function getConnectionOfUsers(view: ReadTx, name: string): Promise<Connection | undefined> {
   return (await getConnectionOrRetired(view, name)) ?? (await getLocalCopy(view, name))?.connection;
 }
 
+/** Returns the mount's seed, or that of the connection's local copy if the mount's is gone. */
 export async function getSeedOfUsers(view: ReadTx, name: string): Promise<Bytes> {
   const kept = (await findSeed(view)) ? undefined : await getLocalCopy(view, name);
   return (kept && fromBase64(kept.seed)) ?? getSeed(view);

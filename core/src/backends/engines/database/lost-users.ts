@@ -1,4 +1,7 @@
-/** The search for users whose leases a failover has lost: lists a database's users, and determines their roles and expiry times. */
+/**
+ * The search for users whose leases a failover has lost: lists a database's users, and determines their roles and expiry times.
+ * The engine recognizes its users by the mark in their names: characters from a keyed hash.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
@@ -21,6 +24,7 @@ type Search = {
   readonly pace: Pace;
   readonly roles: readonly Role[];
   readonly limits: TtlLimits;
+  /** The latest time at which the former primary can have created or renewed the users, ms since 1970. */
   readonly madeBy: number;
 };
 

@@ -1,4 +1,7 @@
-/** Vault's plugins by name. Their default names for users fit the length that each database allows. */
+/**
+ * The built-in database plugins, under Vault's names. Each default username template fits the name length that its database
+ * allows.
+ */
 import { DATABASE_PLUGINS } from '@holdfast/api/endpoints/database';
 import type { Dialect } from './dialects/dialect.ts';
 import { mysql } from './dialects/mysql.ts';

@@ -1,4 +1,7 @@
-/** Put-back of lost connections and roles. */
+/**
+ * Put-back for the database secrets engine: reapplies the writes to connections, roles and static roles that a failover lost.
+ * Connections and static roles are put back together with their passwords, of which the newer one is kept.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -23,6 +26,7 @@ import {
 import { getRole, getStaticRole, ROLES, refuseDuplicateName, STATIC_ROLES, type StaticRole } from './role.ts';
 import { refuseSharedUser } from './shared-users.ts';
 
+/** Copies a lost role, unless a static role has its name. */
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'roles/'),
   withMount: true,
@@ -55,6 +59,7 @@ export const staticRolePutBack: PutBack = withPassword({
   replace: replaceStaticRole,
 });
 
+/** Stores the lost connection, or retires this cluster's if `stored` is a deletion. Returns whether the root user changes. */
 async function replaceConnection(
   at: PutBackContext,
   name: string,
@@ -73,6 +78,10 @@ async function replaceConnection(
   return lost.details.username !== here?.details.username;
 }
 
+/**
+ * Checks that the lost static role can be put back, or removes the role's password if `stored` is a deletion. Returns whether the
+ * database user changes.
+ */
 async function replaceStaticRole(
   { view }: PutBackContext,
   name: string,

@@ -1,4 +1,8 @@
-/** Recovery of roles, static roles, deleted connections and mounts from a snapshot. */
+/**
+ * Recovery of the database secrets engine's roles, static roles, deleted connections and whole mounts from a snapshot. It uses
+ * the put-back rules, so the newer password is kept. A static role is refused if another mount now manages its user. `accounts`
+ * lists the database users of the static roles, which only one mount may manage.
+ */
 
 import { badRequest } from '../../../base/refusal.ts';
 import { admitPlugins } from '../../../model/logical/plugin-admission.ts';
@@ -37,7 +41,8 @@ const ITEMS: readonly Recoverable[] = [
     ...CONNECTION,
     async plan(at, from, to) {
       const plan = await CONNECTION.plan(at, from, to);
-      // The current password would be sent to a former address, or be lost with a former user.
+      // Refuse to overwrite an existing connection (`here`): its current password would be sent to a former address, or be lost
+      // when a former user replaces its own.
       if (plan?.here !== undefined && !plan.isSame)
         throw badRequest('only a deleted connection is recovered: write the settings of this one again');
       const apply = async () => {

@@ -69,7 +69,10 @@ export function checkStaticCredential(
   if (connection !== undefined) checkCredential(credential, connection);
 }
 
-/** A static role for the root user shares its password with the connection, which would otherwise be locked out. */
+/**
+ * Returns the account whose credential a static role rotates. A static role for the root user shares its password with the
+ * connection, which would otherwise be locked out.
+ */
 export function accountOf(role: StaticRole, connection: Connection): Account {
   const { name, username, statements, credential } = role;
   if (credential.type === 'rsa_private_key') {

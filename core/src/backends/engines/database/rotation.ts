@@ -1,4 +1,9 @@
-/** Changes an account's password, and reconciles store and database after a crash or a failover. */
+/**
+ * Changes an account's password, and reconciles the store with the database after a crash or a failover. The new password is
+ * stored as pending before it is sent. Each password is derived from the previous one and a salt; it is called that one's
+ * successor, and the sequence is a chain. An account that `isOnItsOwn` changes its own password; the root user changes the
+ * others.
+ */
 
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
 import { base62 } from '../../../base/ids.ts';
@@ -33,6 +38,7 @@ import { isPrivateKey, publicKeyOf } from './rsa-key.ts';
 import { inSession, isTransient } from './session.ts';
 import type { Work } from './users.ts';
 
+/** Rotates the account's password now. */
 export function rotate(external: ExternalContext, account: Account): Promise<Password> {
   return exclusively(external, account.owner, async () =>
     change(external, account, await reconcile(external, account, account.isOnItsOwn)),
@@ -169,7 +175,7 @@ async function reconcileAsRoot(
   return replacePassword(external, account.owner, stored, known);
 }
 
-/** Which password logs in. `unknown`: the user may not log in from here, or may without a password. */
+/** Finds out which password logs in. It is `unknown` if the user may not log in from this host, or may log in without a password. */
 async function tryLogins(
   external: ExternalContext,
   account: Account,

@@ -44,6 +44,7 @@ export function isTransient(error: unknown): boolean {
   return failedAs(error, 'unreached', 'refused') && TRANSIENT.some((pattern) => pattern.test(error.message));
 }
 
+/** Runs `work` with the user operations of a session under `login`, through the connection's external plugin or built-in dialect. */
 export function inSession<T>(
   external: ExternalContext,
   connection: Connection,

@@ -62,6 +62,7 @@ async function tryLocal(call: Call): Promise<Response | undefined> {
   return warnings && shown(found, warnings);
 }
 
+/** Reconciles the password, or rotates an overdue one, before a read. Returns a failure as a warning. */
 async function catchUp({ role, account }: Found, external: ExternalContext): Promise<readonly string[]> {
   try {
     await maintainPassword(external, account, role.schedule);

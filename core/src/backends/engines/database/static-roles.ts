@@ -89,7 +89,7 @@ function givenPassword({ fields }: Call): string {
   return fields.password || fields.self_managed_password || '';
 }
 
-/** The connection of a role that can rotate on it, given the password that the role will have. */
+/** Returns the role's connection. Throws Refusal 400 if the role could not rotate its password there, starting from `password`. */
 async function usableConnection({ tx, view }: Call, role: StaticRole, password: string): Promise<Connection> {
   const connection = await connectionFor(view, role);
   if (connection.details.self_managed && password === '')
@@ -116,7 +116,8 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   if (stored !== undefined && given !== '' && (fields.password || !stored.isRotated)) {
     // With its old salt, a password that is given again would lead to passwords that readers have already seen.
     const salt = stored.salt === '' || given === stored.current ? stored.salt : base62(call.env.entropy, 20);
-    // Without an epoch, the job sets it at the database unless it logs in. An import must not, and a self-managed role cannot.
+    // An empty epoch makes the background job set the password in the database unless it already logs in. An import must not do
+    // that, and a self-managed role cannot.
     const isImport = fields.skip_import_rotation && !stored.isRotated && !connection.details.self_managed;
     putPassword(
       view,
@@ -175,7 +176,8 @@ async function create(
   external: ExternalContext,
 ): Promise<true> {
   const { name } = role;
-  // The search reads all roles. In the transaction that writes, it would conflict with every other creation.
+  // The check for a shared user reads all roles, so it runs under a lock instead: in the writing transaction it would conflict
+  // with every other creation.
   await exclusively(external, `user/${role.username}`, async () => {
     await external.read((view) => refuseSharedUser(view, role, account.connection));
     await external.write(async (view) => {

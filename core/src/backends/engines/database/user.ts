@@ -1,4 +1,7 @@
-/** A dynamic user as its lease records it: renewal, revocation, and keeping it for as long as a former primary promised. */
+/**
+ * The lease of a dynamic database user: renewal and revocation. After a failover, a user is kept until the expiry that the former
+ * primary gave its client. The write-ahead lease is the one that is stored before the user is created.
+ */
 
 import { failedAs } from '../../../base/databases.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -40,6 +43,7 @@ const SLACK_MS = 1000;
 /** By default a request waits less than this for the database. */
 const CREATION_MS_MAX = 90_000;
 
+/** Returns the value of `{{expiration}}` for a lease that expires at `expireTime`. */
 export function expirationFor(expireTime: number): number {
   return Math.ceil(expireTime / 1000) * 1000 + MARGIN_MS;
 }
@@ -50,7 +54,10 @@ function endInDatabase({ validUntil }: DatabaseUser, maxTime: number): number | 
   return validUntil - MARGIN_MS + SLACK_MS;
 }
 
-/** Returns the expiry of a user without a lease. A date that is later than `latestEnd` only by rounding indicates no renewal. */
+/**
+ * Returns the expiry for a user whose lease was lost: its expiry in the database, or else `latestEnd`. A date that is later than
+ * `latestEnd` only by rounding is not taken for a renewal.
+ */
 export function endOfLost(found: DatabaseUser, maxTime: number, latestEnd: number): number {
   const end = endInDatabase(found, maxTime) ?? latestEnd;
   return end > latestEnd + 2 * SLACK_MS ? end : Math.min(end, latestEnd);
@@ -92,7 +99,7 @@ async function revoke(user: User, external: ExternalContext): Promise<void> {
   }));
   // A connection outlasts its users, except those whose leases were put back without it.
   if (connection === undefined) return state === undefined ? undefined : forgetUser(external, user);
-  // A name that others may have is dropped only while the engine knows it as its own.
+  // Without a unique name, the user is dropped only while the engine has a record of it: the name may belong to someone else.
   if (state === undefined && !user.isUnique && !user.isNamedByPlugin) return;
   const { revocation } = role?.connection === user.connection ? role : user;
   const name = (typeof state === 'object' && state.createdAs) || undefined;
@@ -125,7 +132,11 @@ async function revokeUnanswered(
   await forgetUser(external, user);
 }
 
-/** The connection may need a socket or a TLS file of the server. It gets them while it is unchanged, for the statements of the lease. */
+/**
+ * Drops a user whose mount has moved to another namespace. If the database is unreachable from there, the connection may need a
+ * socket or a TLS file of the server. It is then retried with the server's access, but only if the connection is unchanged, and
+ * only with the statements stored in the lease.
+ */
 function revokeMoved(user: User, runExternal: RunExternal): Promise<void> {
   return runExternal((external) => revoke(user, external)).catch((error: unknown) => {
     if (!failedAs(error, 'unreached')) throw error;
@@ -179,6 +190,7 @@ async function renew(user: User, expireTime: number, external: ExternalContext):
   ).catch(refuseWith('failed to renew user'));
 }
 
+/** For a user of an earlier epoch, returns the expiry that a former primary may have given the client, if one is known. */
 async function promisedUntil(
   user: User,
   expireTime: number,

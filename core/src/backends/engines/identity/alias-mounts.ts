@@ -7,7 +7,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 type Named = { readonly mountAccessor: string; readonly local?: boolean };
 
-/** An alias stays local when its mount is disabled. */
+/** Classifies a request about these aliases as local to this cluster or shared. An alias stays local when its mount is disabled. */
 export async function subjectOfAliases(
   tx: ReadTx,
   aliases: readonly (Named | undefined)[],
@@ -18,7 +18,7 @@ export async function subjectOfAliases(
   return { ...subject, isLocal: subject.isLocal || named.some(({ local }) => local) };
 }
 
-/** `aliases`, each marked as local if its mount is. */
+/** Returns `aliases`, each marked as local if its mount is. */
 export function withLocalFlags(tx: ReadTx, aliases: readonly Alias[]): Promise<readonly Alias[]> {
   return Promise.all(
     aliases.map(async (alias) => ({

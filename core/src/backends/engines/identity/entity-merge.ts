@@ -29,7 +29,10 @@ const mergeRoute = route(identityEntityMerge, {
 
 export const entityMergeRoute = withSubject(mergeRoute, checkLocalAliases);
 
-/** Only a performance secondary knows its local aliases, so it refuses their conflicts before it forwards a merge. */
+/**
+ * Checks a merge for conflicts between local aliases. Only a performance secondary knows its local aliases, so it checks them
+ * before it forwards the merge to the primary.
+ */
 async function checkLocalAliases({
   tx,
   request,

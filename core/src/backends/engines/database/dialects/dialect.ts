@@ -20,7 +20,10 @@ export type DatabaseUser = {
 /** A user that the engine created. */
 export type OwnUser = {
   readonly name: string;
-  /** The name carries its mark, so every account that has it is the engine's. */
+  /**
+   * True if the name contains a keyed hash that only this engine generates, so that every account with the name belongs to the
+   * engine.
+   */
   readonly isUnique: boolean;
   /** MySQL: the hosts that its creation statements named. */
   readonly hosts?: readonly string[];

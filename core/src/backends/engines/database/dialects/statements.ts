@@ -1,4 +1,7 @@
-/** The SQL of a role, and the values in it. A value stays text: it is escaped for the quotes around its placeholder. */
+/**
+ * Parses a role's SQL statements and fills in their placeholders. A value can never become SQL: it is escaped for the quotes
+ * around its placeholder.
+ */
 import { fromBase64Lines, tryText } from '../../../../base/bytes.ts';
 import { DatabaseFailure } from '../../../../base/databases.ts';
 import { tryParseJson } from '../../../../base/json.ts';
@@ -10,7 +13,7 @@ type Sql = 'postgresql' | 'mysql';
 
 /** Placeholders as users write them in Go template style: also `{{ name }}`, `{{.Name}}` and `{{- name -}}`. */
 const LOOSE_PLACEHOLDER = /\{\{-?\s{0,16}\.?([A-Za-z_]\w{0,63})\s{0,16}-?\}\}/g;
-/** `{{1,2},{3,4}}` is an array. */
+/** Matches a placeholder, but not a PostgreSQL array such as `{{1,2},{3,4}}`. */
 const PLACEHOLDER = /\{\{[\s.-]{0,16}[A-Za-z_][^{},]{0,200}\}\}/g;
 
 /** `{password}`, `${password}`, `{{password}`, `{{ $password }}`: each would become the password itself. */
@@ -80,7 +83,7 @@ export function filledRule(rule: string, name: string): string {
   });
 }
 
-/** The statements to run; `builtIn` where the role has none. */
+/** Returns the statements to run, with their placeholders filled in. `builtIn` is used if the role has none. */
 export function filled(
   sql: Sql,
   statements: readonly string[],
@@ -142,6 +145,7 @@ function unsafe(placeholder: string): never {
   );
 }
 
+/** Decodes a statement that was sent in base64, and returns any other unchanged. */
 export function decoded(statement: string): string {
   const bytes = /^[A-Za-z0-9+/\r\n]{8,}(?:=[=\r\n]*)?$/.test(statement)
     ? fromBase64Lines(statement)

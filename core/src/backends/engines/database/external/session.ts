@@ -170,7 +170,8 @@ function usersOf(
     const isDenial = kind === 'refused' && !NOT_CONNECTED.test(error.message) && !(await logsIn());
     throw new DatabaseFailure(isDenial ? 'denied' : kind, error.message);
   };
-  // `denied` would tell a rotation that nothing was sent, and it would forget the new credential.
+  // Report a denied login as an unknown outcome. `denied` would tell a rotation that nothing was sent, and it would forget the
+  // new credential.
   const changeFailed = (error: unknown) =>
     failed(error).catch((failure: unknown) => {
       throw failedAs(failure, 'denied') ? new DatabaseFailure('lost', failure.message) : failure;

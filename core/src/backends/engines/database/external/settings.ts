@@ -24,7 +24,10 @@ export function settingsOf({ details, shownDetails, external }: Connection): Jso
   };
 }
 
-/** `connection` as that version of its plugin serves it, with `more` among its fields. */
+/**
+ * Converts `connection` to one that this version of an external plugin serves. It adds the fields `more`, and separates the
+ * secret fields from those that reads show.
+ */
 export function asExternal(connection: Connection, version: string, more: Json = {}): Connection {
   const { password: _apart, ...all } = {
     ...connection.external?.secrets,
@@ -41,8 +44,9 @@ export function asExternal(connection: Connection, version: string, more: Json =
 }
 
 /**
- * The engine renders a `username_template` itself, so that a lease has the name before the user exists. Without one the plugin
- * chooses, because only it knows which names its database accepts.
+ * Whether the engine, rather than the plugin, chooses user names. The engine renders a `username_template` itself, so that a
+ * lease has the name before the user exists. Without one the plugin chooses, because only it knows which names its database
+ * accepts.
  */
 export function choosesNames(env: Env, { external, details }: Connection): boolean {
   if (external === undefined) return true;
@@ -85,6 +89,7 @@ export function addressOf(connection: Connection): string {
   return [connection.plugin, ...fieldsLike(ADDRESS, connection)].join(' ');
 }
 
+/** Returns the fields that seem to be TLS settings. */
 export function protectionOf(connection: Connection): readonly string[] {
   return fieldsLike(PROTECTION, connection);
 }
