@@ -1,4 +1,7 @@
-/** Runs one restore or dry run of a Vault or OpenBao snapshot at a time. The code of `convert/` is loaded by the first one. */
+/**
+ * Runs one conversion at a time: a restore or dry run of a Vault or OpenBao snapshot. The code in `convert/` is loaded on first
+ * use. A stored marker tells the other nodes about a restore (pending-restore.ts).
+ */
 import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, sealedRefusal } from '../base/refusal.ts';
@@ -62,7 +65,10 @@ export class Conversions implements ConversionControl {
     else if (this.pending.marker() !== undefined) await this.pending.end(undefined);
   }
 
-  /** Stops the job because the node is being sealed or steps down. That is also a step of the restore's own swap. */
+  /**
+   * Stops the job because the node is being sealed or steps down. A job that is installing the converted data keeps running,
+   * because it seals the node itself.
+   */
   async stop(): Promise<void> {
     if (this.#job?.status().state === 'installing') return;
     await this.#job?.abandon();
@@ -98,6 +104,7 @@ export class Conversions implements ConversionControl {
     return this.pending.catchUp();
   }
 
+  /** Offers a key share from sys/unseal to a pending restore. Returns undefined if the ordinary unseal should handle it. */
   async unseal(share: Bytes | 'reset'): Promise<readonly string[] | undefined> {
     if (this.marker() === undefined) return undefined;
     if (share !== 'reset') checkShareLength(share, 'invalid key: ');

@@ -1,4 +1,4 @@
-/** The dependencies of a vault: the part of a node that `vault.ts` wires over one ledger. */
+/** The dependencies of a `Vault`: the server components that `vault.ts` builds on top of one ledger (the node's storage and WAL). */
 
 import type { BackupEdge } from '../backup/deps.ts';
 import type { Env } from '../base/env.ts';
@@ -28,16 +28,16 @@ export type VaultDeps = SealDeps & {
   readonly nodeFacts?: ReplicationDeps['nodeFacts'];
   readonly witness?: ReplicationDeps['witness'];
   readonly outside: Outside;
-  /** A function is called at the first request that is not a health probe, or at the unseal. */
+  /** The request handlers. If this is a function, it is called at the first request that is not a health probe, or at the unseal. */
   readonly handlers: HandlerSource;
   readonly openAuditDevice: OpenDevice;
   readonly loadRegex?: AuditBrokerDeps['loadRegex'];
   /** For the readiness checks of a DR secondary's host. Absent where there is no real host. */
   readonly hostFacts?: NonNullable<ReplicationDeps['hostFacts']>;
   readonly openLocalRecord: (() => Promise<AuditDevice>) | undefined;
-  /** Absent where the server runs no backups and no drills, as in a drill's own copy. */
+  /** Host operations for backups and drills. Absent where the server runs none, as in a drill's own copy. */
   readonly backupEdge?: BackupEdge;
-  /** Absent in the isolated copy of a drill or restore test, which runs no hook. */
+  /** Runs the operator's hooks on the host. Absent in the isolated copy of a drill or restore test, which runs none. */
   readonly hookEdge?: ReplicationDeps['hookEdge'];
   /** Whether this is the isolated copy of a drill or restore test, which does not affect the fitness of its node. */
   readonly isCopy?: boolean;

@@ -1,4 +1,8 @@
-/** The order of a planned stop: what it waits for before the role ends (docs/decisions/0161-plugin-calls-finish.md). */
+/**
+ * Drains a node before a planned stop or role change: lets calls to external systems finish, and holds or refuses client requests
+ * meanwhile (docs/decisions/0161-plugin-calls-finish.md). The gate admits client requests, and the role is what the node runs
+ * while it serves.
+ */
 
 import type { Env } from '../base/env.ts';
 import { CALLS_DRAIN_MS_MAX, REQUESTS_DRAIN_MS_MAX } from '../base/limits.ts';

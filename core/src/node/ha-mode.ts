@@ -20,15 +20,15 @@ export interface HaMode extends HaState {
   readonly otherAddresses: (() => readonly string[]) | undefined;
   /** The last heartbeats of the other nodes. Absent where there can be none. */
   readonly otherNodes?: () => readonly Member[];
-  /** Absent where there can be no other node. */
+  /** Notifies the other nodes that this node is being sealed. Absent where there can be no other node. */
   readonly announceSeal?: () => Promise<boolean>;
   /** The root key that the entry HANDOVER_KEY holds for this node. Wipe it after use. Absent where there can be no other node. */
   readonly handedRootKey?: (stored: Bytes) => Bytes | undefined;
-  /** Present where the node replaces its vault. */
+  /** This node's health as its self-tests found it. Present where the node can rebuild its `Vault` without a restart. */
   readonly fitness?: Fitness | undefined;
-  /** Undefined outside of a Raft cluster. */
+  /** Returns the free space of the Raft storage. Undefined outside of a Raft cluster. */
   raftRoom?(): RaftFreeSpace | undefined;
-  /** On the active node: whether a fitter node is known, or may still reply. */
+  /** On the active node: whether a healthier node that could take over is known, or may still reply. */
   mayHandOver?(): boolean;
   /** As `Consensus.readConsensus`. */
   readConsensus?(): Promise<void>;
@@ -54,6 +54,7 @@ export interface HaMode extends HaState {
  */
 const ELECTION_MS: number = 2 * RAFT_LEASE_MS;
 
+/** Returns what replication needs to know about this node's leadership. */
 export function leadershipOf(ha: HaMode): NonNullable<ReplicationDeps['leadership']> {
   return {
     isCertain: () => ha.leaseLeftMs === undefined || ha.leaseLeftMs() > 0,
@@ -62,7 +63,7 @@ export function leadershipOf(ha: HaMode): NonNullable<ReplicationDeps['leadershi
   };
 }
 
-/** A single node starts as soon as it is unsealed, and succeeds itself when it steps down. */
+/** Returns the mode of a single node. It starts as soon as it is unsealed, and a step-down only restarts its role. */
 export function singleNodeMode(deps: SingleNodeDeps): HaMode {
   return new SingleNodeMode(deps);
 }

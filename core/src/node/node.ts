@@ -1,5 +1,7 @@
 /**
- * The life cycle of a node. This class holds the node's one state and makes every transition (`state.ts`).
+ * A role is the set of components that a node runs for the replication state of its cluster (role.ts). A node is retired when it
+ * loses leadership: it stops, and a new instance reopens the storage with the same root key. The life cycle of a node. This class
+ * holds the node's one state and makes every transition (`state.ts`).
  *
  * Two locks order the transitions. The seal's mutex serialises unseal, takeover, seal and retirement. The gate serialises
  * whatever starts or stops a role, and holds client requests meanwhile.
@@ -250,7 +252,10 @@ export class Node {
     if (this.#deps.runsBackups) await Promise.all([backups.stopped(), drills.stopped()]);
   }
 
-  /** Unseals with the root key of a retired vault. The node stays sealed if the data has another one by now, which it was not handed. */
+  /**
+   * Unseals with the root key of the retired instance. If that key has been rotated since, and the new one was not handed to this
+   * node, it stays sealed.
+   */
   async reopen(rootKey: Bytes): Promise<void> {
     const { barrier, seal } = this.#core;
     if (await barrier.verifyRootKey(rootKey)) return seal.reopen(rootKey);
@@ -269,7 +274,8 @@ export class Node {
     this.#become({ kind: 'starting', cluster });
     try {
       await replication.start({ continues });
-      // Requests and jobs wait for the startup check: another cluster may have been promoted meanwhile (R8).
+      // Requests and jobs wait for the startup check for a newer epoch: a primary must not serve if another cluster was promoted
+      // meanwhile (R8).
       await gate.exclusively(async () => {
         await this.#core.replication.settled();
         await this.#serve(cluster, this.#core.env.clock.now());
@@ -288,7 +294,10 @@ export class Node {
     return { identity, tls: await this.#ha.ensureTls(barrier) };
   }
 
-  /** On the active node: replaces the nodes' certificate after the root key. Undefined if there is nothing to begin. */
+  /**
+   * On the active node: renews the certificate of the cluster's nodes after a root key rotation. Returns undefined if no renewal
+   * has to start.
+   */
   renewTls(): Promise<void> | undefined {
     const { barrier } = this.#core;
     const tls = this.#state.kind === 'serving' && !barrier.sealed() ? this.#state.cluster.tls : undefined;
@@ -296,7 +305,7 @@ export class Node {
     return this.#renewTls();
   }
 
-  /** Inside the gate, no role change replaces the data or the state. */
+  /** It holds the gate, so that no role change replaces the data or the state meanwhile. */
   async #renewTls(): Promise<void> {
     this.#isRenewingTls = true;
     const leave = await this.#deps.gate.enter();
@@ -429,7 +438,10 @@ export class Node {
     return this.isServing() ? roleState(this.#core.replication) : this.#ha.idleState;
   }
 
-  /** The state by the DR role of the cluster; on a stopped node, the last one. Undefined until a role has been loaded. */
+  /**
+   * Returns the state that follows from the cluster's DR role; on a stopped node, the last one. Undefined until a role has been
+   * loaded.
+   */
   knownRole(): RoleState | undefined {
     if (this.#hasRole()) return roleState(this.#core.replication);
     return this.#state.kind === 'unsealing' ? undefined : this.#lastRole;
@@ -498,7 +510,7 @@ export class Node {
     return this.standbyReads()?.isServing() === true;
   }
 
-  /** How long the cluster may certainly serve from now on, as far as this node knows as its active node, ms. */
+  /** For how many more ms this active node is certain that its cluster may serve. 0 on any other node. */
   servesForMs(): number {
     const { replication } = this.#core;
     const isActive = this.#state.kind === 'serving' && this.reportedState() === 'active';

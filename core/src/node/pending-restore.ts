@@ -1,9 +1,10 @@
 /**
- * Tracks a restore that is waiting for key shares or converting. Meanwhile every node reports that it is sealed, but keeps its
- * barrier open: the active node keeps the leader lease, standby nodes forward to it, and a failure needs no unseal.
+ * Tracks a restore of a Vault or OpenBao snapshot that is waiting for key shares or converting. A stored marker announces it to
+ * all nodes, and it ends with the swap, which replaces the cluster's data. Meanwhile every node reports that it is sealed, but
+ * keeps its barrier open: the active node keeps the leader lease, standby nodes forward to it, and a failure needs no unseal.
  *
- * Invariant: no write is acknowledged between the marker and the swap. The active node runs no role, and any node that takes over
- * abandons the restore first. Its fencing token rules the swap out.
+ * Invariant: no write is acknowledged between the marker and the swap. The active node serves nothing, and any node that takes
+ * over abandons the restore first. The new node's fencing token then makes the swap fail.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, wipe } from '../base/bytes.ts';

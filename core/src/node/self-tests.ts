@@ -1,8 +1,13 @@
 /**
- * The tests behind the `Fitness` of an unsealed node. A test repeats work that has failed, until it works again. A standby node does
- * little work, so it also tests when its active node asks, and once a minute. A healthy node writes nothing for this.
+ * The self-tests that decide whether an unsealed node is fit to be the active node. `Fitness` stores their results by cause:
+ * audit, storage, commits, disk, and the network routes to the witness and the peer cluster. An unfit active node sends the
+ * standby nodes a fitness query, and hands over to a fitter one.
  *
- * Only the calls to other hosts have a deadline: a slow disk is not a dead one. A disk or device counts only when it completes nothing.
+ * A test repeats work that has failed, until it works again. A standby node does little work, so it also tests for each query,
+ * and once a minute. A healthy node writes nothing for this.
+ *
+ * Only the calls to other hosts have a deadline: a slow disk is not a dead one. A disk or audit device counts as failed only when
+ * it completes nothing.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../base/env.ts';
@@ -47,6 +52,7 @@ type Test = {
   readonly run: (run: Run) => Promise<Outcomes>;
   isRunning?: boolean;
   wantedAt?: number;
+  /** The ID of the fitness query that its last run answered. */
   answers?: string | undefined;
 };
 
@@ -168,7 +174,10 @@ export class SelfTests {
     return fresh.length < lease.required;
   }
 
-  /** Why requests fail on this active node, unless another node of its cluster may yet serve them. */
+  /**
+   * Returns the local cause that makes requests fail on this active node. Undefined if another node of its cluster may yet take
+   * over.
+   */
   siteCause(): Cause | undefined {
     const { fitness, ha, position } = this.#deps;
     const cause = fitness.causes().find((each) => LOCAL_CAUSES.includes(each));

@@ -52,7 +52,10 @@ export function eachPluginMount(store: Reads, pace: Pace, table: MountTable): As
   return eachMountInCluster(store, pace, table, { order: 'type', value: EXTERNAL });
 }
 
-/** The identity mounts of the namespaces that have stored anything there. Their UUIDs are neighbors in the storage. */
+/**
+ * Yields the identity mounts of the namespaces that have identity data. Their UUIDs share a prefix, so a listing of the storage
+ * finds them.
+ */
 async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
   const first = builtinUuidPrefix('identity');
   for (let after = first; ; ) {

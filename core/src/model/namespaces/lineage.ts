@@ -1,11 +1,14 @@
-/** The ancestors of a namespace, for what they pass down: group members, MFA methods and login enforcements. */
+/** Gives access to the ancestors of a namespace, from which it inherits group members, MFA methods and login enforcements. */
 
 import { namespaceId } from '../../base/namespace.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { descend, namespaceById } from './registry.ts';
 
-/** `tx` in each ancestor of its namespace, the root first. In the root namespace it reads nothing. */
+/**
+ * Returns one view of `tx` for each ancestor of its namespace, the root first. In the root namespace it returns none, without a
+ * storage read.
+ */
 export async function inAncestors(tx: ReadTx): Promise<readonly ReadTx[]> {
   if (tx.namespace === undefined) return [];
   const { chain } = await descend(tx, undefined, tx.namespace.path);
@@ -13,7 +16,10 @@ export async function inAncestors(tx: ReadTx): Promise<readonly ReadTx[]> {
   return [undefined, ...above].map((namespace) => inNamespace(tx, namespace));
 }
 
-/** `tx` in the namespace with this ID, which may be `root`. Undefined when that is gone or being deleted. */
+/**
+ * Returns a view of `tx` in the namespace with this ID, which may be `root`. Undefined when that namespace is gone or being
+ * deleted.
+ */
 export async function inNamespaceById(tx: ReadTx, id: string): Promise<ReadTx | undefined> {
   if (id === namespaceId(undefined)) return inNamespace(tx, undefined);
   const entry = await namespaceById(tx, id);

@@ -30,7 +30,7 @@ export const CHILDREN = `${NAMESPACES}child/`;
 export const IDS = `${NAMESPACES}id/`;
 const DELETING = `${NAMESPACES}deleting/`;
 
-/** `name` has no slash. */
+/** Returns the child of `parent` with this name, which has no slash. */
 export function childNamespace(
   tx: ReadTx,
   parent: Namespace | undefined,
@@ -39,7 +39,7 @@ export function childNamespace(
   return getFrozenJson<NamespaceEntry>(tx, `${CHILDREN}${namespaceId(parent)}/${name}`);
 }
 
-/** Sorted, without a slash. It includes those that are being deleted. */
+/** Returns the names of the children of `parent`, sorted and without a slash. It includes those that are being deleted. */
 export function childNames(
   tx: ReadTx,
   parent: Namespace | undefined,
@@ -106,7 +106,10 @@ export function deletingIds(tx: ReadTx): Promise<readonly string[]> {
   return tx.list(DELETING);
 }
 
-/** Whether `now` is the namespace `past` of a snapshot, or was recovered from it. A name alone may have a new owner. */
+/**
+ * Whether `now` is the same namespace as `past`, which is from a snapshot, or was recovered from it. An equal path is not enough,
+ * because another tenant may have reused the name.
+ */
 export function isSameTenant(past: NamespaceEntry, now: NamespaceEntry): boolean {
   if (now.id === past.id || now.originId === past.id) return true;
   return now.path === past.path && now.originId !== undefined && now.originId === past.originId;

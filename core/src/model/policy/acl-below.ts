@@ -1,11 +1,17 @@
-/** An Acl as a descendant of its namespace sees it: the rules name `team/secret/a`, and the requests `secret/a`. */
+/**
+ * Adapts an Acl to requests in a descendant namespace. For the descendant `team/`, a rule on `team/secret/a` then applies to a
+ * request for `secret/a`.
+ */
 import type { AccessPath, Acl, ResultantAcl } from './acl.ts';
 
 type Rules = ResultantAcl['exact_paths'];
 
 const CLOSURES_BYTES = 1200;
 
-/** `prefix` is the descendant's path from the Acl's namespace, with a trailing slash. */
+/**
+ * Returns `acl` as it applies in a descendant namespace. `prefix` is the descendant's path from the Acl's namespace, with a
+ * trailing slash.
+ */
 export function aclBelow(acl: Acl, prefix: string): Acl {
   if (prefix === '' || acl.root) return acl;
   const names = prefix.split('/').slice(0, -1);

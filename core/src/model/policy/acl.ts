@@ -19,7 +19,7 @@ export type Capability =
   | 'subscribe'
   | 'recover';
 
-/** A path as its handler understands it. */
+/** A request path for an ACL check, with how its handler interprets it. */
 export type AccessPath = {
   /** Full request path, LIST with trailing slash. */
   readonly path: string;
@@ -34,7 +34,7 @@ export type AccessPath = {
 export type EquivalentPath = Pick<AccessPath, 'path' | 'spelling'> & {
   /** A denial counts only when it has at least this many characters before its first wildcard. */
   readonly literalMin: number;
-  /** Leading segments that name namespaces, and do not count for that. */
+  /** The number of leading segments that name namespaces. They do not count towards `literalMin`. */
   readonly depth?: number;
 };
 
@@ -45,7 +45,7 @@ export type AccessRequest = AccessPath & {
   /** Replaces `body`: the parameters, with how the handler reads them. Called only for rules with parameter constraints. */
   readonly parameters?: () => readonly Parameter[];
   readonly wrapTtlMs: number | undefined;
-  /** It is the PATCH of an ACL policy. */
+  /** Set if the request is a PATCH of an ACL policy. */
   readonly patchesPolicy?: boolean;
 };
 

@@ -72,7 +72,7 @@ export function compileAcl(rules: Iterable<NamedRule>, identity: TemplateIdentit
   return aclOf([{ index: runSync(compileRules(rules, identity)) }]);
 }
 
-/** `namespace` is set when the rules are a descendant's. */
+/** One set of compiled rules in an Acl. `namespace` is set when the rules come from a descendant namespace. */
 export type AclPart = { readonly index: RuleIndex; readonly namespace?: Namespace };
 
 /** The Acl of all rules in `parts`. It searches each part for each request, so that many Acls can share one index. */
@@ -97,7 +97,7 @@ export function explain(index: RuleIndex, target: AccessPath): Explanation {
   };
 }
 
-/** The entries of one pattern in several parts. */
+/** The merged rules for one path pattern, from all parts of an Acl. */
 type Sum = {
   readonly pattern: Pattern;
   value: Permissions;
@@ -242,7 +242,10 @@ class CompiledAcl implements Acl {
     return [...byText.values()];
   }
 
-  /** A denial that matches the requested path too has been weighed already, and lost to a more specific rule. */
+  /**
+   * Returns a rule that denies one of the request's equivalent paths. A denial that also matches the requested path is skipped,
+   * because it has already lost to a more specific rule there.
+   */
   #equivalentDenial({ path, equivalents }: AccessPath, list: boolean): Sum | undefined {
     if (equivalents === undefined) return undefined;
     for (const other of equivalents) {
@@ -298,14 +301,17 @@ class CompiledAcl implements Acl {
 }
 
 /**
- * Of the best patterns for a folder with its slash and without it, the former decides, unless the latter is a more specific
- * denial: a request with a slash must not be a way around that (GHSA-xp3c-3jw3-4vcr).
+ * Chooses between the best rule for a folder with its slash (`folder`) and without it (`bare`). `folder` wins, unless `bare` is a
+ * more specific denial: adding a slash must not bypass that (GHSA-xp3c-3jw3-4vcr).
  */
 function folderRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefined {
   return folder && bare ? unlessDenied(folder, bare) : (folder ?? bare);
 }
 
-/** For a LIST, Vault prefers the latter, and its older versions ignore it. It overrides no more specific denial, and no rule of other semantics. */
+/**
+ * Like `folderRule`, for a LIST. In policies with Vault's semantics `bare` wins, and in those of older Vault versions it is
+ * ignored. `bare` overrides neither a more specific denial nor a rule with other semantics.
+ */
 function listRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefined {
   if (bare === undefined || bare.pattern.text === folder?.pattern.text) return folder;
   if (folder === undefined) {
@@ -332,7 +338,10 @@ function namesLeases({ pattern, value }: Sum, type: string): boolean {
   return pattern.text.includes('sys/leases') || matchesAny(named, type);
 }
 
-/** Vault and version 0.3.0 cannot patch a policy, so a wildcard that was written for them must not start to allow that. */
+/**
+ * Whether the rule allows a PATCH of a policy. Vault and version 0.3.0 cannot patch a policy, so a wildcard that was written for
+ * them must not start to allow that.
+ */
 function coversPolicyPatch({ pattern, value, sources }: Sum): boolean {
   if (value.capabilities.has('update') || pattern.text.includes('sys/policies')) return true;
   return sources.some(([, entry]) =>

@@ -1,4 +1,4 @@
-/** Compiled policies by their text, so that a write, its first use and concurrent requests share one compilation. */
+/** Compiles policies and caches them by their text, so that a write, its first use and concurrent requests share one compilation. */
 
 import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/footprint.ts';
 import { POLICY_TEXT_CACHE_BYTES_MAX } from '../../base/limits.ts';
@@ -17,6 +17,7 @@ export type PolicySource = Matching & {
   readonly text: string;
   /** Prepended to the path of each rule. */
   readonly prefix: string;
+  /** The policy was migrated with a restriction that cannot be enforced, so it grants nothing. */
   readonly isClosed?: true | undefined;
   /** Rules that expire by this time are left out. */
   readonly asOf?: number | undefined;
@@ -29,7 +30,7 @@ export type CompiledPolicy = {
   readonly warnings: readonly string[];
   /** When its rules expire, as `Acl.expiries`. */
   readonly expiries: readonly number[] | undefined;
-  /** A closed policy that cannot be parsed. It may deny anything. */
+  /** Set for a policy with `isClosed` that cannot be parsed. It must be assumed to deny everything. */
   readonly isUnreadable: boolean;
   readonly hasNewSyntax: boolean;
   readonly bytes: number;
@@ -47,7 +48,7 @@ const POLICY_BYTES = 150;
 const CACHE_SLOT_BYTES = 500;
 const STEP_RULES = 500;
 
-/** Rejects with Refusal 400 for an invalid text. */
+/** Returns the compiled form of `source`, from the cache if possible. Rejects with Refusal 400 for an invalid text. */
 export function compiledPolicy(
   memory: Memory,
   namespace: Namespace | undefined,

@@ -1,4 +1,4 @@
-/** Texts of the built-in policies. They grant what Vault's grant; the words are ours. */
+/** Texts of the built-in policies. They grant the same as Vault's, with different comments. */
 
 /** Attached to every token that does not opt out. */
 export const DEFAULT_POLICY = `# A token may see, renew and revoke itself.

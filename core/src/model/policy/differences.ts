@@ -1,6 +1,6 @@
 /**
- * Finds where a migrated policy still decides differently from its source (docs/decisions/0135-policy-semantics.md). The restore
- * and the import report the same differences.
+ * Finds where a migrated policy still decides differently than on the source, the Vault or OpenBao cluster that it came from
+ * (docs/decisions/0135-policy-semantics.md). The restore and the import report the same differences.
  */
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
 import { HclError } from '../../base/hcl/ast.ts';
@@ -26,11 +26,16 @@ const UNENFORCED = [
 export const FREE_TEMPLATE: RegExp = /(?:\.name\s*\}\}|metadata\.)/;
 /** Every `default` policy has this path, which only reads the caller's own entity. */
 export const OWN_ENTITY = 'identity/entity/name/{{identity.entity.name}}';
+/** Matches rule paths whose endpoints may also be reachable by another, equivalent path. */
 export const WITH_EQUIVALENTS: RegExp = /(?:^|\/)(?:sys|identity|auth)\/[^*]/;
+/** Matches rule paths whose endpoints may ignore the case of names. */
 export const WITH_CASELESS_NAMES: RegExp =
   /(?:^|\/)(?:sys|identity|auth|(?:static-)?(?:role|creds?)|library|issuer|key)\//;
 
-/** Unlike `parsePolicy`, it accepts any key. It ends at a syntax error, which the write of the policy reports. */
+/**
+ * Collects the paths and keys of a policy. Unlike `parsePolicy`, it accepts any key. It stops at a syntax error, which is
+ * reported when the policy is written.
+ */
 export function* policyOutline(text: string): Steps<Outline> {
   const paths: string[] = [];
   const denied: string[] = [];
@@ -60,7 +65,10 @@ export function unenforcedKeys({ keys }: Outline): readonly string[] {
   return UNENFORCED.filter((key) => keys.has(key));
 }
 
-/** A note for each kind of rule that may decide differently here. The other policies of a token are unknown, so it errs towards a note. */
+/**
+ * Returns a note for each kind of rule that may decide differently here. The other policies of a token are unknown, so it adds a
+ * note when in doubt.
+ */
 export function policyDifferences(
   { paths, denied, keys }: Outline,
   semantics: PolicySemantics,

@@ -1,4 +1,7 @@
-/** Whether data that is copied to another path would escape the rules on its original. */
+/**
+ * Checks that copying data to another path does not bypass the caller's policies. A copy "escapes" if the policies allow
+ * something on it that they do not allow on the original.
+ */
 
 import { type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
 import { sameJson } from '../../base/json.ts';
@@ -10,7 +13,7 @@ import { limitsParameters, type Permissions } from './permissions.ts';
 export const UNNAMED = '\u0001';
 
 export const READING: readonly Capability[] = ['read', 'list', 'scan'];
-/** Outside of KV, a write signs, decrypts or issues. */
+/** The capabilities that use an engine's data. Outside of KV they include writes, which sign, decrypt or issue. */
 export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
 
 /**
@@ -32,10 +35,10 @@ export function escapes(
 }
 
 /**
- * A path at which the copy escapes, or undefined. Each Acl decides the paths below its own folder.
+ * Returns a path at which the copy escapes, or undefined. The paths of each Acl are relative to its own folder.
  *
- * At most one rule of each side decides a path. The most general path of the same depth that fits both matches no further rule,
- * so the same two decide it. It is therefore enough to try that path for each pair of rules and each depth.
+ * At most one rule of each Acl decides a path. The most general path of the same depth that matches both of those rules matches
+ * no further rule, so the same two decide it. It is therefore enough to try that path for each pair of rules and each depth.
  */
 export function* findEscape(
   original: Acl,

@@ -29,7 +29,10 @@ export const ALL_PATHS: PathRange = { stem: '', matches: 'all-below' };
 /** A limit, because every rule is compared with every other. */
 const RULES_MAX = 300;
 
-/** Undefined for a policy that cannot be compared. */
+/**
+ * Parses a policy into simplified rules. Undefined if it cannot be compared: it is invalid, has too many rules, or has a rule
+ * that expires.
+ */
 export async function grantsOf(text: string, pace: Pace): Promise<readonly Grant[] | undefined> {
   const policy = await runPaced(readPolicy(text), pace).catch((error: unknown) => {
     if (!(error instanceof Refusal)) throw error;
@@ -50,6 +53,7 @@ export async function grantsOf(text: string, pace: Pace): Promise<readonly Grant
   });
 }
 
+/** Whether some path may be in both ranges. */
 export function overlap(a: PathRange, b: PathRange): boolean {
   const reaches = (rule: PathRange, { stem }: PathRange) =>
     rule.matches === 'stem' ? stem === rule.stem : stem.startsWith(rule.stem);

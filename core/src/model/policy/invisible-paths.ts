@@ -1,4 +1,7 @@
-/** A rule whose path has an invisible character misses the path that its author sees. Earlier versions stored such rules, so this only warns. */
+/**
+ * Warns about invisible characters in policy paths. Such a rule does not match the path that its author sees. Earlier versions
+ * stored such rules, so they are not rejected.
+ */
 import { firstInvisible, withInvisibleNamed } from '@holdfast/api/invisible';
 import type { Steps } from '../../base/pace.ts';
 import { readPolicy } from './policy.ts';

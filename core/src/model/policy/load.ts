@@ -1,8 +1,9 @@
 /**
  * Loads the Acl for a list of policy names.
  *
- * Each compiled policy, and each set of them, is a derived value: all callers share it, and it is invalidated by the commit that
- * changes a policy. Only the rules with templates are compiled for each identity.
+ * Each compiled policy, and each set of them, is a derived value, which is cached with the storage entries that it was computed
+ * from: all callers share it, and it is invalidated by the commit that changes a policy. Only the rules with templates are
+ * compiled for each identity.
  *
  * A derived value cannot depend on the clock. So an Acl lists the times at which its rules expire, and once one has passed, its
  * caller loads the Acl `asOf` that time, which is another derived value.
@@ -102,7 +103,7 @@ export async function loadAcl(
   );
 }
 
-/** The latest of the expiry times that have passed by `now`. */
+/** Returns the latest of the Acl's expiry times that has passed by `now`. */
 export function lastExpiry({ expiries }: Pick<Acl, 'expiries'>, now: number): number | undefined {
   return expiries?.findLast((time) => time <= now);
 }

@@ -1,8 +1,9 @@
 /**
  * Checks `allowed_parameters`, `denied_parameters` and `required_parameters` against the parameters of a request.
  *
- * The request's value and the policy's values are both read as the handler reads them, so no spelling of a value passes where
- * another is refused. Where the reading is in doubt, a denial matches more and an allowance less.
+ * The request's value and the policy's values are both parsed as the handler parses them, so two spellings of one value (`1h`,
+ * `3600`) get the same decision. If it is unclear how the handler parses a value, `denied_parameters` match loosely and
+ * `allowed_parameters` match strictly.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -26,22 +27,25 @@ export type FieldReader = {
   readonly current: string;
   /** `items` may be allowed one by one; `pairs` are the fields of an object, which is allowed only whole. */
   readonly kind: 'one' | 'items' | 'pairs';
-  /** An empty list grants nothing. In most fields it lifts a restriction instead. */
+  /** True if an empty list grants nothing. In most fields it lifts a restriction instead. */
   readonly isEmptyHarmless: boolean;
-  /** One text for each item or pair, equal for values that mean the same. Undefined for a value that is refused. */
+  /** Parses a value to one canonical text for each item or pair. Undefined for a value that the handler refuses. */
   read(value: unknown): readonly string[] | undefined;
 };
 
 export type Parameter = {
   readonly name: string;
   readonly value: unknown;
-  /** Undefined for a field of the client's own document, and for one that the handler ignores. */
+  /**
+   * How the handler parses it. Undefined for a field of free-form data, such as a KV secret, and for one that the handler
+   * ignores.
+   */
   readonly reading?: FieldReader | undefined;
-  /** From the path or from an item of a batch: only constraints that name it apply. */
+  /** Set if it comes from the path or from an item of a batch. Only constraints that name it apply. */
   readonly isIndirect?: boolean;
 };
 
-/** The fields of a document that no declaration describes. */
+/** Returns the fields of a free-form request body as parameters. */
 export function plainParameters(body: Readonly<Record<string, unknown>>): readonly Parameter[] {
   return Object.entries(body).map(([name, value]) => ({ name, value }));
 }
@@ -70,7 +74,7 @@ export function valuesPermitted(
     const names = parameter.reading?.names ?? [own];
     const lists = (of: ParameterValues | undefined, by: readonly string[]) =>
       by.map((name) => of?.get(name)).filter((listed) => listed !== undefined);
-    // A ban of a legacy name makes clients use the current one.
+    // Denying a legacy name altogether does not deny the field's current name.
     const banning = own === parameter.reading?.current ? [own] : names;
     return (
       !lists(denied, banning).some((listed) => listed.length === 0) &&
@@ -88,7 +92,7 @@ export function valueText(value: unknown): string {
   return exactNumberText(value) ?? canonical(value);
 }
 
-/** The whole value is listed, or each of its items is. An empty list that lifts a restriction has to be listed itself. */
+/** Whether the whole value is listed, or each of its items is. An empty list that lifts a restriction has to be listed itself. */
 function isAllowed({ value, reading }: Parameter, listed: readonly unknown[]): boolean {
   const isListed = (one: unknown) => listed.some((entry) => sameValue(entry, one));
   const items = reading?.read(value);
@@ -108,7 +112,7 @@ function isAllowed({ value, reading }: Parameter, listed: readonly unknown[]): b
   return items.every((item) => single.some((pattern) => textMatches(pattern, item)));
 }
 
-/** The value is listed, or holds all items of a listed one. */
+/** Whether the value is listed, or contains all items of a listed one. */
 function isDenied({ value, reading }: Parameter, listed: readonly unknown[]): boolean {
   const parts = [value].flat().flatMap((one) => [valueText(one), ...commaParts(one)]);
   const items = reading?.read(value);
@@ -126,7 +130,10 @@ function commaParts(value: unknown): readonly string[] {
   return typeof value === 'string' && value.includes(',') ? value.split(',').map((part) => part.trim()) : [];
 }
 
-/** Many handlers trim a string, fold its case or take it for a duration. A denial does not depend on which of them do. */
+/**
+ * Returns a matcher that ignores surrounding space and case, and compares durations by value. Many handlers do one of these, and
+ * a denial must hold for all of them.
+ */
 function looselyLike(pattern: string): (text: string) => boolean {
   const folded = pattern.trim().toLowerCase();
   const ms = folded === '' ? undefined : parseDuration(folded);

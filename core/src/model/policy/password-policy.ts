@@ -24,7 +24,7 @@ export const PASSWORD_POLICIES = 'shared/core/policy/password/';
 /** `entropy_source` is kept only because Terraform compares it. */
 export type StoredPasswordPolicy = { readonly policy: string; readonly entropy_source?: 'platform' };
 
-/** Refusal 404 when there is none. */
+/** Returns the stored password policy. Refusal 404 when there is none. */
 export async function storedPasswordPolicy(tx: ReadTx, name: string): Promise<StoredPasswordPolicy> {
   const stored = await getJson<StoredPasswordPolicy>(tx, PASSWORD_POLICIES + name);
   if (stored === undefined) throw new Refusal(404, 'policy does not exist');

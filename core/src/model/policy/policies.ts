@@ -17,7 +17,10 @@ export const POLICY_PREFIX = 'shared/core/policy/acl/';
 /** Keys read at a time. It only limits memory. */
 const SCAN_PAGE = 1000;
 
-/** Absent by default. Older versions would ignore them, so each starts a feature. */
+/**
+ * The optional settings of a policy. Older versions would ignore them, so storing one turns on a feature flag that keeps those
+ * versions from using the data.
+ */
 export type PolicySettings = Matching & {
   /** RFC 3339. */
   readonly expiration?: string | undefined;
@@ -78,7 +81,7 @@ export function settingsOf(policy: PolicySettings): PolicySettings {
   return { semantics, allowsSlashes, allowsWildcards, expiration, needsCas, isClosed };
 }
 
-/** A repeated write changes only the revision. */
+/** Whether both have the same text and settings. The version and modification time are ignored. */
 export function isSamePolicy(a: PolicyEntry, b: PolicyEntry): boolean {
   return a.policy === b.policy && sameSettings(a, b);
 }

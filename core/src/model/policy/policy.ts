@@ -98,8 +98,8 @@ export function parsePolicy(source: string): ParsedPolicy {
 const STEP_RULES = 100;
 
 /**
- * Like `parsePolicy`, but yields in between, for long policies. `granted` has the permissions that its rules share with those of
- * other policies.
+ * Like `parsePolicy`, but yields in between, for long policies. `granted` is a cache through which rules with the same
+ * capabilities share one Permissions object. With `isClosed`, the rules grant nothing (see `closedRule`).
  */
 export function* readPolicy(
   source: string,
@@ -170,8 +170,9 @@ function pathRule(path: string, body: HclObject, granted: Map<string, Permission
 }
 
 /**
- * The rule without its grants. It still overrides less specific rules, and constrains those for the same path. A restriction that
- * cannot be enforced would also bind what other policies grant on that path, so its rule becomes a denial.
+ * Parses a rule of a closed policy: one that was migrated with a restriction that cannot be enforced. The rule grants nothing,
+ * but still overrides less specific rules, and constrains those for the same path. The rule that has the restriction becomes a
+ * denial, because the restriction would also bind what other policies grant on that path.
  */
 function closedRule(path: string, body: HclObject, granted: Map<string, Permissions>): PathRule {
   try {

@@ -1,7 +1,7 @@
 /**
- * Rules by their paths, in a sorted array. The paths with a common prefix are a span of it, so it is searched like a trie without
- * the memory of one. A lookup visits a span at most once: its cost is bounded by the size of the policies, whatever they and the
- * path hold. Nothing is turned into a regular expression.
+ * An index of policy rules by path, stored as a sorted array. The paths with a common prefix are a span of it, so it is searched
+ * like a trie without the memory of one. A lookup visits a span at most once: its cost is bounded by the size of the policies,
+ * whatever they and the path hold. Nothing is turned into a regular expression.
  */
 
 import { moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
@@ -22,13 +22,13 @@ export type Matching = {
 /** A rule, and the name of its policy where audit lines are to show it. */
 export type NamedRule = PathRule & { readonly policy?: string; readonly matching?: Matching };
 
-/** A rule, or the sum of several for one path. Indexes share it. */
+/** A rule, or several rules for one path merged into one. Several indexes may share an entry. */
 export type RuleEntry = {
   /** Without its leading slash, if it `hasSlash`. */
   readonly text: string;
   readonly hasSlash: boolean;
   readonly value: Permissions;
-  /** The name of the rule's policy, or the rules of the sum. */
+  /** The name of the rule's policy, or the rules that were merged into this entry. */
   readonly origin: string | undefined | readonly RuleEntry[];
   /** The semantics of a single rule. */
   readonly semantics?: PolicySemantics;
@@ -39,7 +39,7 @@ export type RuleIndex = {
   readonly sorted: readonly RuleEntry[];
   /** The entries of each policy, in the order of its text. */
   readonly written: readonly (readonly RuleEntry[])[];
-  /** Those with capitals, which may match a name in lower case. */
+  /** The entries with upper-case characters, which may match a case-insensitive name. */
   readonly capitalized: readonly RuleEntry[];
   /** Its memory, without the permissions of single rules and the entries of other indexes. */
   readonly bytes: number;
@@ -206,7 +206,7 @@ function alongSegment(
   return span;
 }
 
-/** The text that has no more characters is the first of its span. */
+/** Adds the entry whose text ends at the span's offset to `found`, if there is one. It sorts first in its span. */
 function addEnded(sorted: readonly RuleEntry[], { low, offset }: Span, found: RuleEntry[]): void {
   const entry = sorted[low];
   if (entry?.text.length === offset) found.push(entry);

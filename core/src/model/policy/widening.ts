@@ -10,26 +10,39 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import { grantsOf, overlap } from './grants.ts';
 import { getPolicy } from './policies.ts';
 
-/** Policies add up. Only these words let one forbid what another grants on the same path; an escape may hide any word. */
+/**
+ * Matches the words by which a policy can forbid what another grants on the same path. A backslash counts too, because an escape
+ * sequence may hide any word.
+ */
 const RESTRICTING = /deny|_parameters|_ttl|control_group|mfa_methods|pagination_limit|_filter_path|\\/i;
 
-/** Fields of stored roles, grouped by what widens them. */
+/**
+ * Patterns for the field names of stored roles, grouped by the kind of change that widens access: true, false, a longer time, a
+ * longer list.
+ */
 const ALLOWING = /^allow(?:_|[A-Z])/;
 const DEMANDING = /^(?:enforce_|require_|bindSecretId$)/;
 const LIFETIME = /^(?:ttl|max_ttl)$|[tT]tlMs$/;
 const ALLOWED_LIST = /^(?:allowed|bound|secretIdBound)(?!.*_template$)|^(?:names|namespaces|cidr_list)$/;
 
+/** Whether the policy text may restrict what other policies grant. */
 export function mayForbid(policyText: string): boolean {
   return RESTRICTING.test(policyText);
 }
 
-/** Whether attaching the policy may forbid something. One that this cluster lacks may be lost too, and say anything. */
+/**
+ * Whether attaching the policy may forbid something. True for a policy that this cluster lacks, because it may have been lost too
+ * and could contain anything.
+ */
 export async function mayRestrict(tx: ReadTx, name: string): Promise<boolean> {
   const stored = await getPolicy(tx, name);
   return stored === undefined || stored.isClosed || mayForbid(stored.text);
 }
 
-/** A more specific rule replaces a general one, so a new rule with fewer capabilities narrows. */
+/**
+ * Whether the policy text `after` certainly allows everything that `before` did. A more specific rule replaces a general one, so
+ * a new rule with fewer capabilities takes access away.
+ */
 export async function policyOnlyWidens(before: string, after: string, pace: Pace): Promise<boolean> {
   if (mayForbid(after)) return false;
   const [old, now] = [await grantsOf(before, pace), await grantsOf(after, pace)];

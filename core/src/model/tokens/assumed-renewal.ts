@@ -17,9 +17,12 @@ import { findMountInCluster } from '../mounts/table.ts';
 import { authLeaseId, leaseExpiryKey, tokenKey } from './keys.ts';
 import type { TokenEntry } from './token.ts';
 
-/** While it is in use, every node that could be promoted assumes renewals. */
+/** The feature flag that guarantees that every node that could be promoted implements assumed renewals. */
 export const ASSUMED_RENEWALS_FEATURE: Feature = 'local-assumed-renewals';
-/** Empty. It marks the WAL entry of a renewal that no promotion would make up for. */
+/**
+ * A key with an empty value. Writing it marks the WAL entry of a renewal that a promotion would not make up for, so that it waits
+ * for the secondary.
+ */
 export const UNASSUMABLE_KEY = 'local/lease/unassumable-renewal';
 const FAILOVERS_KEY = 'local/lease/assumed-renewals';
 
@@ -51,7 +54,10 @@ export async function assumeRenewals(tx: Tx, failover: Failover, now: number): P
   putJson(tx, FAILOVERS_KEY, [...(await failoversAt(tx, now)), failover]);
 }
 
-/** The recorded failovers, oldest first. One that was stored under a clock which was ahead would extend everything by that much. */
+/**
+ * Returns the recorded failovers, oldest first. It leaves out old ones, and those dated far in the future by a wrong clock, which
+ * would extend every token by that much.
+ */
 export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Failover[]> {
   const all = (await getFrozenJson<readonly Failover[]>(tx, FAILOVERS_KEY)) ?? [];
   return all.filter(
@@ -59,7 +65,7 @@ export async function failoversAt(tx: ReadTx, now: number): Promise<readonly Fai
   );
 }
 
-/** Undefined unless a failover extends the lifetime. */
+/** Returns the renewal that `failovers` assume for a token or lease. Undefined unless one of them extends its lifetime. */
 export function assumedRenewal(
   failovers: readonly Failover[],
   lifetime: Lifetime,
@@ -73,7 +79,10 @@ export function assumedRenewal(
   return assumed;
 }
 
-/** Call it in the transaction of a renewal. `lifetime` is undefined if that changes more than the end. `maxTtlMs` is the mount's. */
+/**
+ * Writes `UNASSUMABLE_KEY` if a promotion would not make up for this renewal. Call it in the renewal's transaction. Pass no
+ * `lifetime` if the renewal changes more than the expiry time. `maxTtlMs` is the mount's.
+ */
 export function markIfUnassumable(
   tx: Tx,
   lifetime: Lifetime | undefined,
@@ -102,7 +111,7 @@ export function lastDurationMs(
   return lastRenewal === undefined ? createdMs : expireTime - lastRenewal;
 }
 
-/** Undefined for a token that cannot be renewed. */
+/** Returns the lifetime of a token. Undefined if it cannot be renewed. */
 export async function lifetimeOfToken(tx: ReadTx, token: TokenEntry): Promise<Lifetime | undefined> {
   const { creationTime, expireTime } = token;
   if (expireTime === undefined || !token.renewable) return undefined;

@@ -9,12 +9,15 @@ import { BATCH_PREFIX } from './token-text.ts';
 
 const AAD = utf8('token/batch');
 
-/** A version without namespaces cannot open a token of one, and no token opens with the suffix of another. */
+/**
+ * Binds the ciphertext to its namespace. So a version without namespaces cannot decrypt a namespace's token, and no token
+ * decrypts with another namespace's suffix.
+ */
 function associatedData(namespaceId: string | undefined): Bytes {
   return namespaceId === undefined ? AAD : utf8(`token/batch/${namespaceId}`);
 }
 
-/** The text of a batch token. It must expire and has no id, accessor, uses or renewal. */
+/** Encrypts `entry` into the text of a batch token. It must expire, and has no id, accessor, uses or renewal. */
 export function sealBatch(deps: TokenDeps, entry: TokenEntry): string {
   assert(entry.type === 'batch' && entry.id === '' && entry.accessor === '', 'not a batch token entry');
   assert(

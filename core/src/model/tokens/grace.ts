@@ -1,6 +1,7 @@
 /**
- * The grace period after a crash failover: one row, whatever the number of leases. It covers tokens only if the configuration
- * says so, because a token that had expired works again meanwhile (R26).
+ * The grace period after a crash failover. Clients could not renew during the outage, so renewable leases are extended by its
+ * length, up to a limit. It is stored as one row, whatever the number of leases. It covers tokens only if the configuration says
+ * so, because a token that had expired works again meanwhile (R26).
  */
 
 import { isFarFuture } from '../../base/steady-clock.ts';
@@ -23,7 +24,7 @@ export type Grace = {
 
 const GRACE_KEY = 'local/lease/grace';
 
-/** A second failover during a grace extends it. */
+/** Starts a grace period for the outage from `from` to `now`. A second failover during a grace period extends it. */
 export async function beginGrace(
   tx: Tx,
   from: number,
@@ -48,7 +49,10 @@ export function endGrace(tx: Tx): void {
   tx.delete(GRACE_KEY);
 }
 
-/** The grace that runs at `time`. One that began under a clock which was ahead would last for that much longer. */
+/**
+ * Returns the grace period that is running at `time`. One that a wrong clock dated far in the future is ignored, because it would
+ * last that much longer.
+ */
 export async function graceAt(tx: ReadTx, time: number, now: number = time): Promise<Grace | undefined> {
   const grace = await getFrozenJson<Grace>(tx, GRACE_KEY);
   return grace !== undefined && time < grace.until && !isFarFuture(grace.to, now) ? grace : undefined;

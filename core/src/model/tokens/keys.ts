@@ -32,7 +32,10 @@ export const IMPORTED_HMAC_KEY = 'local/token/imported/hmac-key';
 export const IMPORTED_BATCH_KEY = 'local/token/imported/batch-keys';
 export const ON_CALL_EXPIRY_KEY = 'local/token/on-call-expiry';
 export const LEASE_PREFIX = 'local/lease/id/';
-/** A lost lease that ended without ever having a row here. Its event derives from this entry. */
+/**
+ * Marks a lease that a failover lost, and that was ended without ever having a row on this cluster. Its event is derived from
+ * this entry.
+ */
 export const ENDED_LEASE_PREFIX = 'local/core/mended/leases/';
 export const LEASE_EXPIRES_PREFIX = 'local/lease/expires/';
 export const LEASE_TOKEN_PREFIX = 'local/lease/token/';
@@ -105,5 +108,5 @@ export function authLeaseId(entry: TokenEntry): string {
   return withNamespaceSuffix(`${entry.path.replace(/\/+$/, '')}/h${entry.id}`, entry.namespace);
 }
 
-/** Finds the storage id in the lease ID of a token. That of a secret ends in random characters. */
+/** Matches the lease ID of a token, and captures its storage id. The lease ID of a secret ends in random characters instead. */
 export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5,6})?$/;

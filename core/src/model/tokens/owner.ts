@@ -1,6 +1,7 @@
 /**
- * The owner of a token or a lease. They are stored by path, and one path may hold those of several mounts and namespaces: after a
- * move, a reused name, or a lost write. So a path only says where to search, and IDs decide.
+ * The mount or namespace that owns a token or a lease. Tokens and leases are stored by path, and one path may hold those of
+ * several owners: after a move, a reused name, or a lost write. So a path only says where to search, and ownership is checked by
+ * ID.
  */
 
 import { isWithin, type Namespace, namespaceId } from '../../base/namespace.ts';
@@ -15,7 +16,10 @@ import type { TokenEntry } from './token.ts';
 export type MountOwner = {
   readonly kind: 'mount';
   readonly uuid: string;
-  /** The namespaces that the mount has been in. They decide for tokens that name no mount; undefined matches all of those. */
+  /**
+   * The namespaces that the mount has been in. A token without a mount UUID belongs to the mount if it is in one of them.
+   * Undefined matches all such tokens.
+   */
   readonly namespaceIds: readonly string[] | undefined;
 };
 
@@ -36,8 +40,9 @@ export function ownsToken(owner: LeaseOwner, { namespace, mountUuid }: TokenEntr
 }
 
 /**
- * Whether the namespace `id` manages what `issuerId` has stored below its path: its own, and that of descendants that this
- * cluster does not serve. The ancestors of a lost namespace are unknown, which leaves it to the root namespace.
+ * Whether the namespace `id` may manage the tokens and leases that the namespace `issuerId` has stored below its path. It manages
+ * its own, and those of descendants that this cluster does not serve. The ancestors of a lost namespace are unknown, so only the
+ * root namespace manages that one's.
  */
 export async function manages(tx: ReadTx, id: string, issuerId: string): Promise<boolean> {
   if (issuerId === id || issuerId === 'root') return issuerId === id;
@@ -50,7 +55,10 @@ export async function manages(tx: ReadTx, id: string, issuerId: string): Promise
   return above === id;
 }
 
-/** Whether `namespace` is that of `tx` or a descendant, and no former namespace at such a path. */
+/**
+ * Whether `namespace` is that of `tx` or a descendant. A namespace that no longer exists counts only if that of `tx` manages its
+ * leases.
+ */
 export async function isAccessibleNamespace(tx: ReadTx, namespace: Namespace | undefined): Promise<boolean> {
   if (!isWithin(namespace, tx.namespace)) return false;
   return (

@@ -20,7 +20,7 @@ export type RevokedPrefix = {
   readonly owner?: LeaseOwner | undefined;
 };
 
-/** A revocation replaces an earlier one of the same name. */
+/** Returns the identity of a prefix revocation. A new revocation replaces an earlier one with the same identity. */
 export function revocationName({ prefix, owner }: Omit<RevokedPrefix, 'before'>): string {
   return owner === undefined ? prefix : prefix + (owner.kind === 'mount' ? owner.uuid : owner.id);
 }
@@ -29,7 +29,7 @@ export async function revokedPrefixes(tx: ReadTx): Promise<readonly RevokedPrefi
   return (await getFrozenJson<readonly RevokedPrefix[]>(tx, REVOKED_PREFIXES_KEY)) ?? [];
 }
 
-/** Refusal 503 if its tenant has too many prefix revocations in progress. */
+/** Adds a prefix to the list. Refusal 503 if its tenant has too many prefix revocations in progress. */
 export async function addRevokedPrefix(tx: Tx, added: RevokedPrefix): Promise<void> {
   const others = (await revokedPrefixes(tx)).filter((one) => revocationName(one) !== revocationName(added));
   const shares = new Shares(REVOKED_PREFIXES_MAX);

@@ -1,4 +1,7 @@
-/** The tokens of a shared auth mount that is absent from this cluster. They are invalid until it is back at its path. */
+/**
+ * Suspends the tokens of an auth mount that is shared by performance replication, but currently absent from this cluster. They
+ * are invalid until the mount is back at its path.
+ */
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { findMountInCluster } from '../mounts/table.ts';

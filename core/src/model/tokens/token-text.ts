@@ -24,7 +24,7 @@ export function newServiceText(deps: TokenDeps): string {
   return SERVICE_PREFIX + base62(deps.env.entropy, RANDOM_LENGTH);
 }
 
-/** OpenBao, and Vault before 1.10, have the shorter prefix. */
+/** Whether `text` is a batch token. OpenBao, and Vault before 1.10, use the prefix `b.`. */
 export function isBatchText(text: string): boolean {
   return text.startsWith(BATCH_PREFIX) || text.startsWith('b.');
 }

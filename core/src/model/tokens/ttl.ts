@@ -28,7 +28,10 @@ export type GrantedTtl = {
   readonly warnings: readonly string[];
 };
 
-/** Throws Refusal 400 when the limits allow no time at all or the maximum has passed. */
+/**
+ * Computes the TTL to grant at a creation or renewal. Throws Refusal 400 when the limits allow no time at all or the maximum has
+ * passed.
+ */
 export function calculateTtl(limits: TtlLimits, request: TtlRequest, now: number): GrantedTtl {
   const maxMs = smallestPositive(limits.maxTtlMs, request.backendMaxTtlMs, request.explicitMaxTtlMs);
   if (maxMs <= 0) throw badRequest('max TTL must be greater than zero');

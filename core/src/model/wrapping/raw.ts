@@ -1,4 +1,7 @@
-/** A plugin's raw response inside a wrapping token. The marker is outside `data`, so no client's data can pass for one. */
+/**
+ * Encodes a plugin's raw HTTP response for storage inside a wrapping token. The `is_raw` marker is outside `data`, so a client's
+ * data cannot imitate it.
+ */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, EMPTY, fromBase64, toBase64 } from '../../base/bytes.ts';
 import type { Json, Response } from '../logical/request.ts';
@@ -8,7 +11,7 @@ export function rawEnvelope(status: number, contentType: string, bytes: Bytes): 
   return { is_raw: true, data };
 }
 
-/** Undefined for any other envelope. */
+/** The inverse of `rawEnvelope`. Undefined for an ordinary wrapped response. */
 export function rawResponseIn({ is_raw: isRaw, data }: Json): Response | undefined {
   if (isRaw !== true || !isObject(data)) return undefined;
   const { http_status_code: status, http_content_type: type, http_raw_body: body } = data;

@@ -1,9 +1,9 @@
 /**
- * Decides which of the new Raft nodes initializes itself. Each candidate shows a random ID at sys/init, with the IDs that it saw
- * in its last round. The lowest ID is the founder, once every node of `retry_join` is uninitialized and every candidate sees the
- * same IDs.
+ * Decides which of the new Raft nodes initializes the cluster: the founder. In each round a candidate reads sys/init of the
+ * others. There each shows a random ID, and the IDs that it saw in its last round. The lowest ID is the founder, once every node
+ * of `retry_join` is uninitialized and every candidate sees the same IDs.
  *
- * A founder runs no further round, so nobody that it saw can agree with it on another founder, even after a restart. A node that
+ * A founder runs no further round, so no node that it saw can agree with it on another founder, even after a restart. A node that
  * does not respond may have the data, so a node with a new disk waits for it.
  */
 import { isObject } from '@holdfast/api/values';
@@ -11,7 +11,10 @@ import { isObject } from '@holdfast/api/values';
 /** The response of a node to a read of sys/init, or why there is none. */
 export type Reply = { readonly address: string; readonly json?: unknown; readonly problem?: string };
 
-/** `obstacle` is undefined for the founder. */
+/**
+ * The result of one round. `sees` lists the candidates' IDs. `obstacle` says why this node may not initialize, and is undefined
+ * for the founder.
+ */
 export type Round = { readonly sees: string; readonly obstacle: string | undefined };
 
 export function assessRound(ownId: string, replies: readonly Reply[]): Round {

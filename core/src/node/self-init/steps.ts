@@ -52,14 +52,17 @@ const FIELDS = {
 
 export const STEP_FIELDS: readonly string[] = Object.keys(FIELDS);
 
-/** Throws for a mistake that the configuration alone shows. */
+/** Validates a step without evaluating it. `earlier` has the names of the steps before it. */
 export function checkStep({ conditions, fields }: Step, earlier: ReadonlySet<string>): void {
   checkSources([conditions, fields], earlier);
   for (const condition of conditions) if (!isSource(condition)) truthOf('when', condition);
   for (const [name, parse] of Object.entries(FIELDS)) if (!isSource(fields[name])) parse(fields[name]);
 }
 
-/** Throws for a variable or file that a step will certainly need, while the storage is still empty. */
+/**
+ * Returns the value sources for a run. Throws if a step certainly needs a variable or file that is missing, so that the run fails
+ * while the storage is still empty.
+ */
 export function checkedSources(steps: readonly Step[], env: Env, machine: Machine): Sources {
   const sources: Sources = { ...machine, env, requests: new Map(), responses: new Map() };
   for (const step of steps) {

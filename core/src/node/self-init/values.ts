@@ -9,7 +9,7 @@ import type { Json } from '../../model/logical/request.ts';
 
 export type Machine = { variable(name: string): string | undefined; file(path: string): string };
 
-/** The maps have what has run so far, by `block.request`. */
+/** What the sources can read. The maps hold the requests that have run so far and their responses, by `block.request`. */
 export type Sources = Machine & {
   readonly env: Env;
   readonly requests: Map<string, Json>;

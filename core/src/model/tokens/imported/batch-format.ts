@@ -1,4 +1,7 @@
-/** A batch token of Vault or OpenBao: a protobuf message under one of the source's barrier keys (docs/formats/imported-tokens.md). */
+/**
+ * Decodes batch tokens from the source, the Vault or OpenBao cluster that the data was migrated from. Such a token is a protobuf
+ * message, encrypted with one of the source's barrier keys (docs/formats/imported-tokens.md).
+ */
 import { type Decoded, decode } from '@holdfast/api/protobuf';
 import { type Bytes, EMPTY, fromBase64 } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
@@ -39,8 +42,8 @@ const TAG_BYTES = 16;
 const NS_PER_MS = 1e6;
 
 /**
- * Undefined for what the source has not issued, and for a token with an unknown field, which may be a restriction. A stored entry
- * of the source does not pass for a token: it has its name as associated data, and a token has none.
+ * Decrypts a batch token. Undefined if the source has not issued it, or if it has an unknown field, which may be a restriction. A
+ * storage entry of the source cannot be passed off as a token: it has its key as associated data, and a token has none.
  */
 export function decryptBatch(
   crypto: Crypto,

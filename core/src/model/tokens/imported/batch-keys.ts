@@ -1,5 +1,6 @@
 /**
- * The barrier keys of the Vault or OpenBao whose data this cluster has, kept to decrypt its batch tokens.
+ * The barrier keys of the source (the Vault or OpenBao cluster that the data was migrated from), kept to decrypt its batch
+ * tokens.
  *
  * Whoever can open a snapshot of the source has these keys too, and can forge such a token; a rekey or a rotation here does not
  * change that. So they last for one window: from when this cluster first serves, for the longest TTL that a token could have. A
@@ -30,6 +31,7 @@ export async function batchKeys(tx: ReadTx, { clock }: Env): Promise<BatchKeys |
   return stored?.window && stored.window.until <= nowFor(clock, stored.window.from) ? undefined : stored;
 }
 
+/** Sets the window to end `ttlMs` from now, and starts it if necessary. */
 export function keepBatchKeys(tx: Tx, { clock }: Env, stored: BatchKeys, ttlMs: number): void {
   const now = clock.now();
   const window = { from: stored.window?.from ?? now, until: now + ttlMs };

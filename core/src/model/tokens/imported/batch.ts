@@ -1,4 +1,7 @@
-/** Which batch tokens of Vault or OpenBao this cluster accepts. */
+/**
+ * Validates batch tokens from the source, the Vault or OpenBao cluster that the data was migrated from. They are accepted only
+ * for a limited time after the migration, the window (batch-keys.ts).
+ */
 import { fromBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { namespacePath } from '../../../base/namespace.ts';
@@ -28,12 +31,13 @@ export async function readImportedBatch(
   const batch = decryptBatch(env.crypto, (term) => (keys[term] ? fromBase64(keys[term]) : undefined), text);
   if (batch === undefined || !Object.hasOwn(namespaces, batch.namespaceId)) return undefined;
   if (namespaces[batch.namespaceId]?.some((leftOut) => batch.path.startsWith(leftOut))) return undefined;
-  // A source that still runs knows nothing of the users and roles that were deleted here.
+  // Reject tokens that were issued after the migration. A source that still runs does not know which users and roles were deleted
+  // here.
   if (batch.creationTime > (window?.from ?? env.clock.now()) + CLOCK_SKEW_MS_MAX) return undefined;
   return { ...batch, expireTime: Math.min(batch.expireTime, window?.until ?? batch.expireTime) };
 }
 
-/** The counterpart of `openBatch`. It checks neither expiry nor parent. */
+/** Converts a batch token of the source to a token entry, as `openBatch` does for ours. It checks neither expiry nor parent. */
 export async function openImportedBatch(
   tx: ReadTx,
   deps: TokenDeps,

@@ -23,7 +23,7 @@ export function isLongToken(text: string): boolean {
   return text.length >= LENGTH_MIN && text.startsWith(PREFIX);
 }
 
-/** The token inside. Undefined unless the source of this cluster's data has signed it. */
+/** Returns the inner token. Undefined unless it was signed by the Vault that this cluster's data was migrated from. */
 export async function verifyLongToken(tx: ReadTx, crypto: Crypto, text: string): Promise<string | undefined> {
   const key = await tx.get(IMPORTED_HMAC_KEY);
   const parts = key && partsOf(text);
