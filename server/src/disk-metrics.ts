@@ -29,6 +29,7 @@ export function watchDisk(
   };
 }
 
+/** Reports the free space and size of the storage's disk, and whether it is too full for writes. */
 export function reportDisk(metrics: Metrics, path: string, isRaftMember: () => boolean): () => void {
   return watchDisk(path, (disk) => {
     if (disk === undefined) return metrics.withdraw(/^vault\.storage\.disk\./);

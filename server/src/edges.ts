@@ -39,7 +39,7 @@ function ownPaths(config: ServerConfig): readonly string[] {
   ].filter((path) => path !== undefined);
 }
 
-/** This node's own record of operations on a DR secondary, whose audit devices are silent. */
+/** The file in which this node logs operations while it is a DR secondary, whose audit devices write nothing. */
 const LOCAL_RECORD_FILE = 'dr-operations.log';
 
 export type Edges = VaultEdges & {

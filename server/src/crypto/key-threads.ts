@@ -32,14 +32,17 @@ const THREADS_MAX: number = Math.min(4, Math.max(2, availableParallelism()));
 /** Queue limits: `all` for the whole queue, of which a tenant gets half, and `own` for one caller or one key. */
 type Limits = { readonly all: Shares; readonly own: number };
 
-/** At 5 ms for a signature of RSA-4096 the last one waits some seconds. */
+/** Limits for short jobs. At 5 ms per RSA-4096 signature, the last job waits a few seconds. */
 const SHORT: Limits = { all: new Shares(4096), own: 512 };
 /**
  * Limits for RSA key generation. At one second per RSA-4096 key, the last job waits less than a request's 90 s. Terraform
  * requests ten at once.
  */
 const GENERATIONS: Limits = { all: new Shares(56), own: 10 };
-/** RSA-2048 takes a tenth of that, and a rollout asks for the certificates of all its pods at once. */
+/**
+ * Limits for generating RSA-2048 keys. One takes a tenth of the time of RSA-4096, and a rollout requests the certificates of all
+ * its pods at once.
+ */
 const SMALL_GENERATIONS: Limits = { all: new Shares(512), own: 128 };
 
 /** Bytes that waiting jobs may hold. */
@@ -134,7 +137,10 @@ export function onThread<Name extends keyof Operations>(
   });
 }
 
-/** Identifies a key by its last bytes, which are unique to it. Jobs are queued fairly among keys. */
+/**
+ * Returns the queue key for an operation's arguments: the last bytes of its cryptographic key, which are unique to it. Jobs are
+ * queued fairly among keys.
+ */
 export function keyOf([first]: readonly unknown[]): string {
   const key = Array.isArray(first) ? (first[0] as CipherTask | undefined)?.key : first;
   return key instanceof Uint8Array ? Buffer.from(key.subarray(-16)).toString('latin1') : '';

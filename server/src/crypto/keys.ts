@@ -61,7 +61,7 @@ function parser<Field extends string>(
     const found = known.get(source);
     if (found !== undefined) return found;
     const der = source instanceof Uint8Array ? source : (fromBase64(source[field] ?? '') ?? EMPTY);
-    // Each operation reports a malformed key in its own way.
+    // A key that does not parse is passed on as DER, because each operation reports a malformed key in its own way.
     const key = undefinedOnError(() => parse(Buffer.from(der.buffer, der.byteOffset, der.length))) ?? der;
     const parsed = { key, asker: { queueKey: keyOf([der]) } };
     known.set(source, parsed);

@@ -1,4 +1,4 @@
-/** Key operations that need no key thread: on the calling thread, or on the thread pool of libuv. */
+/** Key operations that do not use the worker threads of key-threads.ts. They run on the calling thread, or on libuv's thread pool. */
 import type { SignatureScheme } from '@holdfast/core/base/keys';
 import { digestSignatures } from './digest-signatures.ts';
 import { type GivenKey, type KeyOperations, keyOperations, type Signatures } from './key-operations.ts';
@@ -8,6 +8,7 @@ import { isBrief } from './quick-keys.ts';
 // After an `import *`, the bundle would reach every function of node:crypto through a getter, in all files.
 const crypto = process.getBuiltinModule('node:crypto');
 
+/** The synchronous key operations, for the calling thread. */
 export const localKeys: KeyOperations & Signatures = keyOperations(crypto, () =>
   digestSignatures(nodeLibrary(import.meta.url)),
 );
@@ -15,7 +16,7 @@ export const localKeys: KeyOperations & Signatures = keyOperations(crypto, () =>
 /** Starts a `sign` or `verify` of a few milliseconds on the thread pool. Undefined for any other operation. */
 export function onPool(name: string, input: readonly unknown[]): Promise<unknown> | undefined {
   if (name !== 'sign' && name !== 'verify') return undefined;
-  // The parameters of both operations begin alike.
+  // `sign` and `verify` have the same first three parameters.
   const [key, scheme, message, signature] = input as [GivenKey, SignatureScheme, Uint8Array, Uint8Array];
   const found = isBrief(key, message) ? localKeys.argumentsOf(key, scheme) : undefined;
   if (found === undefined) return undefined;
@@ -25,6 +26,7 @@ export function onPool(name: string, input: readonly unknown[]): Promise<unknown
     if (name === 'sign') crypto.sign(algorithm, message, options, done);
     else crypto.verify(algorithm, message, options, signature, done);
   });
-  // The pool's errors lack OpenSSL's code. Unfit input fails before any arithmetic, so repeating it here costs little.
+  // Errors from the pool lack OpenSSL's error code, so repeat a failed `sign` on this thread to get it. That is cheap, because
+  // invalid input fails before any arithmetic. A failed `verify` returns false.
   return running.catch(() => name === 'sign' && localKeys.sign(key, scheme, message));
 }

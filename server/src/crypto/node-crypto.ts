@@ -59,7 +59,7 @@ export function nodeCrypto(
   };
 }
 
-/** The cryptography and libraries for one owner, whose work counts against its share of the threads. */
+/** The cryptography and libraries for one owner (a tenant), whose work counts against its share of the threads. */
 export function threadsOf(owner: Owner): Pick<Env, 'crypto' | 'libraries'> {
   const libraries = librariesOf(owner);
   return { crypto: nodeCrypto(libraries, onThread, owner), libraries };

@@ -3,7 +3,10 @@ import type koffi from 'koffi';
 
 export type NodeLibrary = ReturnType<typeof koffi.load>;
 
-/** Loads koffi only now, and synchronously. `from` is the URL of a file of the program. */
+/**
+ * Loads the FFI package koffi, synchronously and on first use, and returns its handle to this process's C functions. `from` is
+ * the URL from which koffi is resolved.
+ */
 export function nodeLibrary(from: string): NodeLibrary {
   return process.getBuiltinModule('node:module').createRequire(from)('koffi').load(null);
 }

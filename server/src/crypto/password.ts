@@ -15,7 +15,10 @@ const RUNNING_MAX = 2;
 
 type Queue = {
   readonly waiting: RoundRobinQueue<() => void>;
-  /** A tenant gets half. At about 60 ms each its last one waits eight seconds, and longer while others wait too. */
+  /**
+   * The most waiting jobs, of which one tenant may use half. At about 60 ms each, a tenant's last job waits eight seconds, or
+   * longer if other tenants wait too.
+   */
   readonly lengthMax: number;
   readonly ownMax: number;
   readonly isFull: string;
@@ -25,7 +28,10 @@ type Queue = {
 const CHECKS: Queue = {
   waiting: new RoundRobinQueue(),
   lengthMax: 512,
-  /** If more users than this log in at once from behind one proxy, it has to send X-Forwarded-For. */
+  /**
+   * The limit per client address. If more users than this log in at once from behind one proxy, the proxy has to send
+   * X-Forwarded-For.
+   */
   ownMax: 32,
   isFull: 'too many password checks are waiting',
   isFullOfOwn: 'too many password checks of this address are waiting',
@@ -34,12 +40,13 @@ const CHECKS: Queue = {
 const HASHES: Queue = {
   waiting: new RoundRobinQueue(),
   lengthMax: 512,
-  /** A script that creates all users of a team at once stays below. */
+  /** The limit per mount. It is enough for a script that creates all users of a team at once. */
   ownMax: 128,
   isFull: 'too many new passwords are waiting; try again',
   isFullOfOwn: 'too many new passwords of this mount are waiting; try again',
 };
 
+/** Loads the native bcrypt package. */
 export function bcrypt(): Promise<typeof import('@node-rs/bcrypt')> {
   return import('@node-rs/bcrypt');
 }
@@ -48,7 +55,10 @@ let running = 0;
 /** The queue that is served next when both have waiters. */
 let nextQueue = CHECKS;
 
-/** bcrypt hash of `password` with `cost` (4..31). Refusal 429 or 503 as in `Crypto`. */
+/**
+ * Returns the bcrypt hash of `password` with `cost` (4..31). Throws Refusal 429 if the caller has too many waiting jobs, and 503
+ * if the queue is full.
+ */
 export function passwordHash(
   password: string,
   cost: number,
@@ -58,7 +68,10 @@ export function passwordHash(
   return limited(HASHES, async () => (await bcrypt()).hash(password, { cost }), [...owner, queueKey], signal);
 }
 
-/** Whether `password` belongs to `encoded`. False for a malformed hash. Refusal 429 or 503 as in `Crypto`. */
+/**
+ * Whether `password` matches the bcrypt hash `encoded`. False for a malformed hash. Throws Refusal 429 if the address has too
+ * many waiting jobs, and 503 if the queue is full.
+ */
 export function passwordMatches(
   password: string,
   encoded: string,
@@ -104,7 +117,10 @@ function waitInQueue({ waiting, ...limits }: Queue, who: Owner, signal: Signal |
   });
 }
 
-/** How many of its threads bcrypt is not using now. It does not wait for lent threads, so borrow them only for milliseconds. */
+/**
+ * How many of the libuv threads reserved for bcrypt are idle. Other work may borrow them, but only for milliseconds, because
+ * bcrypt starts its jobs regardless.
+ */
 export function spareThreads(): number {
   return RUNNING_MAX - running;
 }

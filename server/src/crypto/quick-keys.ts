@@ -8,7 +8,10 @@ import type { KeyPair, KeyType } from '@holdfast/core/base/keys';
 import type { GivenKey } from './key-operations.ts';
 import { plain } from './symmetric.ts';
 
-/** The DER around a point (RFC 5480) and a secret (RFC 5958, RFC 5915). OpenSSL's encoders take longer than the key. */
+/**
+ * Fixed DER around a P-256 public point (RFC 5480) and private scalar (RFC 5958, RFC 5915). OpenSSL's encoders would take longer
+ * than generating the key.
+ */
 const P256 = '301306072a8648ce3d020106082a8648ce3d030107';
 const BEFORE_POINT = Buffer.from(`3059${P256}034200`, 'hex');
 const BEFORE_SECRET = Buffer.from(`308187020100${P256}046d306b0201010420`, 'hex');
@@ -41,7 +44,10 @@ export function quickPair(type: KeyType): KeyPair | undefined {
 /** The lengths of the public keys of Ed25519, P-256 to P-521, and RSA-2048 to RSA-4096 with the usual exponent. */
 const USUAL_PUBLIC_BYTES = [44, 91, 120, 158, 294, 422, 550];
 
-/** Clients choose some public keys. Unusual ones may be slow even to parse, so they are left to a thread. */
+/**
+ * Whether a DER public key has the length of a common key type. Clients choose some public keys, and an unusual one may be slow
+ * even to parse, so it is left to a worker thread.
+ */
 export function isUsualPublicKey(der: Bytes): boolean {
   return USUAL_PUBLIC_BYTES.includes(der.length);
 }

@@ -61,7 +61,7 @@ export function aeadKey(key: Bytes): AeadKey {
       if (nonce.length !== NONCE_BYTES) throw new RangeError('AES-GCM needs a nonce of 12 bytes');
       const cipher = createCipheriv(ALGORITHM, secret, nonce, { authTagLength: TAG_BYTES });
       cipher.setAAD(aad);
-      // Index rows are empty.
+      // Skip the call for an empty plaintext, which is common: index rows are empty.
       if (plaintext.length > 0) sealed.set(cipher.update(plaintext));
       cipher.final();
       sealed.set(cipher.getAuthTag(), plaintext.length);
@@ -124,6 +124,7 @@ export function textMac(salt: Bytes): (text: string) => string {
 /** Characters per step, which take less than a millisecond. */
 const STEP_CHARACTERS: number = 64 * 1024;
 
+/** The HMAC-SHA-256 of a long text, in hex. It yields between slices, so that other work can run. */
 export function* longTextMac(salt: Bytes, text: string): Steps<string> {
   const mac = createHmac('sha256', createSecretKey(salt));
   for (const part of slicesOf(text, STEP_CHARACTERS)) {

@@ -1,4 +1,7 @@
-/** Writes the changes of a plan. Each file is written atomically, so the next run completes an interrupted one. */
+/**
+ * Writes the file changes that `deploy generate` has planned. Each file is written atomically, so the next run completes an
+ * interrupted one.
+ */
 import { chmod, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';

@@ -11,6 +11,7 @@ export const ASSETS = {
 
 declare const HOLDFAST_ASSETS: Readonly<Record<keyof typeof ASSETS, string>> | undefined;
 
+/** Returns the text of an asset: the embedded copy in a built program, or else the file in the source tree. */
 export function asset(name: keyof typeof ASSETS): string {
   if (typeof HOLDFAST_ASSETS !== 'undefined') return HOLDFAST_ASSETS[name];
   return readFileSync(new URL(`../../../${ASSETS[name]}`, import.meta.url), 'utf8');

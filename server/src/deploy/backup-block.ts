@@ -1,4 +1,7 @@
-/** The `backup` block of a description: `to`, and the fields of the API's backup configuration. */
+/**
+ * Parses the `backup` block of a deployment's description file. It has the destination `to`, and the fields of the API's backup
+ * configuration.
+ */
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
@@ -13,6 +16,7 @@ import { PATH } from './names.ts';
 
 const NOT_IN_BLOCK = ['name', 'storage_type', 'path_prefix', 'aws_s3_bucket'];
 
+/** Reads the block. Returns undefined after reporting a mistake. */
 export function readBackup(reader: BlockReader, place: SourcePosition): Backup | undefined {
   const to = reader.given('to');
   const destination = destinationOf(to?.value.trim() ?? '');

@@ -33,6 +33,7 @@ export function chainFor(key: KeyObject, file: Buffer | undefined): readonly X50
   return chain;
 }
 
+/** Returns why `chain` and `key` cannot serve `names` to a client that trusts `ca`, or undefined if they can. */
 export async function whyUnusable(
   chain: readonly X509Certificate[],
   key: KeyObject,

@@ -1,4 +1,7 @@
-/** The CA of a deployment and the certificate of each node. A node keeps its key when its certificate is renewed. */
+/**
+ * Generates the CA of a deployment and the certificate of each node, and adds them to the draft, which is the set of files that
+ * this run will write. A node keeps its key when its certificate is renewed.
+ */
 import { generateKeyPairSync, type KeyObject, type X509Certificate } from 'node:crypto';
 import { pem, pemBlocks, pemText } from '@holdfast/api/pem';
 import { createAuthority, createLeaf, createRequest, isRequestFor } from '../libraries/certificates.ts';
@@ -97,7 +100,7 @@ export async function certify(
       `is not an unencrypted ${CURVE} key: restore it, or delete it to get a new key and certificate`,
     );
   draft.want(keyPath, content, 'adopted');
-  // The first is for `kubectl exec`, and the others for clients in the Kubernetes cluster.
+  // 127.0.0.1 is for `kubectl exec`, and the service names are for clients in the Kubernetes cluster.
   const inCluster = site.kubernetes
     ? [
         '127.0.0.1',
@@ -153,8 +156,8 @@ async function takeSigned(
       `The certificate of ${host} is valid until ${lastDay(leaf)}. Save its successor as ${LAYOUT.signed(host)}.`,
     );
   } else {
-    // A certificate that an earlier run accepted may have expired or lack a new name. Refusing it would withhold the next
-    // request.
+    // A certificate that an earlier run accepted may have expired or lack a new name. That is not an error, because stopping here
+    // would prevent writing the signing request for its replacement.
     const [taken] = certificatesIn(installed);
     const wasTaken = certificatesIn(signed).some(({ raw }) => taken?.raw.equals(raw));
     if (signed !== undefined && !wasTaken)

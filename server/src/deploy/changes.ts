@@ -1,4 +1,7 @@
-/** Compares a draft with its directory. No change shows the content of a secret, or of a hand edit, which may contain one. */
+/**
+ * Compares a draft, the files that `deploy generate` intends to write, with the files in its directory. No diff shows the content
+ * of a secret, or of a hand-edited file, which may contain one.
+ */
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { diffLines } from '@holdfast/api/line-diff';
@@ -23,7 +26,10 @@ const LINE_END_RULES = [
   LAYOUT.lock,
 ].map((pattern) => `/${pattern} -text`);
 
-/** Lists the changes in an order that is safe to apply: keys come before what depends on them. */
+/**
+ * Lists the changes in an order that is safe to apply: keys come before what depends on them. `generated` has the checksums that
+ * the last run recorded, by which hand edits are detected. With `overwrites`, an edited file is replaced and a copy is kept.
+ */
 export function changesOf(draft: Draft, generated: Lock['files'], overwrites: boolean): readonly Change[] {
   const paths = [...new Set([...draft.files.keys(), ...Object.keys(generated)])];
   const rank = (path: string) => (draft.files.get(path)?.kind === 'key' ? 0 : isSecret(path) ? 1 : 2);

@@ -16,7 +16,7 @@ export type Description = {
   readonly loadBalancers: readonly string[];
   /** Warnings for the description's author. */
   readonly notes: readonly string[];
-  /** The first one is the first primary. */
+  /** The first site starts as the primary. */
   readonly sites: readonly [Site, Site];
   readonly backup: Backup;
   readonly witness: (Positioned<WitnessConfig> & { readonly stanza: HclItem }) | undefined;
@@ -67,6 +67,7 @@ export type Backup = {
   readonly settings: Settings;
 };
 
+/** The host of `publicAddr`. */
 export function publicHost({ publicAddr }: Description): string {
   return hostOf(publicAddr) ?? '';
 }
@@ -84,6 +85,7 @@ export function clusterAddr(site: Site, host: string): string {
   return `https://${hostPortText({ host, port: site.ports.cluster })}`;
 }
 
+/** The configuration or data directory of a host, with `{host}` filled in. */
 export function directoryOf({ directories }: Description, kind: 'config' | 'data', host: string): string {
   return directories[kind].replaceAll('{host}', host);
 }

@@ -1,4 +1,7 @@
-/** The files that a run of the generator intends to write, beside those that the directory has. Nothing is written here. */
+/**
+ * A draft collects the files that a run of `deploy generate` intends to write, and reads those that its directory already has.
+ * Nothing is written here.
+ */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +10,8 @@ import { ConfigError, Findings } from '../config/findings.ts';
 import { LAYOUT } from './layout.ts';
 
 /**
- * A `key` is written once, and never replaced or removed. An `adopted` file has the content that was found, if any. A `derived`
- * one follows from the description and the keys.
+ * A file of the draft. Of the kinds, a `key` is written once, and never replaced or removed. An `adopted` file keeps the content
+ * that was found on disk, if any. A `derived` file is computed from the description and the keys.
  */
 export type DraftFile = {
   readonly content: Buffer;
@@ -48,14 +51,17 @@ export class Draft {
     }
   }
 
+  /** Adds a file to the draft. `reason` is shown next to the change. */
   want(path: string, content: string | Buffer, kind: DraftFile['kind'] = 'derived', reason = ''): void {
     this.files.set(path, { content: Buffer.from(content), kind, reason });
   }
 
+  /** Records an error about the file `path`, and continues. */
   problem(path: string, text: string): void {
     this.findings.generalProblem(this.refusal(path, text).message);
   }
 
+  /** Creates an error about the file `path`, for the caller to throw. */
   refusal(path: string, text: string): ConfigError {
     return new ConfigError([`${join(this.folder, path)} ${text}`]);
   }

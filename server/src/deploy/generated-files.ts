@@ -9,7 +9,10 @@ import { checksum, Draft } from './draft.ts';
 import { LAYOUT } from './layout.ts';
 import { planFiles } from './plan.ts';
 
-/** Throws ConfigError if the directory has no deployment, or a file of a host cannot be read. */
+/**
+ * Returns the checksum of each host's files, and the files that `deploy generate` would change now. Throws ConfigError if the
+ * directory has no deployment, or a file of a host cannot be read.
+ */
 export async function generatedFiles(
   description: Description,
   folder: string,
@@ -21,7 +24,7 @@ export async function generatedFiles(
   const filesOf = (host: string) => {
     const path = LAYOUT.node(host);
     const entries = draft.has(path) ? readdirSync(join(folder, path), { withFileTypes: true }) : [];
-    // The shell's `*` does not copy hidden files.
+    // Leave out hidden files, because copying `*` to a host skips them.
     const files = entries.filter((entry) => !entry.isDirectory() && !entry.name.startsWith('.'));
     return files.map(({ name }) => ({
       name,

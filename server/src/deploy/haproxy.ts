@@ -1,4 +1,7 @@
-/** HAProxy in front of both sites. It passes TLS through, so it holds no key, sees no secret, and certificate logins work. */
+/**
+ * Generates the configuration of the HAProxy in front of both sites. Its health checks send clients to the primary with the
+ * highest epoch. It passes TLS through, so it holds no key, sees no secret, and certificate logins work.
+ */
 import { isIP } from 'node:net';
 import { basename } from 'node:path';
 import { hostPortText, isLoopback } from '../config/address.ts';
@@ -12,10 +15,16 @@ resolvers system
   parse-resolv-conf
 `;
 
-/** Three servers pass five checks a second, so this is about 30 s: longer than an election at the newer primary. */
+/**
+ * How many passed health checks the highest epoch is remembered for. Three servers pass five checks a second, so this is about 30
+ * s: longer than an election at the newer primary.
+ */
 const CHECKS_PER_EPOCH = 150;
 
-/** `proc.newest` is the highest epoch seen times this, plus the checks that it still counts for. Threads share it, so it is one variable. */
+/**
+ * The HAProxy variable `proc.newest` holds two numbers: the highest epoch seen times this scale, plus the number of checks for
+ * which it is still remembered. They are packed into one variable because threads share it.
+ */
 const EPOCH_SCALE = 1000;
 
 /**
@@ -31,8 +40,9 @@ const countDown = (
   http-check set-var(proc.newest) var(check.newest),mul(check.counts),sub(check.counts)`;
 
 /**
- * A former primary that cannot reach its successor still passes the health check. `iflt` takes a maximum. A node without an epoch, such as
- * one that is starting, raises nothing.
+ * Fails the check of a primary whose epoch is below the highest seen, because a former primary that cannot reach its successor
+ * still reports itself healthy. `iflt` stores the larger value. A node without an epoch, such as one that is starting, leaves the
+ * variable unchanged.
  */
 const newestEpochOnly = (checks: number) => `  # Until then, a primary with a lower epoch fails the check.
   http-check set-var(check.epoch) var(proc.newest)
@@ -41,7 +51,7 @@ const newestEpochOnly = (checks: number) => `  # Until then, a primary with a lo
   http-check set-var(check.refused) var(check.epoch),div(proc.newest),bool,iif(none,primary)
   http-check expect on-error "a newer primary exists" ! string-lf '"replication_dr_mode":"%[var(check.refused)]"'`;
 
-/** A node that has not loaded its role reports the same as a new cluster. */
+/** Fails the check of a node without DR replication. A node that has not loaded its role yet reports the same as a new cluster. */
 const REPLICATED_ONLY = `
   http-check expect on-error "DR replication is disabled" rstring '"replication_dr_mode":"(primary|secondary)"'`;
 

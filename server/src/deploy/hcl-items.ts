@@ -9,6 +9,7 @@ export type Line = { readonly text: string; readonly from?: HclPosition | undefi
 
 const GENERATED: HclPosition = { line: 0, column: 0 };
 
+/** Builds one `name = value` item for each entry. */
 export function settings(values: Readonly<Record<string, Value>>): HclItem[] {
   return Object.entries(values).map(([text, value]) => ({
     keys: [{ text, position: GENERATED }],
@@ -17,6 +18,7 @@ export function settings(values: Readonly<Record<string, Value>>): HclItem[] {
   }));
 }
 
+/** Builds a block. `keys` are its name and labels. */
 export function block(keys: readonly string[], items: readonly HclItem[], position = GENERATED): HclItem {
   return { keys: keys.map((text) => ({ text, position })), value: objectOf(items), assigned: false };
 }
@@ -44,7 +46,7 @@ export function itemsOf(value: HclValue): readonly HclItem[] {
   return value.kind === 'object' ? value.items : [];
 }
 
-/** Settings come first, with their "=" aligned, and then the blocks. */
+/** Formats items as HCL. Settings come first, with their "=" aligned, and then the blocks. */
 export function printItems(items: readonly HclItem[], indent = ''): readonly Line[] {
   const assigned = items.filter((item) => item.assigned);
   const width = Math.max(...assigned.map((item) => keysText(item).length));

@@ -21,7 +21,7 @@ const AUDIT_PERCENT = 80;
 
 const LOAD_BALANCER = {
   type: 'LoadBalancer',
-  // Keeps HAProxy's address, from which alone the servers accept the PROXY protocol.
+  // Preserves the source address, because the servers accept the PROXY protocol only from HAProxy's.
   externalTrafficPolicy: 'Local',
   // A pod is not ready before it is initialized.
   publishNotReadyAddresses: true,
@@ -34,6 +34,10 @@ const INTERNAL = {
   'networking.gke.io/load-balancer-type': 'Internal',
 };
 
+/**
+ * Adds a site's Helm values and its load balancer manifest to `draft`, the files that this run will write. `config` is the
+ * server's HCL configuration.
+ */
 export function draftHelmFiles(
   description: Description,
   site: Site,

@@ -52,14 +52,16 @@ export function hostFiles(
   const variables = [
     // The system's CA directories still apply. NODE_EXTRA_CA_CERTS would cause a warning at each start.
     `SSL_CERT_FILE=${config}/${NODE_FILES.ca}`,
-    // Not in the configuration, which an earlier release would refuse. A unit doubles a percent sign.
+    // The audit limit is set by a variable, because an earlier release would refuse the setting in its configuration. A percent
+    // sign is doubled in a unit file.
     ...(site.config.some((item) => isNamed(item, AUDIT_LIMIT.setting))
       ? []
       : [`${AUDIT_LIMIT.variable}=${AUDIT_PERCENT}%%`]),
   ];
   const unit = asset('unit')
     .replaceAll('/etc/holdfast', config)
-    // These would require the mounts, and a unit whose requirement has failed is never started again.
+    // Remove StateDirectory and LogsDirectory. They would make the unit require their mounts, and systemd never restarts a unit
+    // whose requirement has failed.
     .replace(/^(?:State|Logs)Directory.*\n/gm, '')
     .replace(
       /^(?=ExecStart=)/m,

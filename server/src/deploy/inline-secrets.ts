@@ -1,11 +1,14 @@
-/** A description is kept in git, and its stanzas are copied into public files. So it may refer to secrets, but contain none. */
+/**
+ * Detects secrets in a deployment's description file. That file is kept in git, and its stanzas are copied into public files, so
+ * it may refer to secrets but must not contain any.
+ */
 import type { HclItem, HclValue } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { folded } from '../config/block-reader.ts';
 import { type Findings, positionText, sourcePosition } from '../config/findings.ts';
 import { itemsOf, nameOf, positionOf } from './hcl-items.ts';
 
-/** Matches the folded names of secret settings, including a hook's headers and variables. */
+/** Matches the names (in lower case, without "-" and "_") of secret settings, including a hook's headers and variables. */
 const SECRET_NAME =
   /(?:token|secret|password|passphrase|authorization|cookie|(?:secret|secretaccess|current|previous|api)key|^pin)$/;
 /** Any header of a hook may be a credential, except these. */
@@ -25,7 +28,7 @@ const CREDENTIAL_FLAG = /^(?:-[uUpPa]|--(?:proxy-)?user)$/;
 const NAMED_VALUE = /(?:([\w-]+)["']?\s*[=:]|(?:^|\s)(--?[\w-]+)\s)\s*["']?(?![/$@\s"'-])(?=.)/g;
 const CREDENTIAL_TEXT =
   /\b(?:bearer|basic)\s+[^\s$]|\b(?!postgres)[a-z][a-z\d+]*:\/\/[^/\s]+@|\bhttps?:\/\/\S+\?\S|^[^\s:/@]+:[^\s/@]+@/i;
-/** Letters mixed with digits, a long run of letters, or a UUID. */
+/** Matches text that looks randomly generated: letters mixed with digits, a long run of letters, or a UUID. */
 const GENERATED_TEXT =
   /(?<![a-z\d])(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{12}|[a-z]{24}|[a-f\d]{8}(?:-[a-f\d]{4}){3}-/i;
 /** Settings whose values look generated, and are public. */
@@ -39,8 +42,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
 const REMEDY = 'keep it in a file in secrets/';
 
 /**
- * Notes on values that may be credentials, judged by their shape and their surroundings. They are accepted, because many are harmless.
- * No note repeats the value.
+ * Returns warnings about values that may be credentials, judged by their shape and their surroundings. They are accepted, because
+ * many are harmless. No note repeats the value.
  */
 export function credentialNotes(file: string, items: readonly HclItem[]): readonly string[] {
   return doubtful(items).map(({ item, parent }) => {

@@ -70,11 +70,12 @@ export const LAYOUT = {
   upLock: 'secrets/up.lock',
 } as const;
 
-/** `out` is the value of `-out`, or ''. */
+/** The directory of the generated files: `out`, the value of `-out`, or else the directory of the description. */
 export function deploymentFolder(descriptionFile: string, out: string): string {
   return out || dirname(descriptionFile);
 }
 
+/** Whether `path` is below `secrets/`. */
 export function isSecret(path: string): boolean {
   return path.startsWith(`${LAYOUT.secrets}/`);
 }

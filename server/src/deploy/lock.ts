@@ -28,7 +28,7 @@ export type Lock = {
 
 const VERSION = 1;
 
-/** A run removes the listed files that it no longer generates, so the list may name no others. */
+/** The paths that a lock file may list. A run deletes listed files that it no longer generates, so no other path is accepted. */
 const GENERATED_PATH =
   /^(?:ca\.pem|(?:haproxy|prometheus|policies|helm|requests|nodes|secrets\/nodes)(?:\/[\w:][\w.:-]*){1,2})$/;
 
@@ -59,6 +59,7 @@ const KEY_SETTINGS = [
   ],
 ];
 
+/** Reads the lock file, merged with the checksums in `secrets/`. Undefined if there is none. Throws ConfigError if it is damaged. */
 export function readLock(draft: Draft): Lock | undefined {
   const lock = readVersioned(draft, LAYOUT.lock, isLock);
   return (
@@ -69,6 +70,7 @@ export function readLock(draft: Draft): Lock | undefined {
   );
 }
 
+/** Formats the two lock files: the one in `secrets/`, and the public one. */
 export function lockFiles({ files, ...facts }: Lock): readonly (readonly [path: string, text: string])[] {
   const text = (head: object, secret: boolean) => {
     const listed = Object.entries(files).filter(([path]) => isSecret(path) === secret);
@@ -80,6 +82,7 @@ export function lockFiles({ files, ...facts }: Lock): readonly (readonly [path: 
   ];
 }
 
+/** Describes each seal of a site by its type and the settings that select its key, so that a later run detects a change. */
 export function sealNames({ seals }: Site): readonly string[] {
   return seals
     .map(({ type, disabled, values }) => {

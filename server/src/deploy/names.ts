@@ -1,6 +1,6 @@
 /**
- * The names and paths of a description. They are written into file names, HCL, YAML, a shell script and HAProxy's
- * configuration, so each kind allows only characters that have no meaning in any of these.
+ * Validates the names and paths in a deployment's description file. They are written into file names, HCL, YAML, a shell script
+ * and HAProxy's configuration, so each kind allows only characters that have no meaning in any of these.
  */
 import { isIP } from 'node:net';
 import { normalize } from 'node:path';
@@ -102,6 +102,7 @@ export function hostOf(url: string): string | undefined {
   return URL.parse(url)?.hostname.replace(/^\[|\]$/g, '');
 }
 
+/** Whether `path` is `folder` or below it. */
 export function isWithin(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }

@@ -40,7 +40,7 @@ export function nodeConfig(
   const listening = (port: number) =>
     settings({
       address: hostPortText({ host: bound, port }),
-      // Also on the metrics listener, which would otherwise open a second cluster port.
+      // The metrics listener gets the same cluster address, because it would otherwise open a second cluster port.
       cluster_address: hostPortText({ host: bound, port: site.ports.cluster }),
       tls_cert_file: `${folder}/${NODE_FILES.certificate}`,
       tls_key_file: `${folder}/${NODE_FILES.key}`,

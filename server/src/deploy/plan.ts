@@ -1,4 +1,4 @@
-/** Everything that `deploy generate` would change. Every refusal is made here, before a file is written. */
+/** Plans the file changes of `deploy generate`. All validation happens here, before any file is written. */
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';
@@ -31,8 +31,11 @@ import { guardSuppliedKeys, sealKeyOf } from './seal-keys.ts';
 
 export type Options = {
   readonly now: number;
+  /** Replace files that were edited by hand (`-overwrite`). */
   readonly overwrites: boolean;
+  /** Renew all certificates, even those that are not due. */
   readonly renewsAll: boolean;
+  /** The operator has confirmed a change of a seal (`-change-seal`). */
   readonly changesSeal: boolean;
 };
 

@@ -1,4 +1,7 @@
-/** Prometheus scrapes every node. Pods are reachable only inside their cluster, so a site on Kubernetes has a file of its own. */
+/**
+ * Generates the Prometheus configuration and alert rules of a deployment. Prometheus scrapes every node. Pods are reachable only
+ * inside their cluster, so a site on Kubernetes has a file of its own.
+ */
 import { basename } from 'node:path';
 import { stringify } from 'yaml';
 import { hostPortText } from '../config/address.ts';
@@ -12,6 +15,7 @@ const STATUS_ADVICE =
   /'(holdfast operator dr status -brief)'(?: against the API port of a node that is up)?/g;
 const LIVE_NODE = '{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}';
 
+/** Returns the text of each file, by path. */
 export function prometheusFiles(description: Description): Readonly<Record<string, string>> {
   const files: Record<string, string> = { [LAYOUT.alerts]: alertRules(description) };
   const onHosts = description.sites
@@ -33,8 +37,9 @@ export function prometheusFiles(description: Description): Readonly<Record<strin
 }
 
 /**
- * An alert's link and command address a node, because the load balancer has no backend while the primary is down. If no node is up,
- * the best guess is a site that this Prometheus does not scrape, and then the site that began as the DR secondary.
+ * Adapts alerts.yml to this deployment. An alert's link and command use the URL of a running node, because the load balancer has
+ * no backend while the primary is down. If no node is up, they use a site that this Prometheus does not scrape, or else the site
+ * that began as the DR secondary.
  */
 function alertRules({ sites }: Description): string {
   const up = ({ name }: Site) => `up{job="holdfast",site="${name}"}`;

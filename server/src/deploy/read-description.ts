@@ -1,4 +1,7 @@
-/** Reads a description. Unlike in a server's configuration, an unknown, repeated or ineffective setting is a mistake. */
+/**
+ * Reads a description, the HCL file that describes both sites of a deployment. Unlike in a server's configuration, an unknown,
+ * repeated or ineffective setting is a mistake.
+ */
 
 import { dirname, resolve } from 'node:path';
 import { HclError, type HclItem, type HclObject } from '@holdfast/core/base/hcl/ast';
@@ -16,7 +19,7 @@ import { credentialNotes, refuseInlineSecrets } from './inline-secrets.ts';
 import * as names from './names.ts';
 import { checkSafety } from './safety.ts';
 
-/** What the top level sets for both sites, and a site for itself. */
+/** Settings that the top level can give for both sites, and that a site can set for itself. */
 type Shared = Pick<Site, 'ports' | 'listenAddress' | 'seals' | 'config' | 'files'>;
 
 const DAY_MS = 86_400_000;

@@ -19,7 +19,10 @@ type Dependency = {
 const USE_HTTPS = 'must use https';
 const SEAL_ADDRESSES = ['address', 'endpoint', 'authority_host'];
 
-/** The installation changes the owner and mode of its directories. */
+/**
+ * System directories, which must not be used directly: `install.sh` changes the owner and mode of the directories that it is
+ * given.
+ */
 const SYSTEM_DIRECTORY =
   /^\/(?:bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr(?:\/local)?(?:\/(?:bin|etc|lib))?|var(?:\/(?:backups|lib|log|tmp))?)?$/;
 
@@ -226,7 +229,7 @@ function dependenciesOf({ sites, witness, backup }: Description): readonly Depen
     .flatMap(({ seals }) =>
       seals.flatMap(({ values }) => SEAL_ADDRESSES.flatMap((name) => values.get(name) ?? [])),
     )
-    // A Unix socket leads to an agent on the node.
+    // Skip Unix sockets, which lead to a local agent and not to the key service itself.
     .filter(({ value }) => !value.startsWith('unix://'))
     .map(({ value, place }) => ({ what: 'the key service', place, ...serverAt(value) }));
   return [

@@ -13,6 +13,7 @@ export type SealKey = { readonly id: string; readonly text: string };
 const KEY_BYTES = 32;
 const ID_CHARACTERS = 16;
 
+/** Whether a seal is `static` without a key of its own, so that one is generated for it. */
 export function usesGeneratedKey({ type, values }: SealStanza): boolean {
   return type === 'static' && !values.has('current_key') && !values.has('current_key_id');
 }
@@ -41,7 +42,10 @@ export function sealKeyOf(site: Site, lockedId: string, draft: Draft): SealKey |
   return { id, text: `${hex}\n` };
 }
 
-/** A supplied key of a static seal changes only on purpose, and the former one is kept, because the nodes' data needs it. */
+/**
+ * Refuses a change to a static seal's key file that the operator supplies, unless `changesSeal` confirms it. The former key is
+ * then kept, because the nodes' data needs it. `before` lists the site's hosts in the last run.
+ */
 export function guardSuppliedKeys(
   site: Site,
   before: readonly string[],

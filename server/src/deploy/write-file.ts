@@ -12,7 +12,10 @@ export type WriteOptions = {
   readonly secret: boolean;
   /** Fail if the file exists. */
   readonly exclusive?: boolean;
-  /** The caller excludes other runs. The temporary name is then fixed, so the next write removes what a killed run has left. */
+  /**
+   * The caller holds a lock against other runs. The temporary name is then fixed, so the next write removes a temporary file that
+   * a killed run has left.
+   */
   readonly locked?: boolean;
 };
 
@@ -33,7 +36,7 @@ export function writeAtomically(
     rmSync(temporary, { force: true });
   }
   if (!secret) return;
-  // The parent may be new too.
+  // Sync the grandparent too, because the parent directory may be new.
   for (const folder of [parent, dirname(parent)]) {
     using stack = new DisposableStack();
     fsyncSync(stack.adopt(openSync(folder, 'r'), closeSync));

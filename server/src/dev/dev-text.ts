@@ -1,7 +1,7 @@
 /** The startup text of dev mode. Scripts look for the lines `Unseal Key: ` and `Root Token: `. */
 import type { DevSecrets } from './dev-start.ts';
 
-/** `caFile` is given with `-dev-tls`. */
+/** Formats the text. `caFile` is given with `-dev-tls`. */
 export function devText(secrets: DevSecrets, address: string, caFile: string | undefined): string {
   const exports = [`    $ export VAULT_ADDR='${address}'`];
   if (caFile !== undefined) exports.push(`    $ export VAULT_CACERT='${caFile}'`);

@@ -1,4 +1,7 @@
-/** The validity of the certificates that a configuration names. A server starts with an expired one, and its peers refuse it. */
+/**
+ * Checks of `operator diagnose` for the certificates that a configuration names. A server would start with an expired one, but
+ * its peers would refuse it.
+ */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -11,6 +14,7 @@ import type { Check } from './check.ts';
 /** As in Vault. */
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
+/** Checks each listener's certificate chain and client CAs, and that a certificate is valid for the host of `api_addr`. */
 export function checkListenerTls(check: Check, { listeners, apiAddr }: ServerConfig): void {
   const leaves: X509Certificate[] = [];
   for (const { address, endpoint, tls } of listeners) {
@@ -30,6 +34,7 @@ export function checkListenerTls(check: Check, { listeners, apiAddr }: ServerCon
     check.warn(`no certificate is valid for ${host}, the host of "api_addr"`);
 }
 
+/** Checks the CA and client certificate files of etcd, the witness, hooks and `retry_join`. */
 export function checkOutgoingCertificates(
   check: Check,
   { storage, witness, hooks = [] }: ServerConfig,

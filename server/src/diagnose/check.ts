@@ -24,6 +24,7 @@ export type CheckOptions = {
 /** The deadline of a check. It is longer than those of the clients that a check uses, whose errors are more informative. */
 const CHECK_MS_MAX = 120_000;
 
+/** One running check. It collects messages, warnings and child checks. */
 export class Check {
   readonly #name: string;
   readonly #options: CheckOptions;
@@ -42,6 +43,7 @@ export class Check {
     this.#options = options;
   }
 
+  /** Returns a log whose warnings and errors become warnings of this check, after `worded` has rewritten their text. */
   logAs(worded: (text: string) => string): Log {
     const log: Log = {
       named: () => log,

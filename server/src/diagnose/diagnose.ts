@@ -52,7 +52,7 @@ export async function diagnose({ configPaths, skip, began, ...given }: DiagnoseO
   disableReports();
   const environment = withOwnNames(given.environment);
   const skipped = skip.map((name) => name.trim().toLowerCase()).map((name) => SHORT_NAMES.get(name) ?? name);
-  // Timers of deadlines and some sockets do not keep a process alive, as a server's listeners do.
+  // Keep the process alive during the checks. Deadline timers and some sockets do not.
   using _alive = setInterval(() => undefined, 60_000);
   const root = new Check('Holdfast Diagnose', {
     began,

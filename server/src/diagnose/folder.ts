@@ -1,4 +1,4 @@
-/** Whether the server could use its storage directory: permissions and free space. */
+/** Checks of `operator diagnose` for the storage directory: permissions and free space. */
 import { access, constants, lstat, mkdtemp, readdir, readlink, rmdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '@holdfast/api/values';

@@ -42,7 +42,10 @@ export async function checkListeners(parent: Check, config: ServerConfig): Promi
   });
 }
 
-/** The holder may be this node before a change of its addresses, so this only warns. */
+/**
+ * Warns if a process that listens on none of the configured addresses has locked the storage. It is only a warning, because that
+ * process may be this node, running with its old addresses.
+ */
 async function checkLock(check: Check, { storage, listeners }: ServerConfig): Promise<void> {
   const ports = listeners.flatMap(({ endpoint }) => (endpoint.type === 'tcp' ? [endpoint] : []));
   if (storage.kind !== 'embedded' || ports.length === 0) return;
@@ -54,7 +57,10 @@ async function checkLock(check: Check, { storage, listeners }: ServerConfig): Pr
     );
 }
 
-/** Listening at its own path would take the socket from the running server, so this uses another name of that length. */
+/**
+ * Checks that a Unix socket can be created. It binds a random name of the same length, because binding the real path would take
+ * the socket from the running server.
+ */
 async function checkSocket(
   check: Check,
   server: Server,

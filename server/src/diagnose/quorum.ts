@@ -1,6 +1,6 @@
 /**
- * Whether a Raft cluster serves while this node restarts. Nodes are queried at their cluster ports, so no listener setting
- * matters.
+ * Checks whether a Raft cluster stays available while this node restarts. Nodes are queried at their cluster ports, so no
+ * listener setting matters.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
@@ -19,12 +19,13 @@ export type ObservedNode = { readonly id: string; readonly isVoter: boolean } & 
 /** Whether a node could become active. */
 type Fitness = { readonly kind: 'fit' } | { readonly kind: 'unfit' | 'unknown'; readonly reason: string };
 
-/** A busy etcd may miss one status call of its node. */
+/** Attempts per voter, because a node's etcd may be too busy to answer one status call. */
 const ATTEMPTS_MAX = 6;
 const RETRY_MS = 1000;
 
 export const REMOVED = 'this node was removed from its cluster: empty its storage directory to join again';
 
+/** Queries every node of the cluster, and reports to `check` what a restart of `self` would do. */
 export async function checkQuorum(
   check: Check,
   dialler: Dialler,
@@ -45,6 +46,10 @@ export async function checkQuorum(
   judgeRestart(check, own, peers);
 }
 
+/**
+ * Reports to `check` whether, without `self`, the cluster keeps its quorum and has a node that can become active. A `silent` node
+ * accepted the connection but sent no report.
+ */
 export function judgeRestart(check: Check, self: ObservedNode, peers: readonly ObservedNode[]): undefined {
   if (peers.some(({ kind }) => kind === 'caller-removed')) return check.fail(REMOVED);
   const newest = Math.max(

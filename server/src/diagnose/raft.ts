@@ -37,6 +37,10 @@ type Config = ServerConfig & { readonly storage: RaftConfig };
 const JOIN_CALL_MS_MAX = 5000;
 const DISCOVERY_MS_MAX = 20_000;
 
+/**
+ * Checks the etcd binary, this node's membership, and the quorum. For a node that has not joined yet, the last check tries the
+ * `retry_join` targets.
+ */
 export async function checkRaft(
   parent: Check,
   config: Config,
@@ -115,7 +119,10 @@ async function checkMembership(
     );
 }
 
-/** A start keeps trying, and the nodes of a new cluster start in any order, so these are warnings. */
+/**
+ * Checks that a `retry_join` target responds. Failures are only warnings, because a starting node keeps retrying, and the nodes
+ * of a new cluster start in any order.
+ */
 async function checkJoinTarget(check: Check, target: JoinTarget): Promise<void> {
   const signal = AbortSignal.timeout(DISCOVERY_MS_MAX);
   const addresses = await addressesOf(target, signal).catch((error: unknown) =>

@@ -1,4 +1,7 @@
-/** Whether the configured seals fit the storage, and decrypt its root key. A round trip alone would pass with any key. */
+/**
+ * Checks that the configured seals match the storage and can decrypt its root key. An encrypt-and-decrypt test alone would pass
+ * with any key. A slot is a configured seal together with the stored copy of the root key that it has wrapped, if any.
+ */
 import { wipe } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';
 import { checkSeal, unwrapRootKey } from '@holdfast/core/storage/seal/seal-calls';
@@ -10,7 +13,7 @@ import { Seals } from '../seal/seals.ts';
 import type { Check } from './check.ts';
 import type { StoredSeals } from './storage.ts';
 
-/** The calls have their own deadline. */
+/** A signal that is never aborted. The calls to a seal have their own deadline. */
 const { signal } = new AbortController();
 
 export async function checkSeals(
@@ -47,7 +50,10 @@ export async function checkSeals(
   }
 }
 
-/** The target of a migration has no copy yet, and after a rename another seal of the type may have wrapped a copy. */
+/**
+ * Pairs each seal with the wrapped copy to test it on. During a seal migration none is used, because the new seal has no copy
+ * yet. After a seal was renamed, its copy may be stored under the name of another seal of the same type.
+ */
 async function slotsToTry(env: Env, plan: SealPlan): Promise<readonly SealSlot[]> {
   if (plan.kind === 'migration') return plan.slots.map(({ wrapper }) => ({ wrapper, copy: undefined }));
   for (const [owner, copy] of otherOwnersOf(plan)) {
@@ -77,7 +83,10 @@ function opens(env: Env, slot: SealSlot, copy: WrappedCopy): Promise<boolean> {
     );
 }
 
-/** Every seal authenticates what it decrypts, so the keyring stays closed. */
+/**
+ * Accepts any decrypted value as the root key. Every seal authenticates what it decrypts, so there is no need to open the
+ * keyring.
+ */
 async function isRootKey(): Promise<boolean> {
   return true;
 }

@@ -1,4 +1,7 @@
-/** Reads the seal entries of the storage. The embedded store is opened as by a start, in a copy, or else only read. */
+/**
+ * The storage checks of `operator diagnose`. They also read the seal entries (the stored seal configuration and wrapped root
+ * key), for the seal check. The embedded store is copied and opened as at startup, or only read if it cannot be copied.
+ */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,6 +54,7 @@ export type StoredSeals = { readonly entries: SealEntries | undefined };
 
 type Rows = Pick<StorageEngine, 'get'>;
 
+/** Runs the checks. Calls `checkNewNode` if the storage is not initialized. Returns undefined if it could not be read. */
 export async function checkStorage(
   parent: Check,
   { storage }: ServerConfig,
@@ -215,7 +219,7 @@ async function readRows(engine: Rows): Promise<SealEntries | undefined> {
   const generation = await currentOf(engine);
   if (generation === undefined) return undefined;
   const rows = new RowKeys(generation);
-  // It refuses a format or a feature that this version lacks.
+  // Throws if the data has a format or feature that this version does not support.
   await readHead(engine, rows, sha256);
   return entriesOf({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) });
 }

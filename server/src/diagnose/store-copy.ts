@@ -1,4 +1,4 @@
-/** A temporary copy of the embedded store, on which the code of a start may repair and convert whatever it finds. */
+/** A temporary copy of the embedded store. `operator diagnose` runs the startup code on it, which may repair or convert it. */
 import { constants, copyFile, mkdir, mkdtempDisposable, readdir, stat, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,7 +21,10 @@ const BYTES_MAX = 128 * 1024 * 1024;
 const FREE_BYTES_MIN = 4 * BYTES_MAX;
 const ATTEMPTS_MAX = 3;
 
-/** Copies the store, or returns the reason why it cannot. A copy during which no file has changed is what a crash would have left. */
+/**
+ * Copies the store, or returns the reason why it cannot. It retries if a file changes meanwhile, so the copy is a state that a
+ * crash could have left.
+ */
 export async function copyOfStore(path: string): Promise<StoreCopy | string> {
   const { bavail, bsize } = await statfs(tmpdir());
   if (bavail * bsize < FREE_BYTES_MIN) return `${tmpdir()} has no room for a copy`;
@@ -58,7 +61,7 @@ async function itemsIn(path: string, folder: string): Promise<readonly Item[]> {
   return items;
 }
 
-/** A conversion or a repair leaves folders such as `db.next`. */
+/** Whether a directory entry belongs in the copy. That includes folders such as `db.next`, which a conversion or repair leaves. */
 function isNeeded(folder: string, entry: string): boolean {
   return folder === ''
     ? STORE_FOLDERS.includes(entry.replace(/\.(next|old|damaged)$/, ''))

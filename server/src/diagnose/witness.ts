@@ -1,4 +1,4 @@
-/** Reads from the witness. Only a write could show the permission to write. */
+/** Checks that the witness can be read. Write permission is not checked, because that would need a write. */
 import type { WitnessConfig } from '../config/witness-stanza.ts';
 import { isMissingTable } from '../storage/postgresql/tables.ts';
 import { openWitness } from '../witness/open.ts';

@@ -1,4 +1,4 @@
-/** The configured hooks and the public address, as core uses them. */
+/** Implements `HookEdge`, through which core runs the configured hooks and checks the health of `public_addr`. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
@@ -61,7 +61,7 @@ function hasUnresolvedReference(config: HookConfig): boolean {
   );
 }
 
-/** A reload is stricter than a start, because it has working hooks to lose. */
+/** Checks that a hook can run. A reload is stricter than a start, because it would replace hooks that work. */
 function checkUsable({ log }: Env, config: HookConfig, occasion: Occasion): void {
   try {
     if (occasion === 'reload' && hasUnresolvedReference(config))
@@ -71,7 +71,7 @@ function checkUsable({ log }: Env, config: HookConfig, occasion: Occasion): void
   } catch (error) {
     const problem = `${positionText(config.place)}: hook "${config.name}": ${messageOf(error)}`;
     if (config.type === 'http' || occasion === 'reload') throw new ConfigError([problem]);
-    // A program belongs to another package, whose removal must not keep the server down.
+    // Only warn at startup: the program belongs to another package, whose removal must not keep the server down.
     log.named('replication').write('warn', 'the program of a hook cannot be run', { problem });
   }
 }
@@ -94,7 +94,8 @@ function hookOf({ clock, timers }: Env, config: HookConfig): Hook {
 /** TLS is not verified: the request carries no secret, and its result can at most delay a hook. */
 function publicAddressAt(address: string): PublicAddress {
   let lookup: Promise<readonly string[]> | undefined;
-  // The usual resolver falls back to its last result. A lookup that hangs holds a thread, so only one runs.
+  // Do not use the usual resolver, which falls back to its last result. Only one lookup runs at a time, because one that hangs
+  // holds a thread.
   const resolve: Resolve = (host) => {
     lookup ??= lookUp(host, 0).finally(() => {
       lookup = undefined;

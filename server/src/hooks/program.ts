@@ -14,9 +14,13 @@ import { OUTPUT_BYTES_MAX, outputText } from './output.ts';
 
 /** The variables that the program inherits. Any other may hold a credential of the seal or the storage. */
 const PASSED = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR'];
-/** A process that the program leaves in the background may keep its output open. */
+/** How long to wait for remaining output after the program exits. A background process that it started may keep the pipes open. */
 const DRAIN_MS_MAX = 200;
 
+/**
+ * Runs the program with the event as JSON on its standard input and in HOLDFAST_EVENT_* variables. Kills it when `signal` is
+ * aborted. Never rejects.
+ */
 export function runProgram(config: ExecHookConfig, event: HookEvent, signal: Signal): Promise<HookOutcome> {
   return run(config, event, signal).catch((error: unknown) => ({
     error: 'the program could not be started',

@@ -45,7 +45,7 @@ export type ApiCall = {
   readonly handler: RequestHandler;
 };
 
-/** A request that a worker leaves to the main thread; the body is absent while it has not been read. */
+/** The result for a request that a request worker thread passes to the main thread. `body` is absent if it has not been read yet. */
 export type Declined = {
   readonly declined: { readonly body?: Uint8Array; readonly handedOver?: HandedOver };
 };
@@ -59,6 +59,10 @@ const BUFFERED_BYTES_MAX = 256 * 1024;
 /** A body up to this size is parsed within a millisecond or two. */
 const SMALL_BODY_BYTES_MAX = 64 * 1024;
 
+/**
+ * Returns the function that serves an API request: on this node, or by forwarding it to the active node or, after a switchover,
+ * to the new primary.
+ */
 export function createApiCalls(deps: {
   readonly entropy: Entropy;
   isStarting(): boolean;
@@ -114,7 +118,8 @@ export function createApiCalls(deps: {
         ...certificates,
       };
       const origin = writeOrigin({ method, ingress, rules });
-      // The other node may respond before it has all of the body, and this one releases a large body then.
+      // Forward a copy of a large body. The other node may respond before it has received all of it, and this node then frees the
+      // original.
       const sent = isHeld ? await body() : held && (await runPaced(concatInSteps([held]), pace));
       return {
         request,
@@ -126,7 +131,8 @@ export function createApiCalls(deps: {
         subscribes: ingress.webSocket,
       };
     };
-    // Another node's `api_addr` may be a listener without this chroot, where the same path is another secret.
+    // Never redirect from a chroot listener. Another node's `api_addr` may be a listener without this chroot, where the same path
+    // is another secret.
     const url = rules.chroot === undefined ? (request.url ?? '') : undefined;
     const wantsRedirect = (request.headers['x-vault-no-request-forwarding'] ?? '') !== '';
     const noForwarding = !deps.forwards || (wantsRedirect && url !== undefined);

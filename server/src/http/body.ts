@@ -48,7 +48,7 @@ export class BodyAborted extends Error {
   override readonly name = 'BodyAborted';
 }
 
-/** From this size on a body has memory of its own, which grows and shrinks by as much in one step. */
+/** A body of this size or more goes into a resizable buffer, which grows and shrinks in steps of this size. */
 const OWN_MEMORY_BYTES: number = 1024 * 1024;
 
 /**
@@ -100,7 +100,7 @@ class BodyBuffer {
   }
 }
 
-/** Ends the use of a body. A large one is empty afterwards. */
+/** Frees the memory of a large body in steps, after which the body is empty. Does nothing for a small one. */
 export function* release({ buffer }: Uint8Array): Steps<void> {
   while (buffer instanceof ArrayBuffer && buffer.resizable && buffer.byteLength > 0) {
     buffer.resize(Math.max(0, buffer.byteLength - OWN_MEMORY_BYTES));
@@ -179,7 +179,7 @@ const STEP_BYTES: number = 64 * 1024;
 /** Paths whose bodies have declared fields. All others may hold arbitrary client data. */
 const DECLARED = /^(?:sys(?!\/(?:import|audit-hash)\/)|auth|identity)\//;
 const DOCUMENTS: ReadonlySet<string> = new Set(['sys/wrapping/wrap']);
-/** A namespace may come first. */
+/** Paths whose bodies list entity IDs. A namespace may precede them. */
 const WITH_ENTITY_IDS = /(?:^|\/)(?:identity\/(?:group|entity\/batch-delete)|sys\/import\/group)(?:\/|$)/;
 
 function limitsFor(path: string): JsonLimits {

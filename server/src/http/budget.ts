@@ -3,10 +3,12 @@
 /** The form of a budget that is passed between threads. */
 export type SharedBudget = { readonly max: number; readonly shares: Int32Array };
 
+/** Creates a budget of `max` units, with one counter for each thread. */
 export function sharedBudget(max: number, threads = 1): SharedBudget {
   return { max, shares: new Int32Array(new SharedArrayBuffer(threads * Int32Array.BYTES_PER_ELEMENT)) };
 }
 
+/** One thread's handle to a shared budget. */
 export class Budget {
   readonly #max: number;
   readonly #shares: Int32Array;
@@ -35,6 +37,7 @@ export class Budget {
     Atomics.add(this.#shares, this.#thread, amount);
   }
 
+  /** Returns `amount` to the budget. */
   give(amount: number): void {
     Atomics.sub(this.#shares, this.#thread, amount);
   }

@@ -3,8 +3,8 @@
  *
  * A certificate is public, so the header is all the proof that the client has its key. A client may send that header too. A proxy
  * then replaces it or adds its own value after it, so nothing that precedes the proxy's value may become the identity. Some
- * proxies also separate a chain with commas. A CA after a comma is therefore marked, for the code that knows which CAs are
- * trusted.
+ * proxies also separate a chain with commas. The positions of certificates that follow a comma are therefore returned in
+ * `appended`, for the code that knows which CAs are trusted.
  */
 import { sameValue } from '@holdfast/core/base/bytes';
 import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
@@ -24,7 +24,7 @@ const STANDARD_CHAIN_HEADER = 'client-cert-chain';
 /** The longest accepted list, because each certificate is parsed for every request. OpenSSL's clients send far fewer. */
 const CERTIFICATES_MAX = 32;
 
-/** In base64, `=` is only padding at the end. */
+/** Matches the `Key=` at the start of Envoy's format. Base64 cannot match, because it has `=` only as padding at the end. */
 const BEGINS_WITH_PAIR = /^\s*(?:By|Hash|Cert|Chain|Subject|Issuer|URI|DNS)=/i;
 /** A key, its quoted or bare value, and the separator after it. */
 const PAIR = /[ \t]*([A-Za-z]+)=(?:"((?:[^"\\]|\\.)*)"|([^",;]*))([,;]|$)/gy;
@@ -120,7 +120,7 @@ function mayBeOfOneClient([own, ...others]: PresentedChain): boolean {
 function isCa(der: Uint8Array): boolean {
   const certificate = readCertificate(der);
   if (certificate === undefined) return false;
-  // The oldest roots have no extensions that could say so.
+  // The oldest root CAs have no extensions, and are recognized by being self-issued.
   const { extensions, issuer, subject } = certificate;
   return certificate.isAuthority || (extensions.size === 0 && sameValue(issuer, subject));
 }

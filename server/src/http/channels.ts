@@ -22,6 +22,7 @@ const NOTHING: Buffer = Buffer.alloc(0);
 type Frame = { readonly kind: number; readonly id: number; readonly payload: Buffer };
 type Send = (kind: number, payload?: Buffer) => void;
 
+/** One connection and the channels that it carries. It sends heartbeats, and closes when the other node misses too many. */
 export class Channels {
   readonly #socket: Socket;
   readonly #accept: ((channel: Channel) => void) | undefined;
@@ -133,7 +134,7 @@ export class Channel extends Duplex {
     if (this.#send === undefined) return;
     if (kind === KIND.data) {
       this.#received += payload.length;
-      // A part that waits would keep the whole chunk alive.
+      // Copy the payload if it will be buffered, because a view would keep the whole socket chunk in memory.
       this.push(this.isPaused() ? new Uint8Array(payload) : payload);
     } else if (kind === KIND.credit) {
       this.#sent -= CREDIT_BYTES;
@@ -149,7 +150,7 @@ export class Channel extends Duplex {
     for (; this.#received >= CREDIT_BYTES; this.#received -= CREDIT_BYTES) this.#send?.(KIND.credit);
   }
 
-  /** A backlog is sent whole, and counts as the writer's until it is acknowledged. */
+  /** Sends all buffered chunks at once. The write completes only when the peer has acknowledged enough of them. */
   override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
     for (const { chunk } of chunks) {
       this.#sent += chunk.length;

@@ -27,6 +27,7 @@ const CHAINS_MAX = 4096;
 /** Any client may present a chain of 100 KiB. Three typical certificates take less than 4 KiB. */
 const CHAINS_BYTES_MAX = CHAINS_MAX * 4096;
 
+/** A `ChainCache` that evicts the oldest chains beyond a count and size limit. */
 export class RecentChains implements ChainCache {
   readonly #chains = new Map<string, PresentedChain>();
   #bytes = 0;
@@ -64,6 +65,7 @@ function keyOf(certificate: Uint8Array | undefined): string {
   return hash('sha256', certificate ?? '', 'base64');
 }
 
+/** Returns the lookup of client certificates by socket. It completes the chain of a resumed session from `chains`. */
 export function clientCertificates(chains: ChainCache): ClientCertificates {
   const connections = new WeakMap<
     object,
@@ -78,7 +80,10 @@ export function clientCertificates(chains: ChainCache): ClientCertificates {
     return chain;
   }
 
-  /** Node.js decodes every field of a certificate at each call, which costs more than a request. */
+  /**
+   * Reads a socket's certificates once and caches them. Node.js decodes every field at each call, which costs more than a
+   * request.
+   */
   function of(socket: object) {
     if (socket instanceof TLSSocket && !connections.has(socket)) {
       // It is null once the socket is closed.

@@ -1,6 +1,7 @@
 /**
- * Starts the requests of one turn of the event loop together. They then pass each `await` one after the other, so the
- * processor runs each piece of code many times in a row. The code of a whole request is larger than its caches.
+ * Starts the requests of one event loop iteration together, as a batch that is called a cohort. They then pass each `await` one
+ * after the other, so the processor runs each piece of code many times in a row. The code of a whole request is larger than its
+ * caches.
  *
  * No request waits for a later one: a cohort starts as soon as the event loop has read the sockets that were ready.
  */

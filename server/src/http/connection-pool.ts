@@ -55,16 +55,19 @@ export class ConnectionPool {
     this.#add(secure);
   }
 
+  /** Records that a request has begun on `socket`, which protects it from eviction. */
   busy(socket: Socket): void {
     this.#silent.delete(socket);
     this.#idle.delete(socket);
   }
 
+  /** Records that `socket` has become a WebSocket. */
   upgraded(socket: Socket): void {
     this.busy(socket);
     if (this.#open.has(socket)) this.#upgraded.add(socket);
   }
 
+  /** Records that `socket` has finished its requests. */
   idle(socket: Socket): void {
     this.#answered += 1;
     if (this.#open.has(socket) && !this.#upgraded.has(socket))
@@ -109,6 +112,7 @@ export class ConnectionPool {
     this.#moves = count;
   }
 
+  /** Whether the next response should close its connection, as `move` has requested. Counts it if so. */
   takeMove(): boolean {
     if (this.#moves === 0) return false;
     this.#moves -= 1;

@@ -24,6 +24,7 @@ export type Connections = {
   destroyAll(): void;
 };
 
+/** Tracks the connections of `server`, and registers each with `pool`. `secure` says that the server uses TLS. */
 export function trackConnections(server: Server, secure: boolean, pool: ConnectionPool): Connections {
   const accepted = new Set<Socket>();
   const ended = Promise.withResolvers<void>();
@@ -76,7 +77,8 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
         if (ending && requests === 0) socket.destroySoon();
       });
     },
-    // Over TLS a quick client sends again before Node has finished the last response.
+    // A response that has been ended does not count: over TLS, a fast client sends its next request before Node has finished with
+    // it.
     owesResponse: (socket) => (open.get(socket) ?? 0) > (socket._httpMessage?.writableEnded ? 1 : 0),
     upgraded(socket, shutDown) {
       open.delete(socket);

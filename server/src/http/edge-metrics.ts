@@ -11,7 +11,7 @@ export function statusCounter(
 ): (status: number, url?: string) => void {
   const known: Labels[] = [];
   return (status, url = '') => {
-    // The registry finds frozen labels without reading them.
+    // Frozen labels are reused, because the registry then finds their series by object identity.
     known[status] ??= Object.freeze({ code: String(status), type: `${Math.floor(status / 100)}xx` });
     metrics.increment('vault.core.response_status_code', 1, known[status]);
     if (status >= 500 && (HEALTH.test(url) || (status === 503 && isOutOfService?.())))
@@ -19,6 +19,7 @@ export function statusCounter(
   };
 }
 
+/** Wraps `forwarder` to record the duration and the failures of forwarded requests. */
 export function measuredForwarder(forwarder: Forwarder, metrics: Metrics): Forwarder {
   return {
     ...forwarder,

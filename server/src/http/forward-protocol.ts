@@ -63,7 +63,7 @@ export type Ingress = {
   readonly handedOver?: HandedOver | undefined;
   /** The certificates that the client presented in the handshake. Undefined without TLS. */
   readonly certificates: PresentedChain | undefined;
-  /** As `appendedCertificates` of a request. */
+  /** The positions in `certificates` at which a further comma-separated value of the proxy's certificate header begins. */
   readonly appended?: readonly number[] | undefined;
   /** The serial number of the client's verified certificate, in decimal. */
   readonly certificateSerial: string | undefined;
@@ -93,6 +93,7 @@ type OriginJson = {
   readonly redacted: readonly string[];
 };
 
+/** Formats the origin header as JSON. */
 export function writeOrigin({ method, ingress, rules }: Origin): string {
   const { client, certificates, appended = [], certificateSerial } = ingress;
   const written: OriginJson = {
@@ -115,7 +116,8 @@ export function writeOrigin({ method, ingress, rules }: Origin): string {
     metricsOpen: rules.unauthenticatedMetrics,
     redacted: rules.redacted,
   };
-  // A version without `chroot` would ignore one more field, and serve the root namespace. It refuses this form.
+  // With a chroot, nest the origin so that an older version refuses the header. It would ignore an extra field, and serve the
+  // root namespace.
   return JSON.stringify(rules.chroot === undefined ? written : { chroot: rules.chroot, origin: written });
 }
 

@@ -93,6 +93,7 @@ const CONNECT_MS_MAX = 2_000;
 /** The interval between checks that the node that owes a response is still the active one, ms. */
 const CHECK_INTERVAL_MS = 1_000;
 
+/** Creates a forwarder. It keeps connections to the most recent destination, and queues requests fairly among tenants. */
 export function createForwarder(log: Log, multiplier = 1): Forwarder {
   let known: Route | undefined;
   const connectMsMax = CONNECT_MS_MAX * multiplier;
@@ -142,7 +143,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
         route.channels ??= openChannels(route, reachability.attempt(destination.to.clusterAddress));
         const channels = await route.channels;
         if (channels === 'failed') return undefined;
-        // A node without channels serves no events, and says so itself.
+        // An older node without channels gets an ordinary request. It serves no events, and responds with its own error.
         return send(route, outgoing, channels === 'unsupported' ? undefined : channels);
       });
     },

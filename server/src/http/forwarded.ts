@@ -26,6 +26,7 @@ import { lingerAfterEarlyResponse } from './linger.ts';
  */
 export const RETIRED_CERTIFICATE_MS_MAX: number = 3 * NODE_ECHO_MS;
 
+/** The cluster port service through which the active node receives requests from its standby nodes. */
 export function forwardedRequests(front: Front, handler: () => RequestHandler | undefined): Service {
   const material = () => handler()?.forwardedBy?.();
   const callers = new WeakMap<object, { readonly certificate: Bytes; validUntil: number }>();
@@ -64,7 +65,7 @@ export function predecessorRequests(
   return {
     name: SUCCESSOR_REQUESTS_NAME,
     alpn: ALPN_REQUESTS,
-    // A failback ends the role while responses are in flight.
+    // Keep connections open when the service closes, because a failback ends the primary role while responses are in flight.
     keepsConnections: true,
     accept(socket, certificate) {
       certificates.set(socket, certificate);
@@ -106,7 +107,8 @@ function serverOf(
       return;
     }
     request.method = origin.method;
-    // Event frames have their own lengths and end, and a chunk would cost three more writes.
+    // Event frames carry their own lengths and a close frame, so they need no chunked encoding, which would cost three more
+    // writes each.
     if (origin.ingress.webSocket) response.useChunkedEncodingByDefault = false;
     if (request.headers.expect !== undefined) response.writeContinue();
     front.serve(request, response, origin.rules, { ...origin.ingress, ...sender });

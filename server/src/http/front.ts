@@ -85,6 +85,7 @@ export type Front = {
 
 const METRICS = `${API_PREFIX}sys/metrics`;
 
+/** Creates the front end. It applies the in-flight limit, CORS and the listener's rules, and then serves the web UI or the API. */
 export function createFront(deps: FrontDeps): Front {
   const { requestsInFlight } = deps;
   const api = createApiCalls({
@@ -187,7 +188,7 @@ export function createFront(deps: FrontDeps): Front {
       const answer = failureResponse(error, request, deps.log);
       if (answer !== undefined) send(answer);
     };
-    // A request that a worker has begun may be in the audit log already, and has to end there.
+    // Never shed a request that a worker has begun: it may be in the audit log already, and then needs a response entry.
     if (ingress.handedOver !== undefined) requestsInFlight.add(1);
     else if (
       !requestsInFlight.take(1) &&
@@ -215,7 +216,7 @@ export function createFront(deps: FrontDeps): Front {
     serve,
     closeConnections: () => {
       closing = true;
-      // They would continue for as long as their clients listen.
+      // End the endless streams, which would otherwise continue for as long as their clients listen.
       for (const response of following) response.end();
     },
     inFlight: () => requestsInFlight.held(),

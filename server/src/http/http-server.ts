@@ -74,7 +74,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   let current = config;
   const secure = config.tls !== undefined;
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
-    // It follows a refused body on a connection that is closing, so the client would never learn its result.
+    // Ignore a request that follows a refused body on a closing connection: the client would never learn its result.
     if (request.socket.writableEnded) return;
     restoreMethod(request);
     if (lastOfParser.has(request)) response.shouldKeepAlive = false;
@@ -114,7 +114,10 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     return now - (first ?? now);
   };
   const certificates = clientCertificates(deps.chains ?? new RecentChains());
-  /** Requests with an `Upgrade` that stay with their parser, which is of no use after them. */
+  /**
+   * Requests with an `Upgrade` header that are served as ordinary requests. Node's parser cannot read further requests after one,
+   * so the response closes the connection.
+   */
   const lastOfParser = new WeakSet<IncomingMessage>();
   const server = createServer(settings, deps, onRequest, (request): boolean => {
     const leaves =
@@ -223,7 +226,7 @@ type ClientError = Error & { readonly code?: string; readonly rawPacket?: Buffer
 
 /** Responds to the errors that Node detects itself: malformed or oversized headers, and headers or bodies that arrive too slowly. */
 function handleClientError(error: ClientError, socket: HttpSocket): void {
-  // The refusal would become part of a download.
+  // Send no error while a response is in progress, because it would become part of that response's body.
   const isResponding = socket._httpMessage?.headersSent && !socket._httpMessage.writableEnded;
   if (error.code === 'ECONNRESET' || !socket.writable || isResponding) {
     socket.destroy();

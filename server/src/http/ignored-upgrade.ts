@@ -18,7 +18,10 @@ export function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
   return rawHeaders.length < 2 * HTTP_HEADERS_MAX;
 }
 
-/** To be called from the server's `upgrade` event. `early` is what the client has sent after the request headers. */
+/**
+ * Puts the request back on its socket without the `Upgrade` header, and attaches a new parser. To be called from the server's
+ * `upgrade` event. `early` is what the client has sent after the request headers.
+ */
 export function parseWithoutUpgrade(server: Server, request: IncomingMessage, early: Buffer): void {
   const { method, url, httpVersion, rawHeaders, socket } = request;
   let head = `${method} ${url} HTTP/${httpVersion}\r\n`;

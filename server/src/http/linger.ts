@@ -27,6 +27,7 @@ export function lingerAfterEarlyResponse(request: IncomingMessage, response: Res
   });
 }
 
+/** Destroys `socket` after `ms`, unless it closes first. Returns the timer. */
 export function destroyAfter(socket: Socket, ms: number): NodeJS.Timeout {
   const timer = setTimeout(() => socket.destroy(), ms).unref();
   socket.once('close', () => clearTimeout(timer));

@@ -20,7 +20,7 @@ export type ProxiedConnections = {
   client(end: RemoteEnd): Peer;
 };
 
-/** When each single authorized address last connected, in seconds since 1970. */
+/** The gauge of when each proxy that is authorized by its exact address last connected, in seconds since 1970. */
 export const PROXY_CONTACT = 'holdfast.listener.proxy_contact_time';
 
 /** The time limit for the header, as in Vault. */

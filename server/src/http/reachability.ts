@@ -1,11 +1,17 @@
 /** Decides when the cluster port of the active node counts as unreachable, so that clients are redirected or refused at once. */
 import type { Log } from '@holdfast/core/base/env';
 
-/** A node that is unreachable for so long is alive behind a firewall: a dead one is replaced sooner. */
+/**
+ * After this long without a connection, a node counts as cut off: alive but behind a firewall. A dead node would have been
+ * replaced sooner.
+ */
 const CUT_OFF_AFTER_MS = 4_000;
-/** Between two attempts to reach a node that is cut off. */
+/** The interval between attempts to reach a node that is cut off. */
 const CUT_OFF_RETRY_MS = 10_000;
-/** A waiting request retries sooner than this. After a longer gap, the node may have restarted and been reachable. */
+/**
+ * The longest gap between two failures of the same outage. A waiting request retries sooner. During a longer gap, the node may
+ * have restarted and been reachable.
+ */
 const GAP_MS_MAX = 1_000;
 
 /** Consecutive failures to connect to one address. `retryAt` is set once it is cut off. */

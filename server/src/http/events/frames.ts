@@ -1,6 +1,7 @@
 /**
- * A subscription is an ordinary streamed response until it reaches the thread that holds the client's connection. So request workers
- * and standby nodes pass it on like any other. Its body is these frames (docs/formats/forwarding.md).
+ * The internal framing of event subscriptions: one byte for the kind, four for the length, then the payload. A subscription is an
+ * ordinary streamed response until it reaches the thread that holds the client's connection. So request workers and standby nodes
+ * pass it on like any other. Its body is these frames (docs/formats/forwarding.md).
  */
 
 /** Marks such a response. */
@@ -16,6 +17,7 @@ const HEAD_BYTES = 5;
 /** The longest reason that fits into a WebSocket close frame. */
 const REASON_BYTES_MAX = 123;
 
+/** Encodes a frame. `kind` is one of FRAME. */
 export function frameOf(kind: number, payload: Uint8Array): Buffer {
   // A frame from Node's pool would keep a whole slab alive while it waits for a slow subscriber.
   const frame = Buffer.allocUnsafeSlow(HEAD_BYTES + payload.length);
@@ -25,6 +27,7 @@ export function frameOf(kind: number, payload: Uint8Array): Buffer {
   return frame;
 }
 
+/** Encodes a close frame with a WebSocket close code. A long reason is truncated. */
 export function closeFrame(code: number, reason: string): Buffer {
   const payload = Buffer.alloc(2 + REASON_BYTES_MAX);
   payload.writeUInt16BE(code);

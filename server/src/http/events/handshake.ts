@@ -1,4 +1,4 @@
-/** The request that opens a subscription. */
+/** The WebSocket handshake that opens an event subscription. */
 import type { IncomingMessage } from 'node:http';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
@@ -7,7 +7,7 @@ import type { Ingress } from '../forward-protocol.ts';
 import type { HttpRequest } from '../messages.ts';
 import { refusalResult } from '../write-response.ts';
 
-/** A namespace may precede it. */
+/** The subscription path. A namespace may precede it. */
 const SUBSCRIBE = /^[^?]*\/sys\/events\/subscribe\//;
 
 /** Whether the request opens a subscription. On any other request an `Upgrade` header is ignored. */
@@ -25,7 +25,8 @@ export function isHandshake({ method, url = '', headers }: IncomingMessage): boo
  * Merges the repeated headers of a handshake. Vault's command line sends the namespace twice. Vault Proxy adds it again at each
  * reconnect, with its current token after those that have expired. Different namespaces stay, and are refused as on any request.
  *
- * Repeated tokens thus mark a proxy that may have missed events. It reads only latest versions again, so it needs a catch-up.
+ * Repeated tokens thus identify a proxy that has reconnected and may have missed events. By itself it would reread only the
+ * latest version of each secret, so this adds the catch-up header for it.
  */
 export function mergeRepeatedHeaders(request: IncomingMessage): void {
   const { headers, headersDistinct } = request;

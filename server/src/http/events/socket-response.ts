@@ -1,4 +1,7 @@
-/** The response to a handshake. A stream of frames becomes a WebSocket. Anything else is sent as HTTP, and ends the connection. */
+/**
+ * The response object for the WebSocket handshake of an event subscription. If the response is a stream of event frames, the
+ * connection becomes a WebSocket. Any other response is sent as HTTP, and closes the connection.
+ */
 import { type IncomingMessage, STATUS_CODES, validateHeaderName, validateHeaderValue } from 'node:http';
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
@@ -10,7 +13,10 @@ import { CLOSE, FRAME, FRAMES_HEADER, readFrames } from './frames.ts';
 
 /** Vault's ping interval, which keeps the connection open at load balancers. */
 export const PING_MS = 30_000;
-/** Clients answer only while they read, and Vault Proxy first refreshes its whole cache. */
+/**
+ * Pings that may go unanswered before the connection is closed. It is high because clients answer only while they read, and Vault
+ * Proxy first refreshes its whole cache.
+ */
 export const UNANSWERED_PINGS_MAX = 10;
 /** Time for the client to read the last bytes and close its side, ms. */
 const CLOSE_MS_MAX = 2_000;
@@ -38,7 +44,7 @@ export class SocketResponse extends Writable implements HttpResponse {
     this.on('error', () => undefined);
   }
 
-  /** Throws as Node's does, while the front can still answer with an error. */
+  /** Throws for an invalid header as Node's does, while the HTTP front end can still send an error response. */
   writeHead(status: number, _reason: string | undefined, headers: string[]): void {
     const lines: string[] = [];
     for (let at = 0; at < headers.length; at += 2) {
@@ -53,14 +59,14 @@ export class SocketResponse extends Writable implements HttpResponse {
     else this.#writeHttpHead(status, lines);
   }
 
-  /** `writeHead` has sent them. */
+  /** Does nothing, because `writeHead` has already sent the headers. */
   flushHeaders(): void {}
 
   setTimeout(ms: number): void {
     this.#socket.setTimeout(ms);
   }
 
-  /** A handshake that is still in progress gets its response from the front. */
+  /** Closes the WebSocket for a server shutdown. If the handshake is still in progress, the HTTP front end responds to it instead. */
   shutDown(): void {
     this.#close(CLOSE.unavailable, 'the server is shutting down');
   }

@@ -29,7 +29,7 @@ export class EventStreams {
   readonly #metrics: Metrics;
   readonly #direct = new Set<HttpResponse>();
   readonly #behind = new Set<HttpResponse>();
-  /** By the cluster address that they come from. */
+  /** The relayed streams, by the cluster address of the node that they come from. */
   readonly #relays = new Map<string, Relays>();
   /** An event goes to all its subscribers in a row, so only the last frame of each encoding is worth keeping. */
   readonly #last = new Map<Subscription['encoding'], { readonly event: Event; readonly frame: Buffer }>();
