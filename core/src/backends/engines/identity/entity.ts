@@ -71,7 +71,8 @@ export const entityNameRoute = route(identityEntityName, {
 const DELETED_AT_ONCE_MAX = 100;
 
 export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
-  // Thousands do not fit into one WAL entry. Unknown IDs are skipped, so the request can be repeated for the rest.
+  // Deletes in batches, because thousands of entities do not fit into one WAL entry. Unknown IDs are skipped, so an interrupted
+  // request can be repeated.
   update: withExternalCall({
     prepare: async ({ fields, mount, markEnded }) => {
       const { entity_ids: ids = [] } = fields;
@@ -98,7 +99,7 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
           });
           at += batch.length;
         } catch (failure) {
-          // Their aliases and memberships are too many for one WAL entry.
+          // On 413 the batch's aliases and memberships are too many for one WAL entry, so halve it.
           if (!(failure instanceof Refusal && failure.status === 413) || batch.length === 1) throw failure;
           count = Math.ceil(batch.length / 2);
         }

@@ -72,7 +72,10 @@ export const groupAliasIdRoute = withSubject(
   subject,
 );
 
-/** An alias is part of its group, and always replicated. Only a performance secondary knows its local mounts, so it checks the mount. */
+/**
+ * Classifies a request as local or shared for performance replication. An alias is part of its group, and always replicated. Only
+ * a performance secondary knows its local mounts, so it checks the mount before it forwards the request.
+ */
 async function subject(call: Call): Promise<Subject> {
   const { tx, request, fields } = call;
   const known = fields.id ? (await groupByAliasId(tx, fields.id))?.alias : undefined;
@@ -157,6 +160,7 @@ async function externalGroup(tx: ReadTx, id: string): Promise<Group> {
   return group;
 }
 
+/** Throws Refusal 400 if another group alias has this mount and name. */
 async function checkFactors(
   tx: ReadTx,
   mountAccessor: string,

@@ -1,4 +1,7 @@
-/** The background work for local aliases: moving them out of the shared entities, and removing those of deleted entities. */
+/**
+ * Background work for local aliases, which belong to local auth mounts and are not shared with other clusters. A migration moves
+ * them out of the shared entities, and a job removes those of deleted entities.
+ */
 
 import type { Slot } from '../../../base/memory.ts';
 import { builtinUuidPrefix, parseBuiltinUuid } from '../../../base/namespace.ts';
@@ -18,7 +21,10 @@ const ENTITIES_PER_STEP_MAX = 64;
 /** The pause between two steps of one pass over the rows, ms. */
 const STEP_PAUSE_MS = 1000;
 
-/** The state of the job's pass over the rows: the last entity ID checked, and what it does with absent entities. */
+/**
+ * The state of the job's pass over the local alias rows. `after` is the last entity ID checked. `discards` is true if the aliases
+ * of absent entities are to be deleted, and `hasRetained` if this pass has kept some.
+ */
 const PASS: Slot<{ after: string; discards: boolean; hasRetained: boolean }> = {
   create: () => ({ after: '', discards: false, hasRetained: false }),
 };
@@ -55,8 +61,8 @@ async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
 }
 
 /**
- * Removes the local aliases of deleted entities, which are ignored until then. Those of an entity that is merely absent are
- * retained.
+ * Removes the local aliases of deleted entities, which are ignored until then. If an entity is absent without a record of its
+ * deletion, its aliases are kept and listed as retained data, until they are discarded.
  */
 export const localAliasCleanup: BackendJob = {
   name: 'removal of the local aliases of deleted entities',
@@ -87,7 +93,7 @@ export const localAliasCleanup: BackendJob = {
   },
 };
 
-/** During a resynchronization an entity may not have arrived yet. */
+/** Whether this cluster lacks the entity. It is false during a resynchronization, when the entity may not have arrived yet. */
 async function isAbsent(tx: ReadTx, id: string): Promise<boolean> {
   return (await entityOfToken(tx, id)) === undefined && !(await loadProgress(tx)).partial;
 }

@@ -93,6 +93,7 @@ export async function shownEntity(tx: ReadTx, entity: Entity, pace: Pace): Promi
   return withSurvey(data, survey);
 }
 
+/** Builds the response, with a warning if the search for groups in other namespaces was incomplete. */
 function withSurvey(data: Json, { isComplete }: Pick<Survey, 'isComplete'>): Response {
   return isComplete ? { data } : { data, warnings: [INCOMPLETE] };
 }

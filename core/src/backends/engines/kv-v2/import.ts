@@ -1,6 +1,6 @@
 /**
- * Stores a secret with the history that it had on another server. As always, a version then has a document unless it is
- * destroyed.
+ * Imports a secret with the history that it had on the server that is being migrated (the "source"). As for any secret, each
+ * version then has a document unless it is destroyed.
  */
 import { withMigrated, withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, utf8 } from '../../../base/bytes.ts';
@@ -11,16 +11,19 @@ import { useMountFeature } from '../../../model/mounts/restrictions.ts';
 import type { History, Version } from './history.ts';
 import { dropVersions, type MountStorage, storeHistory, storeVersion } from './secrets.ts';
 
-/** Null where the source shows that it has none, and undefined where it records no authors. */
+/** The author of a change. Null if the source shows that it has none, and undefined if the source records no authors. */
 type Author = Readonly<Record<string, string>> | null | undefined;
 type Shown<Times extends string, Authors extends string> = Readonly<
   Record<Times, string | undefined> & Record<Authors, Author>
 >;
 
-/** A history is one entry, which limits the space for what the source showed of its versions. */
+/** The limit on the source's timestamps and authors (`asMigrated`) in one history, which must fit into one storage entry. */
 const AS_MIGRATED_BYTES_MAX = 256 * 1024;
 
-/** `stored` is the secret's history here. A version for which `documentOf` gives nothing keeps the document that it has. */
+/**
+ * Stores the imported `history` and its documents. `stored` is the history that this server already has. A version for which
+ * `documentOf` returns nothing keeps its stored document, or else is marked as destroyed.
+ */
 export async function importSecret(
   storage: MountStorage & Pick<Context, 'env' | 'useFeature'>,
   path: string,

@@ -1,6 +1,7 @@
 /**
- * A history's note of the request that wrote it, from which its event is derived (docs/formats/event-notes.md). A new version
- * needs none. Older programs copy the note into the histories that they write, so it counts only with a matching checksum.
+ * The `lastChange` note in a secret's stored history. It records which operation wrote the history, so that the event can be
+ * derived from the write (docs/formats/event-notes.md). A write of a new version needs no note. Older releases copy a stale note
+ * into the histories that they write, so it is valid only with a matching checksum.
  */
 import { type Bytes, utf8 } from '../../../base/bytes.ts';
 import { crcOf } from '../../../base/crc.ts';

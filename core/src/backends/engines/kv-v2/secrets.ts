@@ -78,7 +78,7 @@ export async function loadVersion(
     number === 1 && mount.versionedSince !== undefined
       ? await getDocument(env, view, V1_PREFIX + path)
       : undefined;
-  // Only adopted damage leaves metadata without its version.
+  // Metadata lacks its version only if storage was damaged and an operator accepted the loss.
   if (old === undefined) throw new Refusal(500, 'could not find version data');
   return old;
 }

@@ -34,7 +34,7 @@ export const kvV2VersionRoutes: readonly Route[] = [
   }),
 ];
 
-/** `missing` is Vault's refusal of a request without versions. */
+/** Builds the handler of one operation on versions. `missing` is Vault's error for a request that names none. */
 function changing(
   operation: VersionOperation,
   missing: string,

@@ -1,6 +1,7 @@
 /**
- * The events of key-value secrets. Vault Proxy reads again only the `path` of an event, or the secret whose versions it lists. So
- * every write that changes the values at `data/` has an event of one of these two forms.
+ * The events of KV secrets, derived from committed writes. Vault Proxy refreshes its cache only for the `path` of an event, or
+ * for the secret whose versions the event lists. So every write that changes the values at `data/` has an event of one of these
+ * two forms.
  */
 import type { CommittedWrite, EventSource, MountEvent } from '../../../model/logical/mount-events.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
@@ -30,7 +31,10 @@ const VERSION_FIELDS = {
   destroy: 'destroyed_versions',
 } as const;
 
-/** A catch-up names the versions within this distance of the current one. A restore or failover may have lost those above it. */
+/**
+ * A subscriber that missed events gets a catch-up event for each secret. It names the versions within this distance of the
+ * current one, on both sides: a restore or failover may have lost those above it.
+ */
 const CATCH_UP_VERSIONS = 100;
 
 export const kvEvents: EventSource = {
@@ -83,7 +87,10 @@ function ofHistory(write: CommittedWrite, name: string): readonly MountEvent[] {
   ];
 }
 
-/** A history without a note may come from an import or a put-back, which can delete any version. */
+/**
+ * Returns the versions that a write may have deleted without its event naming them. A history without a `lastChange` note may
+ * come from an import or a put-back, which can delete any version.
+ */
 function unnamedDeletions(write: CommittedWrite, now: number): readonly number[] {
   const history = write.document<History>();
   const last = lastChangeOf(history);

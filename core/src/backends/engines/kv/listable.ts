@@ -1,22 +1,29 @@
 /**
- * The folders of a kv mount whose names a caller could learn with LIST alone. Listing a folder takes the capability and the
- * folder's name. A caller knows the name from the list above it, from its own policies, or because it typed it.
+ * Determines the folders of a KV mount whose contents a caller could learn with LIST alone, so that a search reveals no more. To
+ * list a folder, a caller needs the list capability and must know the folder's name: from listing its parent, from its own
+ * policies, or because it typed the name.
  */
 import { foldersAbove } from '../../../base/folders.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 
-/** `passage`: the folder cannot be listed, but one below it may be. */
+/**
+ * `listable`: the caller can list the folder. `passage`: it cannot, but may be able to list one below it. `closed`: it cannot
+ * know the folder's name.
+ */
 export type FolderAccess = 'listable' | 'passage' | 'closed';
 
-/** The paths that the caller's rules spell out, and all above them. */
+/** Returns the paths that the caller's policies name literally, and all folders above them. */
 export function namedBy(acl: Acl): ReadonlySet<string> {
   const { exact_paths, glob_paths } = acl.resultant();
   return new Set(Object.keys({ ...exact_paths, ...glob_paths }).flatMap((path) => foldersAbove(`${path}/`)));
 }
 
-/** Gives, for the path of a secret, the access to its folder, or the topmost folder that is closed. */
+/**
+ * Returns a function that gives, for the path of a secret, the access to its folder, or else the topmost folder that is closed.
+ * `named` comes from `namedBy`, and `typed` is the path that the caller typed.
+ */
 export function folderAccess(
   acl: Acl,
   mount: MountEntry,

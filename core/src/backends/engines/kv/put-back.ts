@@ -1,6 +1,8 @@
 /**
- * Put-back of lost writes of key-value secrets. An untouched secret gets its rows back, so every version keeps the number that
- * its writer received. In a conflict both clusters have issued the same numbers, and the last lost value becomes a new version.
+ * Put-back for KV secrets: reapplies the writes that a failover lost. `lost` (or `theirs`) is a secret as the former primary left
+ * it, and `here` (or `ours`) is this cluster's. If this cluster has not changed the secret, its storage rows are copied, so every
+ * version keeps the number that its writer received. In a conflict both clusters have issued the same numbers, and the last lost
+ * value becomes a new version.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -45,7 +47,7 @@ type LostSecret = {
   readonly action: PutBackPlan['action'];
   /** Undefined for a secret without versions, and for one that was removed whole. */
   readonly history: History | undefined;
-  /** The document of its current version, if that was written in the loss window. */
+  /** The document of its current version, if that is among the lost writes. */
   readonly document: Bytes | undefined;
 };
 
@@ -77,7 +79,10 @@ export const kvPutBack: PutBack = {
   restrictions,
 };
 
-/** The copy repeats all lost changes, so its event must not be that of the last one. */
+/**
+ * Plans a copy of the secret's rows. The copy applies all lost changes at once, so the history's note of the last one, from which
+ * events are derived, is removed.
+ */
 async function copySecret(at: PutBackContext, rows: LostRows, historyKey: string): Promise<PutBackPlan> {
   const exact = await copyRows(at, rows);
   const history = rows.get(historyKey);
@@ -85,7 +90,10 @@ async function copySecret(at: PutBackContext, rows: LostRows, historyKey: string
   return copyRows(at, new Map(rows).set(historyKey, withoutLastChange(history)));
 }
 
-/** Those of `rows` that complete a secret here: versions that its metadata lists without data, or the metadata of its versions. */
+/**
+ * Returns those of `rows` that repair a damaged secret on this cluster: the documents of versions that its metadata lists but
+ * that are missing, or its missing metadata.
+ */
 async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows> {
   const [first = ''] = rows.keys();
   const name = nameOf(first) ?? '';
@@ -107,7 +115,10 @@ async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows
   return missing;
 }
 
-/** Lists what is readable here although the former primary deleted or destroyed it, and stricter metadata. */
+/**
+ * Lists the access that the lost writes took away: versions that are readable on this cluster although the former primary deleted
+ * or destroyed them, and changed limits in the metadata.
+ */
 async function restrictions(
   at: PutBackContext,
   rows: LostRows,
@@ -117,7 +128,7 @@ async function restrictions(
   if (lost === undefined) return [];
   const { name, history } = lost;
   const here = await loadHistory(at, name);
-  // The plan of a secret that is not the same here deletes something.
+  // Without a lost history, only a deletion takes access away.
   if (history === undefined) return lost.action === 'write' ? [] : [{ name }];
   if (here === undefined) return [];
   const { destroyed, deleted } = endedVersions(at, history, here);
@@ -148,7 +159,7 @@ function limitsOf({ maxVersions, casRequired, deleteVersionAfterMs, metadataCasR
   };
 }
 
-/** Merged metadata gets a version that no client of either cluster has read. */
+/** Gives merged metadata a version number above both clusters', so that no client has read it. */
 function afterBoth(merged: History, lost: History): History {
   return { ...merged, metadataVersion: Math.max(merged.metadataVersion ?? 0, lost.metadataVersion ?? 0) + 1 };
 }
@@ -238,6 +249,7 @@ async function withoutVersions(
   return { ...plan, replaces: [key] };
 }
 
+/** Plans the put-back of a secret whose rows cannot simply be copied, because this cluster has changed it too. */
 async function merge(at: PutBackContext, lost: LostSecret): Promise<PutBackPlan> {
   const { name, action } = lost;
   return {
@@ -248,6 +260,7 @@ async function merge(at: PutBackContext, lost: LostSecret): Promise<PutBackPlan>
   };
 }
 
+/** Whether this cluster's secret already reflects the lost write. */
 async function isMerged(
   at: PutBackContext,
   { name, action, history, document }: LostSecret,

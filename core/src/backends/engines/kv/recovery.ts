@@ -1,6 +1,7 @@
 /**
- * Recovery of secrets from a snapshot. A removed secret is recovered with its versions and their numbers. An existing one keeps
- * its newer versions: the snapshot's become readable again, and the snapshot's value is written as a new version.
+ * Recovery of KV secrets from a snapshot. `past` is the secret in the snapshot, and `here` the live one. A removed secret is
+ * recovered with its versions and their numbers. An existing one keeps its newer versions: the snapshot's become readable again,
+ * and the snapshot's value is written as a new version.
  */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
@@ -122,6 +123,7 @@ export const kvRecovery: Recovery = {
   },
 };
 
+/** Whether the secret has versions in the snapshot that are deleted but not destroyed. */
 export async function hasDeletedVersions(snapshot: SnapshotMount, name: string): Promise<boolean> {
   const versions = Object.values((await historyAt(snapshot, name))?.versions ?? {});
   return versions.some((version) => !version.destroyed && isDeleted(version, snapshot.time));
@@ -182,6 +184,7 @@ async function storeVersions(
   storeHistory(at, to, withUndeleted(history, await loadSettings(at.view), aged, now));
 }
 
+/** Plans the recovery of a secret into one that exists. */
 async function merge(at: RecoveryContext, secret: Secret, here: History): Promise<RecoveryPlan> {
   const { from, to, past } = secret;
   const now = at.env.clock.now();

@@ -22,7 +22,7 @@ import { staticDuty } from './static/role.ts';
 import { staticRoleRoute } from './static/roles.ts';
 import { ldapKeys } from './storage-keys.ts';
 
-/** The `internal` of each lease of this engine is one of the two. */
+/** Casts the `internal` data of a lease, which describes either a dynamic user or a checked-out library account. */
 function held(internal: Json): User | Borrowed {
   return internal as User | Borrowed;
 }

@@ -1,4 +1,4 @@
-/** The events that are derived from the entries of the engine. */
+/** The events that the LDAP secrets engine publishes. They are derived from committed writes to its storage entries. */
 import type { EventSource } from '../../../model/logical/mount-events.ts';
 import { LDAP_EVENTS } from '../../accounts/events.ts';
 import { isRotation } from '../../accounts/password.ts';

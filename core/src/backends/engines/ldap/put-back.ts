@@ -1,4 +1,4 @@
-/** Put-back of lost roles and library sets. */
+/** Put-back for the LDAP secrets engine: reapplies the writes to static roles and library sets that a failover lost. */
 
 import { copyRows, grantingRows, onlyRow, type PutBack } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -6,6 +6,10 @@ import { withPassword } from '../../accounts/put-back.ts';
 import { type LibrarySet, SETS, storeSet } from './library/sets.ts';
 import { getStaticRole, STATIC_ROLES, type StaticRole, storeStaticRole } from './static/role.ts';
 
+/**
+ * The rule for a static role and its password, of which the newer one is kept. `replace` stores or deletes the role, and returns
+ * whether it now names another account.
+ */
 export const staticRolePutBack: PutBack = withPassword({
   kind: 'static-role',
   task: 'static',
@@ -20,6 +24,7 @@ export const staticRolePutBack: PutBack = withPassword({
   },
 });
 
+/** The rule for a library set. It is stored through `storeSet`, which also adds and removes its accounts. */
 export const librarySetPutBack: PutBack = {
   ...grantingRows('library-set', SETS, 'library/'),
   withMount: true,

@@ -12,6 +12,7 @@ import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { type Credentials, valuesFor } from './credentials.ts';
 import { type Checked, checkPasscode, type MfaCall } from './passcode.ts';
 
+/** An MFA method, with the entity's secret for it if there is one. */
 export type Factor = { readonly method: MfaMethod; readonly secret: MfaSecret | undefined };
 
 /** An enforcement that applies. A passcode of any factor satisfies it, so nothing satisfies one without factors. */
@@ -42,7 +43,8 @@ export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<
   for (const home of [...(await inAncestors(tx)), tx]) {
     if (home !== tx && home.namespace && !(await holdsNamespace(tx, home.namespace)))
       throw new Refusal(403, FILTERED);
-    // The entity and the groups that an ancestor names are its own, whatever has the same ID here.
+    // An ancestor's enforcement names that namespace's own entities and groups, so it must not match an entity here that has the
+    // same ID.
     const requested = home === tx ? subject : { ...subject, entityId: '' };
     for (const { id, name, methodIds } of await enforcementsOfLogin(home, requested)) {
       const factors: Factor[] = [];
@@ -52,7 +54,7 @@ export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<
         const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
         factors.push({ method, secret });
       }
-      // The response has them by name.
+      // The response keys constraints by name, so a duplicate name gets its namespace as a prefix.
       const isTaken = constraints.some((other) => other.name === name);
       constraints.push({ id, name: isTaken ? `${namespaceLabel(home.namespace)}/${name}` : name, factors });
     }
@@ -73,6 +75,7 @@ export function mayEnroll(constraints: readonly Constraint[], { id, selfEnrollme
   );
 }
 
+/** Builds the `mfa_requirement` of a login response. */
 export function requirementOf(requestId: string, constraints: readonly Constraint[]): MfaRequirement {
   const choiceOf = ({ method }: Factor) => ({
     type: 'totp',

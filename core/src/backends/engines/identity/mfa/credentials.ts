@@ -1,4 +1,4 @@
-/** The passcodes of a request, from the X-Vault-MFA header or from `mfa_payload`. No error repeats one. */
+/** Parses the passcodes of a request, from the X-Vault-MFA header or from `mfa_payload`. No error message contains a passcode. */
 import { lowerUuid } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import type { MfaMethod } from '../../../../model/identity/mfa/methods.ts';
@@ -7,6 +7,7 @@ import type { Json } from '../../../../model/logical/request.ts';
 /** Passcodes, by the ID or the name of a method. */
 export type Credentials = ReadonlyMap<string, readonly string[]>;
 
+/** Returns the passcodes given for a method, under its ID or else its name. */
 export function valuesFor(credentials: Credentials, { id, name }: MfaMethod): readonly string[] | undefined {
   return credentials.get(id) ?? (name === '' ? undefined : credentials.get(name));
 }

@@ -1,7 +1,7 @@
 /**
- * Checks a passcode against a secret. What it stores at `local/identity/mfa/use/<secret ID>` must be committed whatever the
- * result: concurrent guesses then conflict, so each is counted. DR secondaries have these entries too. As in Vault, each cluster
- * of a performance replication set has its own.
+ * Checks a TOTP passcode against a secret. Failed attempts and used passcodes are stored at `local/identity/mfa/use/<secret ID>`.
+ * The transaction must be committed whatever the result: concurrent guesses then conflict, so each is counted. DR secondaries
+ * have these entries too. As in Vault, each cluster of a performance replication set has its own.
  */
 
 import type { Env } from '../../../../base/env.ts';
@@ -37,7 +37,10 @@ export type Checked =
 
 export const UNUSED: Use = { spent: [], spentUntil: 0, failures: 0, failuresUntil: 0, expireTime: 0 };
 
-/** Three passcodes are valid at a time. The others stay spent when the clock goes back, as it may at a promotion. */
+/**
+ * The number of used periods that are remembered. Only three passcodes are valid at a time, but older ones must stay used if the
+ * clock goes back, as it may at a promotion.
+ */
 const SPENT_MAX = 16;
 const KEPT_MS = 3_600_000;
 

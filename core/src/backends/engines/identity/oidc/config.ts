@@ -19,7 +19,10 @@ export type Config = {
 export type NodeContext = Pick<Context, 'apiAddress' | 'node'>;
 
 export const CONFIG_KEY = 'shared/identity/oidc/config';
-/** `first` of a cluster that has been a performance secondary: by default each cluster names its own address. */
+/**
+ * Where a cluster that has been a performance secondary stores its own `first`: by default each cluster names its own address as
+ * the issuer.
+ */
 const LOCAL_CONFIG_KEY = localKey(CONFIG_KEY);
 
 /** Scheme, host and port, and nothing more. */
@@ -51,7 +54,7 @@ export async function clusterAddress(tx: ReadTx, { apiAddress, node }: NodeConte
   return first === undefined || first.node === node ? apiAddress : first.address;
 }
 
-/** Records that address for the nodes that take over. */
+/** Records the default issuer address, so that a node that takes over keeps it. */
 export async function noteClusterAddress(tx: Tx, here: NodeContext): Promise<void> {
   const address = await clusterAddress(tx, here);
   if (address === '' || (await firstOf(tx))?.address === address) return;
@@ -65,7 +68,7 @@ export async function identityTokenUrls(tx: ReadTx, here: NodeContext): Promise<
   return oidcUrls((await sharedConfig(tx)).issuer || (await clusterAddress(tx, here)), tx.namespace);
 }
 
-/** Records whose address an identity token names. */
+/** Records the cluster's address when an identity token is issued, unless an issuer is configured. */
 export async function noteIssuer(tx: Tx, here: NodeContext): Promise<void> {
   if ((await sharedConfig(tx)).issuer === '') await noteClusterAddress(tx, here);
 }

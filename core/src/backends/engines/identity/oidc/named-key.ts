@@ -49,6 +49,7 @@ export type NamedKey = {
   readonly allowedClientIds: readonly string[];
   /** Absent in the key `default` until a role or a client uses it. */
   readonly pairs?: { readonly signing: KeyPair; readonly next: KeyPair };
+  /** Former signing keys, which stay published until `expireTime`. */
   readonly replaced: readonly { readonly publicKey: PublicKey; readonly expireTime: number }[];
   /** ms since 1970; 0 while there are no pairs. */
   readonly nextRotation: number;
@@ -90,6 +91,7 @@ export async function listNamedKeys(tx: ReadTx): Promise<readonly string[]> {
   return [...new Set([DEFAULT_KEY_NAME, ...(await tx.list(KEYS))])].sort();
 }
 
+/** The kinds of item that sign with a named key. */
 export type KeyUser = 'role' | 'client';
 export const KEY_USERS: readonly KeyUser[] = ['role', 'client'];
 

@@ -15,7 +15,7 @@ export type Published = {
   readonly keptMsMax: number | undefined;
 };
 
-/** Keys that no role uses stay private, as in Vault. */
+/** Returns the public keys of the named keys that a role uses. The others are not published, as in Vault. */
 export async function publishedKeys(tx: ReadTx, now: number): Promise<Published> {
   const used: NamedKey[] = [];
   for (const name of await listNamedKeys(tx)) {

@@ -1,4 +1,7 @@
-/** Put-back of lost settings, roles and keys of identity tokens. Their storage keys are absolute. */
+/**
+ * Put-back for identity tokens: reapplies the writes to roles and named keys that a failover lost. `lost` is an entry as the
+ * former primary left it, and `here` is this cluster's. The storage keys are absolute, not relative to a mount.
+ */
 
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -29,12 +32,16 @@ import {
 } from './named-key.ts';
 import { getRole, type OidcRole, ROLES } from './role-entry.ts';
 
+/** The put-back rules for roles and for named keys. */
 export const oidcPutBack: readonly LostRule[] = [
   { ...grantingRows('role', ROLES, 'oidc/role/'), plan: planRole },
   { ...namedRows('key', KEYS, 'oidc/key/'), plan: planKey, restrictions: keyRestrictions },
 ];
 
-/** Refusal 400 when a role or client that is put back could not sign with the key. */
+/**
+ * Throws Refusal 400 if the named key has no key pairs on this cluster, so that a role or client that is put back could not sign
+ * with it.
+ */
 export async function mustHavePairs(tx: ReadTx, key: string): Promise<void> {
   if ((await getNamedKey(tx, key))?.pairs === undefined)
     throw badRequest(`this cluster lacks its key: put back identity/oidc/key/${key} first`);
@@ -112,7 +119,10 @@ async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan>
   };
 }
 
-/** A rotation with a short verification_ttl withdraws the old key, as after a leak. */
+/**
+ * Reports the whole write (`{}`) as taking access away if it deleted the key, changed its settings, or withdrew a public key that
+ * this cluster still publishes. A rotation with a short verification_ttl withdraws the old key, as after a leak.
+ */
 async function keyRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const { lost, here } = await keysOf(at, rows);
   if (here === undefined) return [];

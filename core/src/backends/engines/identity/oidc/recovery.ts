@@ -1,4 +1,8 @@
-/** Recovery of roles, keys and clients of identity tokens from a snapshot. A copy of a role gets a different audience. */
+/**
+ * Recovery of the roles, named keys and provider clients of identity tokens from a snapshot. `past` is the snapshot, `here` the
+ * live item, and `later` the writes in between. Old key pairs and replaced client secrets are never recovered. A copy of a role
+ * gets a different audience.
+ */
 
 import type { Bytes } from '../../../../base/bytes.ts';
 import type { Env, Signal } from '../../../../base/env.ts';
@@ -29,7 +33,7 @@ const ROLE = recoverableDocuments<OidcRole>('role', ROLES, 'oidc/role/', {
     isCopy ? { clientId: here?.clientId ?? base62(env.entropy, CLIENT_ID_CHARACTERS) } : undefined,
 });
 
-/** A key that exists keeps its pairs. */
+/** Recovers a named key. An existing key gets the snapshot's settings and keeps its key pairs; a deleted one gets new pairs. */
 const KEY: Recoverable = {
   kind: 'key',
   folder: 'oidc/key/',
@@ -77,8 +81,10 @@ const CLIENT: Recoverable = {
   },
 };
 
+/** The kinds of item that can be recovered individually. */
 export const oidcItems: readonly Recoverable[] = [ROLE, KEY, CLIENT];
 
+/** Recovers a client as part of a whole mount, with its latest ID and secret, and rebuilds the index entry of its ID. */
 export const recoverClient: RecoverKey = ({ view, later }, key, value) => {
   if (value === undefined) return;
   const client = withCredentials(value, lastStored(later, key, value));
@@ -86,7 +92,10 @@ export const recoverClient: RecoverKey = ({ view, later }, key, value) => {
   putJson(view, CLIENT_IDS + client.id, key.slice(clients.prefix.length));
 };
 
-/** A client that was created again under its name has another ID and secret. The former ones may have leaked. */
+/**
+ * Returns the snapshot's client with the latest ID and secret. A client that was created again under its name has new ones, and
+ * the former ones may have leaked.
+ */
 function withCredentials(past: Bytes, last: Bytes = past): object & Pick<Client, 'id'> {
   const [client, { id, secret }] = [parseJsonEntry<Client>(past), parseJsonEntry<Client>(last)];
   const replaced = { ...client, id, secret };

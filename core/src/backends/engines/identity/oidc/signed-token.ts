@@ -15,7 +15,10 @@ type Facts = {
   readonly ttlMs: number;
 };
 
-/** The subject of a token is an entity of the issuer's namespace: its ID may mean somebody else there. */
+/**
+ * The error for a caller from another namespace. A token's subject must be an entity of the issuer's namespace, where the same ID
+ * may belong to another user.
+ */
 export const OTHER_NAMESPACE = "the token's entity belongs to another namespace; log in to this namespace";
 
 export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: Facts): Json {

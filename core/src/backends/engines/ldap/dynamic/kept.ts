@@ -12,6 +12,7 @@ import { DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts'
 
 export const KEPT = 'kept';
 
+/** Returns the connection and bind password with which dynamic users are deleted: the configured ones, or else the local copy. */
 export async function getRootOfUsers(view: ReadTx): Promise<Root | undefined> {
   return (await getRoot(view)) ?? getFrozenJson<Root>(view, KEPT);
 }

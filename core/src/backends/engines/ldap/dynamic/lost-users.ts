@@ -1,4 +1,8 @@
-/** The search for users whose leases a failover has lost. It lists the entries where the roles create theirs. */
+/**
+ * The search for dynamic users whose leases a failover has lost. It lists the directory entries in the locations where the roles
+ * create users, and recognizes the engine's own by a keyed hash in their names. `madeBy` is the latest time at which the former
+ * primary can have created one.
+ */
 
 import {
   DirectoryFailure,
@@ -32,6 +36,7 @@ type Listed = { readonly name: string; readonly roles: readonly Role[] };
 /** Below the page limits of Active Directory and OpenLDAP. */
 const PAGE_SIZE = 500;
 
+/** The background task that runs the search. */
 export const searchDuty: Duty = {
   prefix: CONNECTIONS,
   runsOnSecondary: true,
@@ -51,7 +56,10 @@ export const searchDuty: Duty = {
   },
 };
 
-/** A search that the directory refuses is added to `refusals`, and does not hide the users of other roles. */
+/**
+ * Lists the entries that may be dynamic users. A search that the directory refuses is added to `refusals`, and does not hide the
+ * users of other roles.
+ */
 async function listUsers(
   external: ExternalContext,
   root: Root,

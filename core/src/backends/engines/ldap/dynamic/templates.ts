@@ -42,11 +42,15 @@ export function displayNameFor(displayName: string): string {
   return plainDisplayName(displayName).replaceAll('+', '-');
 }
 
+/** Whether a name has no character that is special in a DN or in LDIF, and is not too long. */
 export function isPlainName(name: string): boolean {
   return name.length <= NAME_LENGTH_MAX && /^(?![ #:])[^\p{C}\p{Zl}\p{Zp}"+,;<=>\\]+$/u.test(name);
 }
 
-/** Refusal 400 for a template that fails, or does not produce LDIF. */
+/**
+ * Renders an LDIF template, and parses it into directory changes. Throws Refusal 400 if the template fails or does not produce
+ * LDIF.
+ */
 export function changesOf(
   { clock, crypto, entropy }: Env,
   field: TemplateField,

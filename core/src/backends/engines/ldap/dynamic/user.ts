@@ -1,4 +1,4 @@
-/** A dynamic user as its lease knows it, and its deletion. */
+/** A dynamic LDAP user as its lease records it, and its deletion. */
 
 import { toHex } from '../../../../base/bytes.ts';
 import {
@@ -25,9 +25,9 @@ import { changesOf, isPlainName, type Values } from './templates.ts';
 export type User = UserId &
   Values & {
     readonly kind: 'user';
-    /** As the role had it when the user was created. */
+    /** The role's deletion_ldif when the user was created. */
     readonly deletion: string;
-    /** Its name carries a mark, so no unrelated entry has it. */
+    /** True if its name contains a keyed hash that only this mount generates, so that no unrelated entry has it. */
     readonly isUnique: boolean;
   };
 
@@ -75,7 +75,8 @@ export async function deleteUser(external: ExternalContext, user: User): Promise
   const [root, state] = await external.read(
     async (view) => [await getRootOfUsers(view), await getUserState(view, user)] as const,
   );
-  // The configuration outlasts its users. A name that others may have is deleted only while the engine knows it as its own.
+  // The configuration is kept for as long as it has users. Without a unique name, the entry is deleted only while the engine has
+  // a record of it: the name may belong to someone else.
   if (state === undefined && (root === undefined || !user.isUnique)) return;
   if (root === undefined) throw badRequest('missing LDAP configuration');
   const changes = changesOf(external.env, 'deletion_ldif', user.deletion, user);
@@ -96,7 +97,10 @@ export async function deleteUser(external: ExternalContext, user: User): Promise
   });
 }
 
-/** The entry of a new user may be on another server of the directory, and not yet on this one. */
+/**
+ * Returns the DN to delete if this server lacks the entry and the directory has replicas. The entry of a new user may not have
+ * been replicated here yet.
+ */
 async function unreplicated(
   session: DirectorySession,
   { connection: { settings } }: Root,

@@ -1,9 +1,8 @@
 /**
- * The accounts of library sets. An account is lent only with a password that nobody has seen: one that was set in this epoch,
- * since its last loan. A failover may lose a check-out, so it rotates all accounts that seem available. A switchover leaves
- * that to the next check-out of each.
- *
- * These passwords are random. A derived one could repeat what the former primary has lent.
+ * The service accounts of library sets. A check-out is called a loan. An account is lent only with a password that no client has
+ * seen: one that was set in this epoch, since its last loan. A failover may lose a check-out, so afterwards all accounts that
+ * seem available are rotated. After a switchover, each is rotated at its next check-out. These passwords are random: one derived
+ * from its predecessor could repeat what the former primary has lent.
  */
 
 import type { Env } from '../../../../base/env.ts';
@@ -33,7 +32,10 @@ export type Loan = {
   readonly shownHash?: string;
   /** The entity's namespace, since its ID is unique only there. Absent in the loans of 0.2.0. */
   readonly namespaceId?: string;
-  /** No renewal goes beyond it, ms since 1970. The job ends a loan whose lease was lost then. */
+  /**
+   * The time beyond which no renewal extends it, ms since 1970. If its lease was lost, the background job ends the loan at that
+   * time.
+   */
   readonly maxTime: number;
   readonly maxTtlMs: number;
 };
@@ -118,6 +120,7 @@ export function prepareForCheckOut(external: ExternalContext, place: string, loa
   });
 }
 
+/** The background task of an account: ends an overdue loan, and rotates a password that a client may know. */
 export const lendingDuty: Duty = {
   prefix: ACCOUNTS,
   async run(external, place) {

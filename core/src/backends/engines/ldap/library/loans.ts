@@ -1,4 +1,4 @@
-/** library/{name}/check-out, check-in and status, and the leases of loans. */
+/** library/{name}/check-out, check-in and status, and the leases of check-outs ("loans"). */
 
 import {
   ldapCheckIn,
@@ -90,7 +90,7 @@ export function borrowerHash({ crypto }: Context['env'], token: string): string 
   return toHex(crypto.sha256(utf8(token)).subarray(0, 20));
 }
 
-/** A request that a performance secondary has forwarded has no token text. */
+/** Identifies the caller as a borrower. A request that a performance secondary has forwarded has no token text. */
 function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' | 'namespaceId'> {
   assert(caller !== undefined, 'a library needs a token');
   const { tokenText, token } = caller;
@@ -122,7 +122,10 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
   return undefined;
 }
 
-/** One account that the directory refuses does not block the others. */
+/**
+ * Rotates the password of the first account for which that succeeds, so that one that the directory refuses does not block the
+ * others.
+ */
 async function prepareAny(places: readonly string[], external: ExternalContext): Promise<true> {
   for (const [at, place] of places.entries()) {
     try {
@@ -136,7 +139,7 @@ async function prepareAny(places: readonly string[], external: ExternalContext):
   return true;
 }
 
-/** An account that another set or a static role has is not lost. */
+/** Whether a failover or restore may have lost these accounts. One that another set or a static role manages is not lost. */
 async function mayBeLost(call: CheckIn, names: Iterable<string>): Promise<boolean> {
   for (const name of names) if (await isManaged(call, name)) return false;
   return mayLackWrites(call, call.mount);
@@ -211,12 +214,16 @@ function shownAccount(account: Account): Json {
   };
 }
 
-/** A lease that outlives its check-in ends no later loan. After a demotion the new primary ends the loan, at its maximum TTL. */
+/**
+ * Ends the loan of a revoked lease, but never a later loan of the same account. After a demotion the new primary ends the loan,
+ * at its maximum TTL.
+ */
 export async function endLoan(external: ExternalContext, { place, id }: Borrowed): Promise<void> {
   if ((await loanAt(external.read, place))?.id === id && (await writesMount(external)))
     await prepareForCheckOut(external, place, id);
 }
 
+/** Returns the TTLs for renewing a loan. Throws Refusal 400 if the account is already checked in. */
 export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: Borrowed) {
   const set = await needSet(view, name);
   const loan = await loanAt((work) => work(view), place);

@@ -1,4 +1,4 @@
-/** library/{name}. */
+/** library/{name}: sets of service accounts that clients check out. */
 
 import { ldapLibrary } from '@holdfast/api/endpoints/ldap';
 import { failedAs } from '../../../../base/directories.ts';
@@ -27,6 +27,7 @@ export type LibrarySet = {
   /** 0 uses the mount's. */
   readonly ttlMs: number;
   readonly maxTtlMs: number;
+  /** disable_check_in_enforcement: any caller may check an account in. */
   readonly isCheckInOpen: boolean;
 };
 

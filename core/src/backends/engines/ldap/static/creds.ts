@@ -48,6 +48,7 @@ async function tryLocal(call: Call): Promise<Response | undefined> {
   return warnings && { data, warnings };
 }
 
+/** Reconciles the password, or rotates an overdue one, before a read. Returns a failure as a warning. */
 async function catchUp(role: StaticRole, external: ExternalContext): Promise<readonly string[]> {
   return maintainPassword(external, accountOf(role), dueTimeOf(external, role)).then(
     () => [],

@@ -46,7 +46,7 @@ export function accountOf({ name, username, dn }: StaticRole): Account {
   return { owner: `static/${name}`, name: username, dn };
 }
 
-/** The first rotation is due at once, unless the role skips it. */
+/** Returns the function that computes a role's next rotation time. The first rotation is due at once, unless the role skips it. */
 export function dueTimeOf(at: Pick<ExternalContext, 'env' | 'instance'>, role: StaticRole): DueTime {
   return async ({ isRotated, time }) =>
     isRotated || role.skipsImportRotation ? nextRotation(at, role.schedule, time) : time;
@@ -57,6 +57,7 @@ export function shownRole({ dn, username, schedule: { periodMs, cron, windowMs }
   return { dn, username, rotation_period: seconds(periodMs), ...scheduled };
 }
 
+/** The background task that reconciles a static role's password, and rotates it on schedule. */
 export const staticDuty: Duty = {
   prefix: STATIC_ROLES,
   async run(external, name) {

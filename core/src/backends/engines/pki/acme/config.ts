@@ -1,4 +1,4 @@
-/** config/acme, and the role and issuer that a directory stands for. */
+/** config/acme, and the role and issuer that an ACME directory URL selects. */
 
 import { ACME_SETTINGS, pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
 import { addressBytes, isCidr } from '../../../../base/cidr.ts';
@@ -72,6 +72,10 @@ function allowsRole({ allowed_roles: allowed }: Config, name: string): boolean {
   return allowed.includes('*') || allowed.includes(name);
 }
 
+/**
+ * Resolves the ACME directory of a request's path. Throws an ACME problem if ACME is disabled, or does not allow the role or
+ * issuer.
+ */
 export async function directoryAt(view: ReadTx, parameters: DirectoryParameters): Promise<Directory> {
   const config = await acmeConfig.get(view);
   if (!config.enabled)

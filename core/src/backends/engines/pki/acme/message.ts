@@ -1,4 +1,7 @@
-/** An ACME request whose signature, nonce and URL have been verified. */
+/**
+ * Verifies the signature, nonce and URL of an ACME request. An `Exchange` is the request's context before that, and a `Message`
+ * is the verified request.
+ */
 import type { pkiAcmeMessage } from '@holdfast/api/endpoints/pki-acme';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
@@ -63,7 +66,7 @@ export function checkAccountStatus({ config }: Directory, account: Account): voi
     throw problem('externalAccountRequired', 'this account has no external account binding');
 }
 
-/** A transaction for the account that signed, while it is valid and still has that key. */
+/** Runs `work` in a transaction for the account that signed the request, if it is still valid and still has that key. */
 export function asAccount<T>(
   { external, directory, accountId, key }: Message,
   work: (view: Tx, account: Account) => Promise<T>,

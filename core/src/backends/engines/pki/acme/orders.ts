@@ -55,7 +55,8 @@ function identifierIn(role: Role, given: Json): Identifier {
   const value = textAt(given, 'value').toLowerCase();
   if (type !== 'dns' && type !== 'ip')
     throw problem('unsupportedIdentifier', 'the type of an identifier is "dns" or "ip"');
-  // URLs read 010.0.0.1 as octal and 0x7f.1 as an address: the host that is validated must be the one that is certified.
+  // URL parsers read 010.0.0.1 as octal and 0x7f.1 as an address. Refuse such forms, so that the host that is validated is the
+  // one that is certified.
   const address = addressBytes(value);
   const isWellFormed =
     type === 'ip'

@@ -1,7 +1,7 @@
 /**
- * Access tokens: an authorization, encrypted with the barrier's keyring. Nothing is stored. Their associated data differs from
- * that of batch tokens, so the token store cannot open one, and no policy can give it any right. It also names the identity
- * mount that issued it.
+ * Access tokens of OIDC providers. A token is the user's authorization, encrypted with the barrier's keyring; nothing is stored.
+ * Its associated data differs from that of batch tokens, so the token store cannot decrypt it and no policy applies to it. The
+ * associated data also names the identity mount that issued it.
  */
 import { fromBase64, text, toBase64Url, utf8 } from '../../../../../base/bytes.ts';
 import { namespaceId } from '../../../../../base/namespace.ts';
@@ -43,7 +43,7 @@ export async function openImportedAccessToken(
   if (provider === undefined || (await entityOfToken(tx, entityId))?.disabled !== false) return undefined;
   const field = (name: string) => internalMeta.find(({ key }) => key === name)?.value ?? '';
   const scopes = field('scopes').split(' ').filter(Boolean);
-  // It carries no alias metadata, so it shows the current one, as it did there.
+  // Vault's token carries no alias metadata, so the current metadata is used, as in Vault.
   const aliasMetadata = await neededAliasMetadata(tx, scopes, (await identityOfToken(tx, entityId)).template);
   return { provider, clientId: field('client_id'), entityId, scopes, aliasMetadata };
 }

@@ -32,7 +32,7 @@ type Call = Pick<Context, 'tx' | 'env' | 'epochs'>;
 
 export const CODES = 'local/identity/oidc/code/';
 
-/** Vault's. */
+/** As in Vault. */
 const CODE_TTL_MS = 5 * 60_000;
 /** A code begins with its expiry, in seconds and base 36, so that entries are in the order in which they expire. */
 const EXPIRY_LENGTH = 7;

@@ -1,4 +1,7 @@
-/** Put-back of lost providers, clients, scopes and assignments. A client is put back with its ID and secret. */
+/**
+ * Put-back for OIDC providers: reapplies the writes to providers, clients, scopes and assignments that a failover lost. A client
+ * is put back with its ID and secret, and only if its signing key exists.
+ */
 
 import {
   copyRows,
@@ -23,6 +26,7 @@ import {
   type Table,
 } from './entries.ts';
 
+/** The put-back rules, one for each kind of entry. */
 export const providerPutBack: readonly LostRule[] = [
   listingRows('provider', providers),
   { ...listingRows('client', clients), plan: planClient },
@@ -31,8 +35,9 @@ export const providerPutBack: readonly LostRule[] = [
 ];
 
 /**
- * Builds the rule for entries whose lists grant access: a lost write restricts unless it only added items. A built-in entry
- * counts as present, so the first change of the provider `default` can restrict too.
+ * Builds the rule for entries whose lists grant access. A lost write counts as taking access away (`[{}]`, the whole write)
+ * unless it only added items to this cluster's entry. A built-in entry counts as present, so the first change of the provider
+ * `default` can take access away too.
  */
 function listingRows<T extends object>(kind: string, table: Table<T>): PutBack {
   return {

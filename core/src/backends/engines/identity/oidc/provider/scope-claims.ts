@@ -37,8 +37,9 @@ export async function scopeClaims(
 }
 
 /**
- * A directive between quotes can be valid JSON for an empty identity, which a write checks, and not for a real one. Terraform's
- * documented example is such a template. As in Vault, the scope then adds nothing, and the login goes on.
+ * Renders a scope's template. A directive between quotes can give valid JSON for the empty identity with which a write is
+ * checked, but not for a real one. Terraform's documented example is such a template. As in Vault, the scope then adds no claims,
+ * and the login continues.
  */
 function rendered(env: Env, scope: string, template: string, identity: TemplateIdentity): Json {
   try {
