@@ -294,7 +294,8 @@ export async function startServer(options: {
     log
       .named('workers')
       .write('info', 'limit of request workers', { workers: plan.workersMax, cores: machine.cores });
-    // Workers serve without `handler`, so those of a possible founder start later.
+    // Workers do not check `handler`. So on a node that may still initialize the cluster (the founder), they start only after
+    // that is decided.
     mayFound = selfInit.isCandidate(open.vault);
     if (!mayFound) await workers?.start();
   } catch (error) {

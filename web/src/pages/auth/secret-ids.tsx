@@ -22,7 +22,7 @@ import { durationText, numberText, utcText } from '../../components/time.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 
-/** Long enough to hand it to a machine, and too short to be left lying around. */
+/** The TTL of the wrapping token: long enough to deliver it to a machine, and short enough to limit its exposure. */
 const WRAPPED_FOR = '5m';
 
 const FIELDS = ['ttl', 'num_uses', 'metadata', 'cidr_list', 'token_bound_cidrs'];

@@ -13,7 +13,7 @@ export type Method = {
   readonly declared: Declared;
 };
 
-/** @param path below auth/, with its slash. */
+/** Loads the auth method at `path` (below auth/, with its trailing slash), with the endpoint declarations of its type. */
 export function useMethod(path: string): { readonly method: Method | undefined; readonly error: unknown } {
   const { mount, error } = useMount(`auth/${path}`);
   const { declared, error: missing } = useDeclared(mount && authName(mount.type));
@@ -26,7 +26,10 @@ export function useMethod(path: string): { readonly method: Method | undefined; 
   };
 }
 
-/** Most lists have no use besides their settings. */
+/**
+ * Returns the collection (API path, routes and operations) for a list of the method. Most lists have no operations besides their
+ * settings, and get a default one.
+ */
 export function collectionOf({ mount }: Method, list: DeclaredList): Collection {
   const path = `auth/${mount.path}${folderOf(list.item.path)}/`;
   return (

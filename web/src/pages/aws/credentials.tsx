@@ -25,6 +25,7 @@ const VALUES = {
   session_token: 'Session token',
 };
 
+/** The card that generates credentials for a role. `saves` counts the changes to the role, and resets the form. */
 export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: number }) {
   const [made, setMade] = useState<ApiResponse>();
   return (
@@ -47,7 +48,7 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Ap
   const path = `${mount}${folderOf(endpoint.path)}/${name}`;
   const whyNot = useDenialReason([path]);
   if (loading) return null;
-  // Many may use a role that they may not read, and they get every field.
+  // A token may be allowed to use a role but not to read it. The form then shows every field.
   const role = answer?.data;
   const type = String(role?.['credential_type'] ?? 'assumed_role');
   const arns = role?.['role_arns'];
@@ -56,7 +57,7 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Ap
     ...(type.startsWith('iam_user') ? [] : ['ttl']),
     ...(role?.['mfa_serial_number'] === '' ? [] : ['mfa_code']),
   ];
-  // Policies grant either. A read would put the MFA code into the URL.
+  // A policy may grant update or read. Update is preferred, because a read would put the MFA code into the URL.
   const operation = whyNot(path, 'update') === undefined ? 'update' : 'read';
   return (
     <EndpointForm
@@ -104,6 +105,7 @@ function IssuedCredentials({
   );
 }
 
+/** The card that shows the current access key of a static role. */
 export function StaticKey({ mount, name }: Entry) {
   const [answer, setAnswer] = useState<ApiResponse>();
   const path = `${mount}static-creds/${name}`;

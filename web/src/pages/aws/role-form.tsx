@@ -59,7 +59,10 @@ export function RoleForm({ mount, name, kind, data, ...rest }: EntryFormProps<Ki
   );
 }
 
-/** A role with the deprecated `policy` has two types. */
+/**
+ * Returns the field groups for a credential type. A role with the deprecated `policy` has two comma-separated types, and the
+ * first is used.
+ */
 function roleGroups(types: string): readonly FieldGroup[] {
   const [main = [], more = []] = FIELDS[types.split(',')[0] ?? ''] ?? [];
   return [
@@ -68,7 +71,10 @@ function roleGroups(types: string): readonly FieldGroup[] {
   ];
 }
 
-/** Another type empties the fields that it lacks. An unchanged one is not sent: the API takes only one. */
+/**
+ * Builds the request. If the credential type changes, the fields that the new type lacks are cleared. An unchanged type is not
+ * sent, because the stored value may hold two types and the API accepts only one.
+ */
 function requestOf(values: Json, stored: Json, groups: readonly FieldGroup[]): Json {
   const shown = groups.flatMap(({ names }) => names);
   const isSameType = values['credential_type'] === stored['credential_type'];

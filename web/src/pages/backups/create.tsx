@@ -1,3 +1,4 @@
+/** The page that creates a backup schedule. */
 import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { itemExists } from '../../api/item-exists.ts';
@@ -34,7 +35,7 @@ export default function CreateBackup() {
   );
 }
 
-/** @param status undefined when the token cannot read it. */
+/** The form of a new schedule. `status` is undefined when the token cannot read it. */
 function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const go = useGo();
   const taken = status?.backups.map((row) => row.name) ?? [];
@@ -53,7 +54,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const path = `${BACKUP_PATH}config/${name}`;
   const whyNot = useDenialReason(name === '' ? [] : [path]);
   const isProposed = directory !== '' && form.typed['path_prefix'] === directory;
-  // A directory of the server is no prefix for a bucket.
+  // When the storage type changes, clear or restore the proposed directory, which makes no sense as a bucket prefix.
   const type: typeof form.type = (field, value) => {
     form.type(field, value);
     if (field !== 'storage_type') return;

@@ -5,6 +5,7 @@ import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 export const BACKUP_PATH = 'sys/replication/dr/backup/';
 export const BACKUP_CRUMBS = [{ to: '/backups', label: 'Backups' }] as const;
 
+/** Reads the backup status every 30 s. It polls faster while `isAwaited` is set, a task is running, or a first backup is pending. */
 export function useBackups(isAwaited = false) {
   const reading = useTypedRead<BackupStatus>(sysBackupStatus, {}, { everyMs: 30_000 });
   const isBusy = reading.data?.backups.some(

@@ -40,7 +40,7 @@ const LDAP: Rules = [
   ['ldap/configur(?:e|ation)', 'configuration'],
 ];
 
-/** @param path as `vaultRoute` wrote it. */
+/** Returns the route in this UI for `path`, the part of the URL after the mount, encoded as `vaultRoute` leaves it. */
 export function engineRoute(
   mount: Pick<Mount, 'path' | 'type'>,
   path: string,

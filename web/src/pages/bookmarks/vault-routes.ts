@@ -61,16 +61,15 @@ const RULES: Rules = [
 const KEPT_PARAMETERS = ['version', 'tab', 'type', 'roleType', 'action'];
 
 /**
- * Undefined for a feature that has no page here. The result is always one of our routes, and takes only known parameters, so a
- * link can neither lead to another host nor carry a token along.
- *
- * @param address path and query, still encoded: `%2F` is a slash within a name.
+ * Translates `address`, a path and query that are still encoded (`%2F` is a slash within a name). Undefined for a feature that
+ * has no page here. The result is always one of our routes, and takes only known parameters, so a link can neither lead to
+ * another host nor carry a token along.
  */
 export function vaultRoute(address: string): string | undefined {
   const outer = partsOf(address);
   const [, providerNamespace, provider] =
     /^(.+)\/(identity\/oidc\/provider\/[^/]+\/authorize)$/.exec(outer.path) ?? [];
-  // The exception: this query is the request of an application.
+  // The query of an OIDC authorization is kept whole, because it is an application's request.
   if (providerNamespace) return inNamespace(`/vault/${provider}?${outer.query}`, providerNamespace);
   const redirect = outer.query.get('redirect_to');
   const { path, query, isFolder } =
@@ -120,7 +119,7 @@ function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {
-    // A percent sign that somebody typed.
+    // The segment has a literal percent sign.
     return segment;
   }
 }

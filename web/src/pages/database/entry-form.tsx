@@ -19,7 +19,7 @@ import {
 } from './layout.ts';
 import { useAllowance } from './use-allowance.tsx';
 
-/** The server says which of them a database can do without. */
+/** The fields that are not labelled optional. The server decides which of them a given database needs. */
 const USUAL = ['plugin_name', 'connection_url', 'host', 'port', 'username', 'db_name', 'creation_statements'];
 
 export function EntryForm({
@@ -32,7 +32,7 @@ export function EntryForm({
 }: EntryFormProps<Kind> & { readonly isNew?: boolean }) {
   const fields = { ...kind.item.fields, ...(kind === CONNECTIONS ? PLUGIN_FIELDS : CREDENTIAL_FIELDS) };
   const { plugin_name } = fields;
-  // Few who manage a mount may read the catalog, so the name of an external plugin is typed.
+  // The name of an external plugin is typed, because a token that manages a mount can rarely read the plugin catalog.
   const [isTyped, setTyped] = useState(isExternal(data['plugin_name']));
   if (plugin_name !== undefined) {
     const { choices: _builtIn, ...free } = plugin_name;

@@ -6,7 +6,7 @@ type Family = {
   readonly tls: readonly string[];
   readonly more: readonly string[];
   readonly url: string;
-  /** @param database '' when the connection names none. */
+  /** Returns the proposed creation statements. `database` is '' when the connection names none. */
   readonly creation: (database: string, mayWrite?: boolean) => string;
 };
 

@@ -10,7 +10,10 @@ import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 import type { Entry } from '../accounts/engine.ts';
 import { allowedRolesOf, allows, withRole } from './allowed-roles.ts';
 
-/** @param connection the chosen one, as it was read; undefined offers nothing. */
+/**
+ * Returns the checkbox that adds the role to the connection's `allowed_roles`, and a `send` that does so before it submits the
+ * form. `connection` is the stored data of the chosen connection. If it is undefined, no checkbox is offered.
+ */
 export function useAllowance(
   form: EndpointFormState,
   { mount, name: role }: Entry,
@@ -29,7 +32,8 @@ export function useAllowance(
     );
     return { send: form.send, field };
   }
-  // A static role is refused unless it is allowed, so the connection changes first, and changes back on a refusal.
+  // The server rejects a static role that is not allowed. So the connection is updated first, and reverted if the role is
+  // rejected.
   const send = async () => {
     if (!isWanted || Object.keys(validateInput(form.fields, form.typed)).length > 0) return form.send();
     const { data } = await call(databaseConnection, 'read', { name }, { mount });

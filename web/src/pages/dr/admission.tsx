@@ -6,7 +6,7 @@ export type Admission = { readonly token: string; readonly address: string; read
 
 export const NO_ADMISSION: Admission = { token: '', address: '', caCert: '' };
 
-/** One field takes both kinds of token: an activation token is a JWT. */
+/** Returns the request fields. One input takes either an activation token, which is a JWT, or a token of the primary. */
 export function admissionFields({ token, address, caCert }: Admission): Readonly<Record<string, string>> {
   if (readActivationToken(token) === undefined) return token === '' ? {} : { primary_token: token };
   return { token, primary_api_addr: address.trim(), ca_cert: caCert };

@@ -1,6 +1,6 @@
 /**
- * Gets a DR operation token into this browser: from key holders, or a prepared one. The one-time password and the decoding
- * stay out of sight.
+ * Obtains a DR operation token in this browser: key holders generate one, or the user pastes an existing one. The one-time
+ * password and the decoding are handled without the user.
  */
 
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
@@ -68,7 +68,7 @@ function NewToken() {
       </>
     );
   }
-  // The form would move, and lose what was pasted, if the ceremony turns out to be closed.
+  // Wait for the response. If key shares turn out to need a token, the form would be remounted and lose what was pasted.
   if (isLocked && reading.loading) return <Loading what="Requesting key shares" />;
   return (
     <>
@@ -86,6 +86,7 @@ export function needsToken(error: unknown): boolean {
   return error instanceof ServerError && error.status === 403;
 }
 
+/** The form for pasting an existing DR operation token or batch token. */
 export function PreparedToken() {
   const take = (prepared: string): void => {
     noteCopied(prepared);

@@ -7,7 +7,10 @@ import { Card, Empty } from '../../components/page.tsx';
 import { useSecret } from '../../session/use-store.ts';
 import { Authorise } from './authorise.tsx';
 
-/** `children` gets what its calls need: the session on a cluster that serves, else an operation token. */
+/**
+ * Renders `children` once the user is authorized, and passes it the options for its calls: the session on a serving cluster, and
+ * otherwise a DR operation token.
+ */
 export function Authorised({ children }: { readonly children: (options: CallOptions) => ReactNode }) {
   const { screen } = useCluster();
   const [path] = useLocation();

@@ -1,3 +1,4 @@
+/** Shows the doctor's diagnosis of the connection to a primary, one step (hop) at a time. */
 import type { Endpoint } from '@holdfast/api';
 import type { Check, CheckState } from '@holdfast/api/failover';
 import { useState } from 'react';
@@ -20,7 +21,7 @@ export type Diagnosis = {
     readonly reason: string;
     readonly remedy: string;
   }[];
-  /** Of the clusters that have an auto seal. */
+  /** The seal checks of the clusters that have an auto seal. */
   readonly seals?: readonly Check[];
 };
 

@@ -1,7 +1,7 @@
 /** The checks that are typed into the form of a drill. Pure. */
 import { isObject } from '@holdfast/api/values';
 
-/** Undefined for text that looks like JSON and is not. */
+/** Parses the checks: one API path per line, or JSON. Undefined for text that starts like JSON but is invalid. */
 export function checksOf(typed: string): readonly unknown[] | undefined {
   const text = typed.trim();
   if (!/^[[{]/.test(text))

@@ -103,7 +103,7 @@ function CreateToken({ onCreated }: { readonly onCreated: (token: string) => voi
 
 async function createToken(): Promise<string> {
   if (await itemExists(sysPoliciesAclName, { name: NAME }, IN_ROOT)) {
-    // Somebody else's policy is neither replaced nor handed out.
+    // If a policy of this name has other rules, it is neither overwritten nor attached to the token.
     const { data } = await call(sysPoliciesAclName, 'read', { name: NAME }, IN_ROOT);
     if (String(data['policy']).trim() !== POLICY)
       throw new Error(`A policy ${NAME} with other rules exists. Create an orphan batch token under Tokens.`);

@@ -1,4 +1,4 @@
-/** Checks, hops and steps: each with its state in a word, its reason and its remedy. */
+/** Lists of check results and operation steps. A finding is one result, with its state, its reason and its remedy. */
 import './dr.css';
 import { stepOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS, type Code } from '@holdfast/api/conditions/table';
@@ -88,7 +88,7 @@ const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
   mounts: 'Mounts',
 };
 
-/** The worst come first. */
+/** Shows readiness checks, the worst first. */
 export function CheckList({ checks }: { readonly checks: readonly Check<keyof typeof CHECKS>[] }) {
   const sorted = ['stop', 'warn', 'go'].flatMap((state) => checks.filter((check) => check.state === state));
   return (

@@ -103,14 +103,15 @@ function WorkflowPage({ verb }: { readonly verb: Workflow }) {
   const run = async (fields: Json): Promise<void> => {
     setRunning(true);
     try {
-      // The server answers `waiting` now and then while a long catch-up goes on.
+      // During a long catch-up the server responds with `waiting` at intervals, and the request is repeated.
       for (;;) {
         const { state, summary } = dataOf<Report>(
           await call(ENDPOINTS[verb], 'update', fields, { token: null }),
         );
         if (state !== 'waiting') break;
         if (!isWarmStandby) continue;
-        // A cut-over that nobody watches would promote at the source's next restart.
+        // Stop once the page is closed. An unattended cut-over would promote this warm standby when its Vault or OpenBao source
+        // next restarts.
         if (!isShown.current) return;
         setWaiting(summary);
       }
@@ -351,7 +352,7 @@ function ConfirmStep({
           title={() => `${words.order}?`}
           confirm={label}
           agree={agree}
-          // A load balancer may lead this address to another cluster by now: that one refuses the name.
+          // A load balancer may route this address to another cluster by now. That cluster would reject the name in the request.
           act={() =>
             run({
               ...fields,

@@ -19,7 +19,7 @@ import { useEvents } from './use-events.ts';
 
 const WINDOWS = ['15m', '1h', '6h', '24h', '48h'] as const;
 
-/** All that a cluster keeps. */
+/** The most events that a cluster stores. */
 const EVENTS_MAX = 500;
 
 export function HistoryCards({ type }: { readonly type: ReplicationType }) {

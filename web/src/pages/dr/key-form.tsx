@@ -8,6 +8,7 @@ import { Progress } from '../../components/page.tsx';
 import { type Attempt, parseAttempt } from '../secondary/attempt.ts';
 import { useShare } from '../secondary/use-share.ts';
 
+/** Polls the current attempt to generate a DR operation token from key shares. */
 export function useAttempt() {
   const reading = useRead(sysGenerateOperationTokenAttempt, {}, { token: null, everyMs: 1_000 });
   return { ...reading, attempt: reading.answer && parseAttempt(reading.answer.data) };

@@ -1,9 +1,13 @@
-/** The server's steps of lag in a square of 100 by 100. Pure. */
+/**
+ * Converts the lag history to chart coordinates in a square of 100 by 100. A step is one interval of the history, with its lag.
+ * Pure.
+ */
 import type { Lag, LagStep } from '@holdfast/api/history';
 
 type LagUnit = 'lag_seconds' | 'lag_records';
 type Window = Omit<Lag, 'standbys'>;
 
+/** Returns the horizontal position and width of a step. */
 export function spanOf(window: Window, { time }: LagStep): { readonly x: number; readonly width: number } {
   const from = Date.parse(window.from);
   const at = (ms: number): number =>
@@ -12,7 +16,10 @@ export function spanOf(window: Window, { time }: LagStep): { readonly x: number;
   return { x, width: at(Date.parse(time) + window.step_seconds * 1000) - x };
 }
 
-/** A step that is missing or unknown breaks the line: it never shows as 0. */
+/**
+ * Returns the points of a step chart, one string for each polyline. A step that is missing or unknown breaks the line: it never
+ * shows as 0.
+ */
 export function stairsOf(
   window: Window,
   steps: readonly LagStep[],

@@ -9,7 +9,7 @@ import { DrLayout } from '../replication/layout.tsx';
 import { PURPOSES } from './purposes.ts';
 import { SecondaryLinks } from './runs-elsewhere.tsx';
 
-/** Nothing else applies to it. */
+/** The descriptions for a warm standby, which supports only these two operations. */
 const OF_WARM_STANDBY: Readonly<Partial<Record<Workflow, string>>> = {
   failover: 'The source is lost. Promotes this cluster; writes after its last snapshot are missing.',
   switchover:

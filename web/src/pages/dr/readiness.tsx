@@ -1,3 +1,4 @@
+/** The failover readiness page: the overall result, the topology, and each check. */
 import './dr.css';
 import { useUnknownSince } from '../../cluster/use-cluster.ts';
 import { Ago } from '../../components/ago.tsx';

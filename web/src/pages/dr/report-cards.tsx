@@ -1,4 +1,7 @@
-/** The parts of a report that only some have: why no operator was needed, and how the clients were moved. */
+/**
+ * The optional parts of a failover report: why an automatic failover happened, and the results of the hooks and the public
+ * address check.
+ */
 import './dr.css';
 import type { AutomaticFailover } from '@holdfast/api/auto-failover';
 import type { Report } from '@holdfast/api/failover';

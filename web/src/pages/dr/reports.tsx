@@ -1,4 +1,4 @@
-/** The reports that this cluster keeps of its promotions, failovers, switchovers, failbacks and follows. */
+/** The reports that this cluster keeps of its promotions, failovers, switchovers, failbacks and rejoins. */
 
 import type { Report, ReportStep } from '@holdfast/api/failover';
 import { Link, useSearchParams } from 'wouter';

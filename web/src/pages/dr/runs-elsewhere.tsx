@@ -1,4 +1,4 @@
-/** A guided operation that is opened on the primary: on which cluster it runs, and the way there. */
+/** Shown when a guided operation is opened on the primary. It says on which cluster the operation runs, and links to that cluster. */
 import type { Plan, Workflow } from '@holdfast/api/failover';
 import { otherClusters } from '../../cluster/names.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';

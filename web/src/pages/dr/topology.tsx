@@ -28,7 +28,7 @@ export function TopologyCard() {
   );
   const since = useUnknownSince();
   const first = data?.clusters.find(({ primary }) => primary) ?? data?.clusters[0];
-  // The line from the witness ends at the lowest cluster.
+  // Sort the secondary of the automatic failover last, because the line from the witness ends at the bottom cluster.
   const rankOf = ({ this_cluster, cluster_name }: TopologyCluster): number =>
     data?.auto_failover
       ? Number(first?.this_cluster ? cluster_name === data.auto_failover.secondary : this_cluster)

@@ -25,7 +25,7 @@ export function Witness({
   const here = useThisCluster().label;
   if (!status?.witness) return null;
   const { type, location, state, error, last_contact, secondary_error } = status.witness;
-  // A secondary reports its link to the primary, which arms only while that link works.
+  // The secondary reports to the primary whether it reaches the witness, and the primary is armed only while it does.
   const peerState = secondary_error ? 'unreachable' : isPrimary && status.armed ? 'reachable' : 'unknown';
   const own = <Line from={here} state={state} />;
   const other = !isAlone && (

@@ -1,10 +1,12 @@
-/** The four DR workflows: their texts. Pure. */
+/** The texts of the four guided DR operations. `here` names this cluster, and `there` the other one. Pure. */
 import type { Workflow } from '@holdfast/api/failover';
 
 export type WorkflowTexts = {
   readonly title: string;
   readonly lead: string;
+  /** The title of the first step, which shows the state of the clusters. */
   readonly question: string;
+  /** The label of the button that starts the operation. */
   readonly order: string;
 };
 

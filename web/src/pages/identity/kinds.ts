@@ -72,17 +72,18 @@ export function aliasOf(facts: Json): Alias {
   return { id: String(facts['id'] ?? ''), name: String(facts['name'] ?? ''), accessor, mount };
 }
 
+/** An entity or a group, as it appears in a list. */
 export type Member = {
   readonly id: string;
   readonly name: string;
   readonly aliases: readonly Alias[];
   /** How many entities are in it: of groups only. */
   readonly entities?: number;
-  /** Only when it is not the one that shows. */
+  /** Set only when it belongs to another namespace than the current one. */
   readonly namespace?: string;
 };
 
-/** @param data of a list by id; sorted by name. */
+/** Returns the entities or groups in the data of a list by ID, sorted by name. */
 export function membersIn(data: Json | undefined): readonly Member[] {
   return Object.entries(objectOf(data?.['key_info']))
     .map(([id, info]) => {

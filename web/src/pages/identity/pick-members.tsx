@@ -25,7 +25,7 @@ export function PickMembers({
   children,
 }: {
   readonly label: string;
-  /** On the list to choose from. */
+  /** The label of the dropdown that adds one. */
   readonly add: string;
   readonly from: readonly Member[];
   readonly ids: readonly string[];

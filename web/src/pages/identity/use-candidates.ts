@@ -13,10 +13,16 @@ export type Candidates = {
   readonly isPartial: boolean;
 };
 
-/** Each costs a request in every ancestor that cannot be listed. Further members show by their IDs. */
+/**
+ * The most IDs that are looked up one by one. Each costs a request in every ancestor that cannot be listed. Further members are
+ * shown by their IDs.
+ */
 const LOOKUPS_MAX = 50;
 
-/** @param stored IDs of the group's members, which are read one by one where an ancestor cannot be listed. */
+/**
+ * Returns the possible members of a group. `stored` holds the IDs of its current members, which are read one by one where an
+ * ancestor cannot be listed.
+ */
 export function useCandidates(kind: Kind, stored: readonly string[]): Candidates {
   const own = useMembers(kind);
   const home = useStore(homeStore);
@@ -35,7 +41,7 @@ export function useCandidates(kind: Kind, stored: readonly string[]): Candidates
     );
     return () => abort.abort();
   }, [key]);
-  // The server takes an ID for the nearest namespace that has it.
+  // The server resolves an ID in the nearest namespace that has it.
   const byId = Map.groupBy([...own.members, ...above.members], ({ id }) => id);
   return {
     members: [...byId.values()].flatMap((same) => same.slice(0, 1)),

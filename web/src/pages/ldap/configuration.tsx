@@ -8,7 +8,7 @@ import { SettingsCard } from '../secrets/settings-card.tsx';
 import { BindRotation } from './bind-rotation.tsx';
 import { LDAP } from './kinds.ts';
 
-/** The other fields are about logins. */
+/** The fields that the engine uses. The endpoint's other fields apply only to logins. */
 const fields =
   `url binddn bindpass schema userdn userattr upndomain starttls insecure_tls certificate client_tls_cert
   client_tls_key tls_min_version tls_max_version connection_timeout request_timeout password_policy rotation_period

@@ -26,7 +26,7 @@ const REQUIRED = ['username', 'creation_ldif', 'deletion_ldif', 'service_account
 
 export function EntryForm({ mount, name, kind, data, ...rest }: EntryFormProps<Kind>) {
   const [main = [], further = []] = FIELDS[kind.tab] ?? [];
-  // It has no effect on a role that exists.
+  // `skip_import_rotation` has no effect on an existing role.
   const more = further.filter((field) => field !== 'skip_import_rotation' || data['username'] === undefined);
   const form = useEndpointForm({
     endpoint: kind.item,

@@ -1,4 +1,4 @@
-/** A login enforcement: a new one, or one that is there. */
+/** The page that creates or edits a login enforcement. */
 
 import { mfaEnforcement, mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';

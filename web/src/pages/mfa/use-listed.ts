@@ -14,7 +14,7 @@ export function useListed(endpoint: Endpoint): Listed {
   return { items, loading, error: isNone ? undefined : error };
 }
 
-/** A method need not have a name. */
+/** Returns the name of an MFA method, or its issuer and short ID if it has none. */
 export function methodName({ id, name, issuer }: Json): string {
   return String(name || `${issuer} (${String(id).slice(0, 8)})`);
 }

@@ -62,7 +62,7 @@ export default function CreateNamespace() {
   );
 }
 
-/** The server checks the rest. */
+/** Returns why the name is invalid, if it is. The server does further checks. */
 function whyNoName(name: string): string | undefined {
   if (name === '') return 'Enter a name.';
   return name.includes('/')

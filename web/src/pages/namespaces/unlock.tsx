@@ -5,10 +5,10 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { TokenField } from '../../components/field.tsx';
 import { useSession } from '../../session/use-store.ts';
 
-/** Without the slash before the empty path, which a write must not end in. */
+/** The endpoint that unlocks the current namespace. Its path has no trailing slash, which a write must not have. */
 const UNLOCK_OWN = { ...sysNamespaceUnlock, path: 'namespaces/api-lock/unlock' };
 
-/** @param path of a child; '' for the namespace that shows. */
+/** A button that unlocks a namespace. `path` names a child, or is '' for the current namespace. */
 export function UnlockButton({
   path,
   name,

@@ -1,4 +1,4 @@
-/** The authorization request in the address of the page, and the way back to the application. Pure. */
+/** Parses the OIDC authorization request in the page's URL, and builds the URL that returns to the application. Pure. */
 import { identityOidcAuthorize } from '@holdfast/api/endpoints/identity-oidc-provider';
 
 export type AuthorizationRequest = {
@@ -12,7 +12,10 @@ export type AuthorizationRequest = {
 /** How old a login may be when the application wants a new one, in seconds. The server then refuses a pasted older token. */
 const NEW_LOGIN_AGE_MAX = '60';
 
-/** An empty parameter counts as absent (RFC 6749, 3.1). `max_age=0` means `prompt=login` (OpenID Connect Core, 3.1.2.1). */
+/**
+ * Parses the request. An empty parameter counts as absent (RFC 6749, 3.1). `max_age=0` means `prompt=login` (OpenID Connect Core,
+ * 3.1.2.1).
+ */
 export function authorizationRequest(provider: string, search: string): AuthorizationRequest {
   const query = new URLSearchParams(search);
   const fields: Record<string, string> = {};

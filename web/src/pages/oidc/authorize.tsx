@@ -27,7 +27,7 @@ const INVALID_PROMPT: Result = {
   error: 'invalid_request',
   error_description: 'prompt cannot combine "none" with another value',
 };
-/** The client or its redirect URI has changed since the check. */
+/** Errors that mean that the client or its redirect URI has changed since it was checked. They must not be sent to that URI. */
 const UNCONFIRMED: readonly string[] = ['invalid_client_id', 'invalid_redirect_uri'];
 
 export default function Authorize() {

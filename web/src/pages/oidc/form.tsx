@@ -24,10 +24,10 @@ type Part = { readonly form: EndpointFormState };
 
 export const LABELS = { issuer: 'Issuer address', scopes_supported: 'Scopes', key: 'Signing key' };
 
-/** There is only one flow, so these offer no choice. */
+/** The fields that select an OAuth flow. They are hidden, because only one flow is supported. */
 export const FLOWS: readonly string[] = ['authorization_code', 'client_credentials'];
 
-/** Without these, a new one would admit nobody. An assignment is left to an explicit choice. */
+/** Initial values, without which a new item would allow no client. Assignments have no default, and must be chosen explicitly. */
 const SUGGESTED: Json = { allowed_client_ids: ['*'] };
 
 export function ItemForm({ kind, name, data, ...rest }: Props) {

@@ -1,4 +1,4 @@
-/** The first page of everybody who does not operate the cluster, and of every namespace. */
+/** The overview page for users who do not operate the cluster, and for every namespace other than the root. */
 import { Boxes } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { mounting, reaches } from '../../api/reach.ts';
@@ -12,7 +12,7 @@ import { GrantedCards, Shortcuts } from './granted.tsx';
 import { useGranted } from './use-granted.ts';
 
 export type UserOverviewProps = {
-  /** The page for a token that has nothing of its own. */
+  /** Shown instead if the token has access to no secrets, roles or keys. */
   readonly instead?: ReactNode;
   /** Below the token's own cards. */
   readonly children?: ReactNode;

@@ -35,7 +35,7 @@ const TaskSection = lazyPage(() => import('./task-section.tsx'));
 const UserOverview = lazyPage<UserOverviewProps>(() => import('./of-user.tsx'));
 const Granted = lazyPage(() => import('./granted.tsx'));
 
-/** What changes the cluster as a whole. */
+/** The access that marks an operator: changes to the cluster as a whole. */
 const OPERATING = ['replication/', 'storage/raft/', 'rekey', 'rotate', 'seal', 'step-down', 'audit/'].map(
   (path): Area => ({ path: `sys/${path}`, change: true }),
 );
@@ -46,7 +46,7 @@ export default function Overview() {
   const isOffered = useOffered();
   if (acl === undefined) return <Loading what="Loading your policies" />;
   const seesCluster = CLUSTER_ENTRIES.some(isOffered);
-  // A warning about protection is for those who can act on it, or who are here only to watch the cluster.
+  // Warnings about DR protection are shown only to operators, and to tokens that can do nothing but view the cluster.
   const isOperator = seesCluster && isOffered({ needs: OPERATING });
   if (isOperator)
     return (

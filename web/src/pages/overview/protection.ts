@@ -2,7 +2,10 @@
 import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
 import { countedText } from '../../components/time.ts';
 
-/** During a Merkle sync, its WAL index says nothing about the data that it holds. */
+/**
+ * Returns a secondary's lag in WAL entries. Undefined during a Merkle sync, when its WAL index says nothing about its data, and
+ * while it does not respond.
+ */
 function lagOf(row: SecondaryRow): number | undefined {
   return row.state === 'compare' || row.lagUnknownSince !== undefined ? undefined : row.lagRecords;
 }

@@ -1,4 +1,4 @@
-/** All that the session's token can use in the namespace that shows. */
+/** Lists the secrets, roles and keys that the session's token can use in the current namespace. */
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { useEffect, useState } from 'react';
 import { callPath, type Json } from '../../api/call.ts';
@@ -13,7 +13,10 @@ import { type Mount, parseMounts } from '../secrets/mounts.ts';
 import { expandedPaths, type Lister } from './expanded-paths.ts';
 import { engineItems, type GrantedItem, grantedItems, kvItem } from './granted-items.ts';
 
-/** Beyond these, a pattern stays one row that leads to the engine's list. */
+/**
+ * The limits for expanding wildcard patterns: list requests, and names in one list. Beyond them, a pattern stays one row that
+ * leads to the engine's list.
+ */
 const LISTS_MAX = 30;
 const NAMES_MAX = 100;
 
@@ -25,7 +28,7 @@ export function useGranted(acl: Json) {
     const abort = new AbortController();
     const lister = boundedLister(abort.signal);
     const engines = parseMounts(answer?.data['secret']);
-    // Patterns stay, so that somebody who manages a method does not get a card for each of its users.
+    // Patterns are not expanded for auth methods, so that an administrator of a method does not get a card for each of its users.
     const logins = parseMounts(answer?.data['auth']).flatMap((method) =>
       grantedItems(acl, { ...method, path: `auth/${method.path}` }),
     );
@@ -65,7 +68,7 @@ function boundedLister(signal: AbortSignal): Lister {
   };
 }
 
-/** Undefined when one short list does not tell. */
+/** Lists the names in a folder. Undefined if there are more than `NAMES_MAX`, or the request fails. */
 async function allNames(folder: string, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const path = `${encodePath(folder)}?list=true&limit=${NAMES_MAX + 1}`;
   try {

@@ -110,7 +110,10 @@ function TokenForm({
   );
 }
 
-/** A token without its filter would replicate every mount, so it is never shown. */
+/**
+ * Saves the filter, and revokes the new token if that fails. A token without its filter would replicate every mount, so it is
+ * never shown.
+ */
 async function filterOrRevoke(id: string, { mode, paths }: FilterChoice): Promise<void> {
   try {
     warningsStore.set((await call(PATHS_FILTER, 'update', { id, mode, paths })).warnings);

@@ -12,7 +12,10 @@ export const NO_FILTER: FilterChoice = { isOn: false, mode: 'deny', paths: [] };
 
 const NAMED_MAX = 5;
 
-/** More rows are not all in view, and nothing is selected unseen. */
+/**
+ * The most mounts that are preselected. More rows would not all be visible, and nothing should be selected without the user
+ * seeing it.
+ */
 const PROPOSED_MAX = 20;
 
 /** Allows what exists now, so that a mount created later stays out of the region until somebody adds it. */

@@ -5,11 +5,13 @@ import type { ApiResponse } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 
+/** Returns why the token may not write to `endpoint`, or undefined if it may. */
 export function useWhyNotWrite(endpoint: Endpoint): string | undefined {
   const path = `sys/${endpoint.path}`;
   return useDenialReason([path])(path, 'update');
 }
 
+/** Shows `text` on every page until the performance mode is `mode`. */
 export function awaitMode(mode: PerformanceStatus['mode'], text: string, answer: ApiResponse): void {
   awaitChange(text, ({ performance }) => performance?.mode === mode, answer);
 }

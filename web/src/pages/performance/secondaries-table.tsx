@@ -24,7 +24,7 @@ const STATUS_COLUMNS: readonly Column[] = [
   { title: 'URL', cell: (row) => (row.api_address === '' ? '–' : <UiLink address={row.api_address} />) },
 ];
 
-/** @param columns those after the ID, the connection and the lag. */
+/** The table of performance secondaries. `columns` are shown after the ID, the connection and the lag. */
 export function SecondariesTable({
   secondaries,
   columns = STATUS_COLUMNS,

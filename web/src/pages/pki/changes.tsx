@@ -1,4 +1,7 @@
-/** The settings of a role or an issuer. They go as a patch: an update would reset each field that is empty. */
+/**
+ * The settings card of a role or an issuer. Changes are sent as a patch, because an update would reset every omitted field. The
+ * fields in `first` are shown unfolded.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';

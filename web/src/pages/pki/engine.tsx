@@ -1,3 +1,4 @@
+/** The page of a PKI engine, with its tabs. */
 import { useAcl } from '../../api/use-acl.ts';
 import { PageHeader, Tabs } from '../../components/page.tsx';
 import { pkiRoute } from '../../route-paths.ts';

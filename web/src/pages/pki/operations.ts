@@ -20,16 +20,18 @@ export type PkiOperation = {
   /** Shown at once; the other fields are folded away. */
   readonly first: readonly string[];
   readonly required?: readonly string[];
+  /** Fields that are not shown. */
   readonly without?: readonly string[];
   readonly values?: Readonly<Record<string, string>>;
   /** What the fields hold at first. */
   readonly initial?: Readonly<Record<string, unknown>>;
-  /** Its result is a CA, whose lifetime the mount's maximum TTL would cut. */
+  /** It creates a CA, whose lifetime the mount's maximum TTL would shorten. */
   readonly isLongLived?: true;
-  /** The parameter that the name in the address fills. */
+  /** The path parameter that takes the name from the page's URL. */
   readonly of?: 'role' | 'issuer_ref';
   /** Its response has nothing to keep, so the page returns to the tab. */
   readonly returns?: true;
+  /** The next step, shown with the result. */
   readonly next?: string;
 };
 

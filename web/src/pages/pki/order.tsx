@@ -1,4 +1,4 @@
-/** One form of `operations.ts`, and its result. */
+/** The page of one PKI operation, such as generating a root or issuing a certificate: its form, and then its result. */
 
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';

@@ -83,7 +83,7 @@ export function useListed(path: string) {
   };
 }
 
-/** The last part of a lifetime, in which a successor is due. */
+/** A certificate is marked as expiring soon in this last fraction of its lifetime. */
 const LATE_SHARE = 0.1;
 
 export function ValidityTag({ details }: { readonly details: Json }) {

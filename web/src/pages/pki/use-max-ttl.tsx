@@ -1,4 +1,7 @@
-/** The maximum TTL of a mount cuts the lifetime of a CA, so a form that asks for more offers to raise it. */
+/**
+ * Offers to raise the mount's maximum TTL when the form asks for a longer CA lifetime, which would otherwise be shortened.
+ * Returns the checkbox, and a `send` that tunes the mount before it submits the form.
+ */
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';

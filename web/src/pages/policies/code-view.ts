@@ -39,7 +39,7 @@ const replaceSelection = EditorView.domEventHandlers({
   },
 });
 
-/** Only in Chromium has a shadow root a selection of its own. */
+/** Returns the browser's current selection in the editor. Only Chromium gives a shadow root its own selection. */
 function browserSelection(view: EditorView): { anchor: number; head: number } | undefined {
   const root: DocumentOrShadowRoot & Partial<Pick<Document, 'getSelection'>> = view.root;
   const selection = root.getSelection?.();
@@ -51,7 +51,7 @@ function browserSelection(view: EditorView): { anchor: number; head: number } | 
 
 const refusal = new Compartment();
 
-/** @param onChange absent for a text that is only read. */
+/** Creates the editor in `host`. Without `onChange` it is read-only. */
 export function openView(
   host: HTMLElement,
   label: string,

@@ -40,7 +40,7 @@ export function CodeEditor({
   useLayoutEffect(() => {
     if (host.current === null || notes.current === null) return;
     const opened = openView(host.current, label, initial, (text) => changed.current(text));
-    // An ID does not reach out of a shadow root.
+    // `aria-describedby` cannot refer to an ID outside the shadow root.
     opened.contentDOM.ariaDescribedByElements = [notes.current];
     view.current = opened;
     return () => opened.destroy();

@@ -3,7 +3,7 @@ import { Link } from 'wouter';
 import { useCluster } from '../../../cluster/use-cluster.ts';
 import { UiLink } from '../../../components/ui-link.tsx';
 
-/** The report is on the cluster that was promoted. */
+/** A link to the report of the last automatic failover, which is stored on the promoted cluster. */
 export function ReportLink({ last }: { readonly last: LastFailover }) {
   const { dr, seal } = useCluster();
   const page = `dr/reports?id=${last.report}`;
