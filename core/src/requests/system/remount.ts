@@ -37,7 +37,7 @@ export type Migration = {
 
 type Call = SystemContext<typeof sysRemount>;
 
-/** A move to another namespace begins no further round of revocations after this time. */
+/** Time limit for revoking leases before a move to another namespace. No new round starts after it. */
 const REVOKING_MS_MAX = 10_000;
 
 /** Only this many of the latest moves are recorded. */
@@ -93,7 +93,7 @@ async function move(call: Call): Promise<Response> {
   return { data: { migration_id: migration.id }, topLevel: true, ...(warnings.length > 0 && { warnings }) };
 }
 
-/** Finds the secrets that must be revoked before the move: no lease follows its mount into another namespace. */
+/** Finds the secrets that must be revoked before the move, because leases cannot move to another namespace. */
 async function prepare(call: Call) {
   const { entry, staysInNamespace } = await admittedMove(call);
   return { core: call.core, entry, secrets: staysInNamespace ? [] : await awaitedOfMount(call.tx, entry) };
@@ -141,6 +141,7 @@ const update = withExternalCall({
   handle: (context) => move(context as Call),
 });
 
+/** Returns the mounts that a move affects: its source, any mount at the destination, and the destination namespace's system mount. */
 async function subject({ tx, fields }: Call): Promise<Subject> {
   const [from, to] = [
     await resolveMountPath(tx, fields.from ?? ''),

@@ -97,6 +97,7 @@ import { versionHistoryRoute } from './version-history.ts';
 import { wellKnownLabelRoute, wellKnownRoute } from './well-known.ts';
 import { wrappingRoutes } from './wrapping/routes.ts';
 
+/** Declares which of these paths can also be read from a loaded snapshot. */
 const SERVING: Serving = {
   inSnapshots: /^(?:policy|policies\/(?:acl|password)|quotas\/[\w-]+)(?:\/\{[^/]+)?$/,
 };

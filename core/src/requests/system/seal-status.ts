@@ -54,7 +54,7 @@ export function storageFields(core: Core): Json {
   };
 }
 
-/** The fitness fields, which `sys/health` has too. */
+/** Returns the `unfit` field, with the first reason why this node is unfit to serve, if there is one. `sys/health` has it too. */
 export function fitnessFields({ fitness }: Core): Json {
   const [cause] = fitness?.causes() ?? [];
   return cause === undefined ? {} : { unfit: { cause, ...CAUSES[cause] } };

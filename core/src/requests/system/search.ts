@@ -1,4 +1,4 @@
-/** sys/search needs no rule of its own: it shows what the caller's rules for LIST show. */
+/** sys/search: finds secrets by name. It needs no policy rule of its own, and shows only what the caller may LIST. */
 import { sysSearch } from '@holdfast/api/endpoints/sys-search';
 import {
   type Found,
@@ -39,7 +39,10 @@ async function prepare(call: Call): Promise<Search> {
   return { acl, query, below: folders.map((name) => `${name}/`).join(''), limit, after: positionOf(call) };
 }
 
-/** A position may name a secret that the caller cannot see, so it travels encrypted. */
+/**
+ * Returns the associated data for encrypting the pagination cursor. The cursor is encrypted because it may name a secret that the
+ * caller cannot see.
+ */
 function purposeOf({ fields, request }: Call): Uint8Array {
   return utf8(`${request.namespace?.id ?? ''}sys/search ${fields.path}`);
 }

@@ -13,6 +13,10 @@ const KEYRING = {
     'The promotion gave this cluster a new encryption key, and the stranded set keeps the lost keyring, so a lost rotation needs no repeat. For a lost rekey, see "holdfast operator dr follow".',
 };
 
+/**
+ * The key table of `sys/`. Each row has a key or prefix, its class, and how a stranded write to it is handled. With `putBack:
+ * 'kernel'` a built-in rule puts it back. Otherwise it is reported under `path`, and `staysLost` tells the operator what to do.
+ */
 export const systemKeys: KeyTable = keyTable([
   { keys: 'shared/core/policy/acl/', class: 'grant', putBack: 'kernel' },
   { keys: 'shared/core/policy/password/', class: 'setting', putBack: 'kernel' },

@@ -27,7 +27,10 @@ const update: SystemHandler<typeof sysUnseal> = async ({ core, fields }) => {
 
 export const unsealRoute = systemRoute(sysUnseal, { update });
 
-/** A pending restore takes the shares in place of the seal. */
+/**
+ * Submits a key share. If the restore of a Vault or OpenBao snapshot is waiting for shares, it gets the share; otherwise `toSeal`
+ * runs.
+ */
 async function submit(
   core: Core,
   share: Bytes | 'reset',

@@ -1,4 +1,7 @@
-/** Sends a worker's audit lines to the writer's devices. The lines of a cohort share one call and one write for each device. */
+/**
+ * Sends a request worker's audit lines to the audit devices of the writer, the main thread. Lines that are queued for the same
+ * channel message share one call and one write per device.
+ */
 
 import { Fault } from '../../base/refusal.ts';
 import type { Relayed } from '../../model/audit/broker.ts';

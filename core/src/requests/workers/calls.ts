@@ -1,4 +1,8 @@
-/** The calls between the writer (the main thread, which commits) and a request worker. Arguments and results are plain data. */
+/**
+ * The calls between the writer (the main thread, which commits) and a request worker. Arguments and results are plain data. The
+ * change ring is a shared buffer of the keys that the writer changes. A worker's grant is its time-limited permission to send
+ * responses without asking the writer.
+ */
 
 import type { Attempt } from '../../backends/auth/lockout/lockout.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -49,7 +53,7 @@ export type WriterCalls = {
   /** Renews the grant, or withdraws it. */
   renew(): Promise<void>;
   get(key: Key): Promise<Bytes | undefined>;
-  /** These two are those of `WriterAccess`. */
+  /** This call and the next forward to `WriterAccess`. */
   sharedIndex(): Promise<SharedIndex | undefined>;
   getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** The keys of `range`, as a transaction with `writes` sees them. */
@@ -81,10 +85,10 @@ export type WriterCalls = {
   /** As `LeaseQuotas.reserve`, for leases that use no quota. */
   checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
-  /** These two are those of `WriteGuard`. */
+  /** This call and the next forward to `WriteGuard`, which enforces write durability. */
   admit(demands: readonly DurabilityDemand[]): Promise<void>;
   confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined>;
-  /** These two are those of `KeyGuard`. */
+  /** This call and the next forward to `KeyGuard`. */
   beforeUse(read: readonly Key[], demand: DurabilityDemand): Promise<void>;
   unprotected(read: readonly Key[]): Promise<readonly string[]>;
 };

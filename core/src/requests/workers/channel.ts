@@ -1,5 +1,5 @@
 /**
- * Calls in both directions over a port. The calls and replies of one cohort travel in one message, a flat array with three
+ * Calls in both directions over a port. Calls and replies that are queued together travel in one message, a flat array with three
  * items for each:
  *
  *   call     id       name        arguments

@@ -1,6 +1,7 @@
 /**
- * Recovery of a whole namespace. It gets a new ID: batch tokens are stored nowhere, and would work again under the old one.
- * It appears with its policies, identities and MFA enforcements. Its mounts and children follow as tasks of their own.
+ * Recovers a whole namespace from a snapshot. It gets a new ID, because batch tokens are not stored and would work again under
+ * the old one. One task restores it with its policies, identities and MFA enforcements. Its mounts and child namespaces follow as
+ * separate tasks.
  */
 
 import { base62 } from '../../../base/ids.ts';
@@ -65,8 +66,8 @@ const NEW_ID =
 const LOCKED_LATER = 'It was locked after the snapshot, and returns locked.';
 
 /**
- * Yields the tasks for a whole namespace. One that an interrupted recovery has left behind gets only what it lacks. It is already
- * served, so its lock and the policies on its paths apply.
+ * Yields the tasks for a whole namespace. If an interrupted recovery has already created it, only the missing parts are
+ * recovered. It then already serves requests, so its lock and the policies on its paths apply.
  */
 export async function* namespaceTasks(
   comparison: Comparison,
@@ -131,27 +132,27 @@ async function check(
   if (there !== undefined)
     throw badRequest('another namespace has this name now: choose a new name with "to"');
   await refuseLocked(tx, await successorOf(tx, past));
-  // It refuses the names that a creation refuses.
+  // Called only for validation: it refuses the names that creating a namespace would refuse.
   await newNamespace(inNamespace(tx, parent), run.core.env, nameOf(now));
   await refuseFilterEscape(tx, builtinMount(now, 'system'), [builtinMount(past, 'system')]);
 }
 
-/** The namespace of the snapshot as it is today, under its own name. */
+/** Returns the live entry of the snapshot's namespace, if it still exists under its own name. */
 async function successorOf(tx: Tx, past: NamespaceEntry): Promise<NamespaceEntry | undefined> {
   const now = (await descend(tx, undefined, past.path)).chain.at(-1);
   return now && isSameTenant(past, now) ? now : undefined;
 }
 
 /**
- * Checks the later keys of the namespace's mounts now. Once the namespace has returned, its policies are the current ones, and
- * would govern a mount that is recovered by itself.
+ * Checks up front that no key created after the snapshot would fall under the snapshot's wider policies. Once the namespace is
+ * recovered those policies count as current, so the check of a single mount would miss this.
  */
 async function admitKeysIn(run: RecoveryRun, past: NamespaceEntry, path: string): Promise<void> {
   if (run.caller.acl.root) return;
   for await (const mount of mountsOfNamespace(run.past, past, run.pace)) {
     if (SINGLETON_TYPES.has(mount.type)) continue;
     const now = { ...mount, namespace: { id: past.id, path } };
-    // The mount's own task reports why it does not return.
+    // The mount's own task reports why it cannot be recovered.
     const later = await run.history.of(mount, now).catch((error: unknown) => {
       if (!(error instanceof Refusal) || error.status !== 400) throw error;
     });
@@ -161,7 +162,10 @@ async function admitKeysIn(run: RecoveryRun, past: NamespaceEntry, path: string)
     await admitKeysIn(run, child, `${path}${nameOf(child)}/`);
 }
 
-/** The lock that it had when it was deleted. The WAL since the snapshot may be incomplete. */
+/**
+ * Returns the API lock that the namespace had when it was deleted. Uses the deletion record if the WAL since the snapshot is
+ * incomplete.
+ */
 async function lastLock(
   { history, live, pace }: RecoveryRun,
   past: NamespaceEntry,

@@ -28,7 +28,10 @@ const remove: SystemHandler<typeof sysRekeyBackup> = async ({ tx }) => {
   return NO_CONTENT;
 };
 
-/** There is one copy: the same shares are unseal keys on one cluster of a replication set and recovery keys on another. */
+/**
+ * The routes that read and delete the backup of encrypted key shares. All use the same stored backup, because the same shares can
+ * be unseal keys on one cluster of a replication set and recovery keys on another.
+ */
 export const rekeyBackupRoutes = [
   systemRoute(sysRekeyBackup, { read, delete: remove }),
   systemRoute(sysRotateRootBackup, { read, delete: remove }),

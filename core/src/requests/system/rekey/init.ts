@@ -29,7 +29,7 @@ const startWith =
 
 const update = startWith('start');
 
-/** Whoever gets the first recovery keys can generate a root token, and no key holder consents. */
+/** Issuing the first recovery keys needs sudo: whoever gets them can generate a root token, and no key holder has to consent. */
 const updateOrIssueFirst: RekeyHandler<typeof sysRekeyInit> = async (context, rekey) => {
   if (!(await rekey.isFirst())) return update(context, rekey);
   if (!hasSudo(context)) throw permissionDenied();

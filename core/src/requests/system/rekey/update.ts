@@ -21,6 +21,7 @@ const update: RekeyHandler<typeof sysRekeyUpdate> = async (context, rekey) => {
   }
 };
 
+/** Formats the progress of a rekey, or its result with the new key shares, which are then wiped. */
 export function rekeyResponse(result: RekeyStatus | RekeyResult): Response {
   if (!('shares' in result)) return { bare: result };
   const answer = {

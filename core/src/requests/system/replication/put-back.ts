@@ -1,4 +1,8 @@
-/** The put-back endpoints: list the stranded sets, compare one with this cluster, and apply its lost writes. */
+/**
+ * The put-back endpoints: list the stranded sets, compare one with this cluster, and apply its lost writes. A restriction is a
+ * lost write that took access away; later writes may have to wait until it is put back. A write's `mark` is the storage key that
+ * records its put-back.
+ */
 import {
   sysReplicationPerformancePutBack,
   sysReplicationPerformancePutBackSet,
@@ -105,7 +109,7 @@ async function describeWrite(
   };
 }
 
-/** The restrictions that a put-back of all these writes repeats. */
+/** Returns the restrictions that putting back all of `writes` would apply. */
 async function readyAmong(
   comparison: Comparison,
   restrictions: readonly LostRestriction[],
@@ -164,6 +168,7 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
   };
 }
 
+/** How the request selected a write. `given` is the `cas` for its path, and `isShared` means that several writes have that path. */
 type Chosen = Choice & { readonly given: string | undefined; readonly isShared: boolean };
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Access that this cluster grants although a stranded set takes it away (R21): credentials that were ended, and every
- * restriction that was lost. The list is computed, so a revocation empties it.
+ * Lists access that works on this cluster although a stranded write took it away: revoked credentials, and any other lost
+ * restriction (invariant R21). The list is computed for each request, so an item disappears once it is revoked. A mark is a
+ * storage key that records that a lost write was applied.
  */
 import { sysReplicationPerformanceRevived } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevived } from '@holdfast/api/endpoints/sys-replication-safety';
@@ -40,6 +41,7 @@ import {
 } from './stranded/lost-changes.ts';
 import { hasMark, markKey, putMark } from './stranded/marks.ts';
 
+/** A revived credential or lost restriction, with the `revoke` function that applies the lost write. */
 type Found = RevivedCredential & {
   readonly action?: string;
   /** The API path that applying it writes to. */
@@ -88,6 +90,7 @@ const ID_DIGITS = 12;
 const CHANGED = 'this cluster has changed it since the failover';
 const UNDONE = 'a restore recovered this data, and repeating the deletion would remove it again';
 
+/** Searches all stranded sets of this cluster and its secondaries. `gaps` explains why the result may be incomplete. */
 export async function findRevived(core: Core): Promise<Findings> {
   const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
   const gaps = unreachable.map(
@@ -170,6 +173,7 @@ async function withUnderlying(
   };
 }
 
+/** Returns the response fields that say whether the findings are complete, and if not, why. */
 export function completeness({ gaps }: Findings): Json {
   return { complete: gaps.length === 0, reason: gaps.join(' ') };
 }
@@ -199,7 +203,7 @@ async function findCredentials(
   for (const change of changes) {
     await pace();
     const { owner, key, time } = change;
-    // A restore often undoes a disable by mistake, and -revoke must not empty that mount again.
+    // A restore is often used to undo a mistaken disable, so -revoke must not empty that mount again.
     if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = owner.backend?.revived;
     const mark = markKey(core, stranded.set.id, keyOfOwner(owner, key));
@@ -215,7 +219,7 @@ async function findCredentials(
     findings.gaps.push('The former primary had not finished revoking a prefix: repeat that revocation here.');
 }
 
-/** Finds a revived credential of a mount. `marks` has the change's own mark, then that of the write that it is a row of. */
+/** Finds a revived credential of a mount. `marks` has the mark of the change, then that of the lost write that contains it. */
 async function revivedInMount(
   core: Core,
   tx: Tx,
@@ -263,7 +267,8 @@ async function findRestrictions(
     if (!write.isCollateral && (isPolicy || governsLogin(write.owner.mount, write.how.kind)))
       findings.grants.push(write);
   }
-  // A lost mount comes back with its restrictions, and a lost disable covers all that it deleted.
+  // Skip writes in a mount that the lost writes created, which is put back with its restrictions, and deletions that a lost
+  // disable already covers.
   for (const write of writes.filter(({ owner, isCollateral }) => !owner.isLost && !isCollateral)) {
     for (const { kind } of await core.store.read((tx) =>
       restrictionsOf(core, withoutWrites(tx), stranded, write),

@@ -7,7 +7,7 @@ import type { ReplicationControl } from '../../../replication/control.ts';
 import { hasValidToken } from '../../kernel/authorization/status-reader.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 
-/** A listener with `disable_replication_status_endpoints` serves only callers with a valid token. */
+/** Throws Refusal 404 if the listener has `disable_replication_status_endpoints` set and the caller has no valid token. */
 export async function checkListener({
   core,
   request,

@@ -1,3 +1,4 @@
+/** The endpoints that list, show and drop the stranded sets of this cluster. */
 import {
   sysReplicationDrSecondaryStranded,
   sysReplicationDrSecondaryStrandedSet,
@@ -25,6 +26,7 @@ async function listSets(core: Core): Promise<Response> {
   return { data: { sets: sets.map(setJson), ...(quarantined.length > 0 && { quarantined }) } };
 }
 
+/** Formats the summary of a stranded set for a response. */
 export function setJson(set: StrandedSet): Json {
   return {
     id: set.id,
@@ -53,6 +55,7 @@ export function expandId(ids: readonly string[], given: string): string {
   throw badRequest(`several stranded sets have an id that begins with "${given}": give more of it`);
 }
 
+/** Expands an abbreviated ID to that of one of this cluster's stranded sets. */
 export async function setId(core: Core, given: string): Promise<string> {
   return expandId(
     (await core.replication.strandedSets()).map(({ id }) => id),

@@ -1,3 +1,4 @@
+/** sys/rotate/root: replaces the root key, and warns about secondaries and backups that the change has not reached. */
 import { sysRotateRoot } from '@holdfast/api/endpoints/sys-seal';
 import { backUpKeys } from '../../../backup/rekey-guard.ts';
 import { warnedWith200 } from '../../../model/logical/request.ts';

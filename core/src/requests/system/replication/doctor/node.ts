@@ -36,7 +36,10 @@ export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
   },
 });
 
-/** The Raft configuration also has the nodes that send no heartbeat. */
+/**
+ * Returns the addresses of this cluster's nodes. Uses the Raft configuration if there is one, because it also lists nodes that
+ * send no heartbeat.
+ */
 export async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresses[]> {
   const [members, servers] = await Promise.all([ha.members(), raft?.servers()]);
   const newestLast = members.toSorted((one, other) => other.lastEchoAgoMs - one.lastEchoAgoMs);

@@ -19,6 +19,7 @@ export async function listBackups({ tx }: { readonly tx: Tx }): Promise<Response
   return listResponse(await backupNames(tx));
 }
 
+/** Returns the read, update and delete handlers for one backup configuration. `defaults` fill the fields that a request omits. */
 export function settingsHandlers(defaults: Settings): Handlers {
   return {
     async read({ tx, fields }) {

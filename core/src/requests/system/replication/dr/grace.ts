@@ -1,3 +1,4 @@
+/** sys/replication/dr/grace: lists the leases whose expiry is postponed by the grace period after a failover, or ends that period. */
 import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
 import { paceOf } from '../../../../base/pace.ts';
 import { rfc3339 } from '../../../../base/time.ts';

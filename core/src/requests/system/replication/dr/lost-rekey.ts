@@ -1,4 +1,7 @@
-/** A rekey that a failover has lost, and the two ways to settle it. */
+/**
+ * The endpoints for a rekey that a failover has lost: read its status, carry it over to the new primary, or confirm the key
+ * shares that stay valid.
+ */
 import {
   sysReplicationDrLostRekey,
   sysReplicationDrLostRekeyCarryOver,

@@ -24,7 +24,10 @@ export const replicationDrReportRoute = systemRoute(sysReplicationDrReport, {
   },
 });
 
-/** A token that cannot be checked sees what anonymous callers see. */
+/**
+ * Returns the reports of failovers and other DR workflows. Only a caller with a valid token sees the names of the token holders
+ * who ran them.
+ */
 async function reportsFor({ core, request }: Pick<SystemContext, 'core' | 'request'>) {
   const namesHolders = await hasValidToken(core, request).catch(() => false);
   return core.replication.workflows.reports('with the public address', namesHolders);

@@ -6,6 +6,7 @@ import { type Core, systemRoute } from '../../../kernel/core.ts';
 
 const MOUNTS_MAX = 1000;
 
+/** Responds with the state of the write lease and of synchronous replication, and lists the synchronous mounts. */
 export async function showSafety({ store, replication }: Core): Promise<Response> {
   const mounts = await store.read((tx) => synchronousMounts(tx, MOUNTS_MAX + 1));
   return {

@@ -12,8 +12,8 @@ export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
 });
 
 /**
- * Users open a cluster under host names that its peers do not know. So a page is authorized by the cluster ID, and not by its
- * origin.
+ * Reports this cluster's state to a web page of any origin. Users open a cluster under host names that its peers do not know, so
+ * the page must know the cluster ID instead.
  */
 export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
   async read(context) {

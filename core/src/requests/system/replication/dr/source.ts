@@ -1,4 +1,4 @@
-/** The warm standby of a Vault or OpenBao cluster. */
+/** The endpoints that set up a warm standby. Its source is the Vault or OpenBao cluster that it copies. */
 import {
   sysReplicationDrSource,
   sysReplicationDrSourceEnable,

@@ -30,7 +30,10 @@ async function withHealth(core: Core, cluster: TopologyCluster): Promise<Topolog
   return { ...cluster, health: await Promise.all(addresses.map(core.replication.nodeHealth)) };
 }
 
-/** A node without a heartbeat has no known API address, and one that nodes share is that of a load balancer. */
+/**
+ * Returns the API address of each node of this cluster. They are derived from the cluster addresses if one is unknown (the node
+ * sends no heartbeat) or shared by several nodes (a load balancer).
+ */
 async function ownApiAddresses(core: Core, active: string): Promise<readonly string[]> {
   const nodes = await nodesOf(core);
   const known = new Set(nodes.map(({ api_address }) => api_address).filter(Boolean));

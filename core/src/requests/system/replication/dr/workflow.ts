@@ -11,7 +11,7 @@ import { connectOptions } from '../connect-options.ts';
 import { checkListener } from '../status.ts';
 import { checkExactParameters } from './exact-parameters.ts';
 
-/** With the fields of all workflows. */
+/** An endpoint declaration with the fields of all workflows. */
 const ANY_WORKFLOW = {
   ...sysReplicationDrFailback,
   fields: { ...sysReplicationDrFailback.fields, ...sysReplicationDrFailover.fields },
@@ -48,7 +48,10 @@ export function workflowHandlers(workflow: Workflow) {
   };
 }
 
-/** Reports need no token, so `orderedBy` names only the request. A token that was created without a name has no `holder`. */
+/**
+ * Describes who started an operation, for its report. Reports can be read without a token, so `orderedBy` has only the token type
+ * and the request ID. `holder` is the token's display name, if it has one.
+ */
 export function originOf({ caller, request }: Pick<Call, 'caller' | 'request'>): {
   readonly orderedBy: string;
   readonly holder: string | undefined;

@@ -64,11 +64,18 @@ export function checkFilterRequest(core: Core, id: string): void {
   checkSecondaryId(id);
 }
 
-/** A secondary must not lift its own filter, so nothing here is ever forwarded. */
+/**
+ * Throws Refusal 400 unless this is the performance primary. Filter requests are never forwarded, because a secondary must not
+ * lift its own filter.
+ */
 function mustBePrimary({ replication }: Core): void {
   if (replication.performance.mode() !== 'primary') throw badRequest(PERFORMANCE_TEXT.filtersOnPrimary);
 }
 
+/**
+ * Formats a filter for a response. `undecided` marks a filter that is provisionally narrowed, or whose link is paused, until an
+ * operator decides.
+ */
 function shown(
   { mode, paths, undecided }: FilterRule & Pick<PathsFilter, 'undecided'>,
   names: ModeNames,

@@ -1,3 +1,7 @@
+/**
+ * Lists and discards retained data: the local mounts, leases and tokens that a cluster keeps after their namespace or mount was
+ * lost in a failover.
+ */
 import {
   sysReplicationPerformanceRetained,
   sysReplicationPerformanceRetainedItem,

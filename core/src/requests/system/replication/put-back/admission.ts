@@ -1,4 +1,8 @@
-/** Applies the rule of kernel/provenance.ts to each lost write, for `put-back` and for `revived`. */
+/**
+ * Decides whether a lost write may be put back, for `put-back` and for `revived`. Its data must not become accessible to anyone
+ * who had no access when it was written (the provenance rule, see kernel/provenance.ts). So a write waits while its mount is at
+ * another path, or while a restriction (a lost write that took access away) is not in force here.
+ */
 
 import { namespaceId, sameNamespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
@@ -41,19 +45,22 @@ export type Choice = {
 /** Whether the same command also puts back a restriction, so that a list need not show a write as waiting for it. */
 type IsPlanned = (restriction: LostRestriction) => boolean;
 
-/** The restrictions that preceded the writes of a set, or are among them, and that this cluster lacks. */
+/** The lost restrictions, from this stranded set or an earlier one, that are not in force on this cluster. */
 export type MissingRestrictions = {
   readonly restrictions: readonly LostRestriction[];
   /** The set's writes of policies, logins and identities. */
   readonly grants: readonly LostWrite[];
-  /** The writes of ACL policies, also in lost namespaces and underlying sets. The last of a name counts. */
+  /**
+   * The lost writes of ACL policies, including those in lost namespaces and in the stranded sets that this one builds on. The
+   * last write of a name counts.
+   */
   readonly policies: readonly LostWrite[];
   readonly interim: InterimRules;
   /** False when some are in a set that was dropped, or cannot be read. */
   readonly isKnown: boolean;
 };
 
-/** The data, and what an operator can do about `lacks`, unless that is to put back a restriction. */
+/** The data of a write, with the remedy for the problem in `lacks`. `remedy` is absent if it is to put back a restriction. */
 type Examined = ReturningData & { readonly remedy?: string };
 
 const OF_REUSED = 'give that policy another name, or have an administrator name this path';
@@ -67,7 +74,7 @@ export class PutBackAdmission {
   readonly #isKnown: boolean;
   readonly #writesSince: WritesSince;
   readonly #reused: ReusedPolicies;
-  /** By the ID of the namespace and the name. */
+  /** The lost version of each policy, keyed by namespace ID and name. */
   readonly #lostPolicies = new Map<string, PolicyEntry | undefined>();
 
   constructor(
@@ -92,7 +99,7 @@ export class PutBackAdmission {
     }
   }
 
-  /** Why the write waits, and what to do; undefined when it does not. */
+  /** Returns why the write must wait and what the operator can do, or undefined if it need not wait. */
   async reason(tx: Tx, write: LostWrite, plan: WritePlan, isPlanned: IsPlanned): Promise<string | undefined> {
     const data = await this.#returnOf(tx, write, plan, isPlanned);
     const objection = returnRestriction(data);
@@ -108,7 +115,7 @@ export class PutBackAdmission {
   ): Promise<ApplyOutcome | undefined> {
     const data = await this.#returnOf(tx, write, plan, () => false, together);
     const destination = mountRequestPath(data.destination);
-    // A path may also be that of a write which was made there, so it never names another location.
+    // Naming a write's path does not confirm a different destination, because another write may have been made at that same path.
     const isInPlace = !isDisplaced(data) || movedTo(write.item) !== undefined;
     try {
       await authorizeReturn(this.#core, data, {
@@ -161,7 +168,7 @@ export class PutBackAdmission {
     return lacks === undefined ? data : { ...data, lacks, remedy: OF_REUSED };
   }
 
-  /** The policies at the destination that a write gives to logins which lack them here. */
+  /** Returns the policies at the destination that the write would newly give to logins on this cluster. */
   async #policiesGiven(
     tx: Tx,
     write: LostWrite,
@@ -182,7 +189,7 @@ export class PutBackAdmission {
     const names = [...(await policiesOfGroups(home, how.kind === 'member' ? groupsOf(write) : []))];
     for (const { key, value, wasDeleted } of changes) {
       const named = policiesIn(value);
-      // An entry that either cluster has replaced may have another holder.
+      // If either cluster has replaced the entry, it may belong to another user, so its current policies do not count as held.
       const mayBeHeld = named.length > 0 && !isTouched && !wasDeleted;
       const held = mayBeHeld ? policiesIn(await tx.get(keyOfOwner(owner, key))) : [];
       names.push(...named.filter((name) => !held.includes(name)));
@@ -191,7 +198,10 @@ export class PutBackAdmission {
   }
 }
 
-/** Whether a write only removes. A policy may have a denial, and a secret may be written and then deleted. */
+/**
+ * Whether a write only removes data or access. Deleting a policy does not qualify, because the policy may contain a deny rule.
+ * Nor does a secret that was written and then deleted.
+ */
 export function onlyRemoves({ how, changes, owner }: LostWrite, { action }: WritePlan): boolean {
   if (owner.isLost && how.kind === 'mount') return changes.length === 0;
   if (action === 'write' || action === 'undelete' || how.kind === 'policy') return false;

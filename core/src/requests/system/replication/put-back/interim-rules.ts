@@ -1,6 +1,6 @@
 /**
- * A stranded set is folded to the last version of each policy and login. Between two changes of one, it had a version that
- * put-back does not see, and that may have kept somebody from a write.
+ * Tracks the WAL range in which a policy or a login had an intermediate version. Put-back sees only the last lost version of
+ * each. An intermediate version may have denied access to data that was written while it applied.
  */
 
 import type { LostOp } from '../stranded/lost-changes.ts';
@@ -8,7 +8,7 @@ import { governsLogin } from './revived-access.ts';
 import type { RuleMatch } from './rules.ts';
 
 export class InterimRules {
-  /** The WAL entry of its first change, by the ID of a policy or a login. */
+  /** The WAL index of the first lost change of each policy or login, by its ID. */
   readonly #firsts = new Map<string, number>();
   #from = Number.POSITIVE_INFINITY;
   #until = 0;
@@ -25,7 +25,7 @@ export class InterimRules {
     this.#until = record.index;
   }
 
-  /** Whether such a version may have been in force at this WAL entry. */
+  /** Whether an intermediate version may have been in force at this WAL index. */
   mayGovern(index: number): boolean {
     return this.#from < index && index < this.#until;
   }

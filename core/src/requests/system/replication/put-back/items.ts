@@ -1,6 +1,7 @@
 /**
- * Determines which items of a collection the lost writes changed. Until this cluster writes the entry, it holds the state before
- * them, and the result is exact. The first put-back does write it, so it stores that result beside the marks.
+ * Determines which items of a collection the lost writes changed. A collection stores many items in one storage entry, as a mount
+ * table does. Until this cluster rewrites that entry, it holds the state before the lost writes, so the comparison is exact. The
+ * first put-back rewrites it, and therefore saves the result of the comparison in storage.
  */
 
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -29,7 +30,7 @@ export type LostItem = ChangedItem & {
   readonly owner: KeyOwner;
   readonly rule: Collection;
   readonly lost: unknown;
-  /** As in the last `LostChange` of its collection. */
+  /** The UUID that the item's mount had at the last lost change. */
   readonly uuid: string;
   /** The earliest WAL entry that may have changed it. */
   readonly firstIndex: number | undefined;
@@ -49,11 +50,12 @@ type Items = ReadonlyMap<string, unknown>;
 const FOLLOWED_BYTES_MAX = 64 * 1024;
 const DIGEST_DIGITS = 32;
 
+/** Returns a short hash of the fields of an item that `rule` compares, or '' for a missing item. */
 export function digestOf({ env }: Core, rule: Collection, item: unknown): string {
   return item === undefined ? '' : toHex(env.crypto.sha256(utf8(textOf(rule, item)))).slice(0, DIGEST_DIGITS);
 }
 
-/** The lost changes of one collection. */
+/** Collects the lost changes of one collection, and compares them with this cluster. */
 export class ItemChanges {
   readonly #owner: KeyOwner;
   readonly #rule: Collection;
@@ -92,6 +94,7 @@ export class ItemChanges {
     }
   }
 
+  /** Returns the items that the lost writes changed. */
   async items(core: Core, setId: string): Promise<ComparedItems> {
     const firsts = [...this.#entries.values()].map(({ first }) => first);
     const early = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.first.value);
@@ -146,7 +149,8 @@ export class ItemChanges {
       await pace();
       const lost = late.get(id);
       let before = (base ?? early).get(id);
-      // Items move between the pages of a collection, so there the first state of an entry proves nothing.
+      // Items can move between the pages of a collection, so with several pages the first lost state of an entry does not show an
+      // item's earlier state.
       let isKnown = base !== undefined || firsts.length === 1;
       if (this.#same(before, lost)) {
         if (base !== undefined) continue;

@@ -1,4 +1,4 @@
-/** Computes the ACL policies that a login can get. When in doubt, each result includes more. */
+/** Computes the ACL policies that a login can get. The results err on the side of including too many. */
 
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, tryText } from '../../../../base/bytes.ts';
@@ -17,7 +17,7 @@ import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { keyTableOf } from '../../storage-keys.ts';
 
-/** Policy names in one namespace. */
+/** Policy names in one namespace, or 'any' if every policy must be assumed. */
 export type PolicyNames = readonly string[] | 'any';
 
 /** A key or a folder, and the policies that each of its entries leads to. */
@@ -27,7 +27,7 @@ type Source = {
   readonly read: (key: string) => Promise<readonly string[]>;
 };
 
-/** With more roles, users or aliases, an auth method is taken to lead to any policy. */
+/** An auth method with this many roles, users or aliases is assumed to grant any policy. */
 const ENTRIES_MAX = 1000;
 
 /** The policy names in the stored document of a role, a user, a mapping or an entity. */
@@ -50,7 +50,8 @@ export async function policiesOfMethod(
   mount: MountEntry,
   pace: Pace,
 ): Promise<PolicyNames> {
-  // Only a plugin can read its entries, and a token role also gives policies by a pattern, or those of its caller.
+  // Assume any policy: only the plugin can read its entries, and a token role can grant policies by a glob or inherit its
+  // caller's.
   if (mount.plugin !== undefined || mount.type === 'token') return 'any';
   const tx = inNamespace(whole, mount.namespace);
   const view = await core.mounts.of(mount).view(tx);
@@ -139,7 +140,7 @@ function grantingKeys({ backends }: Core, mount: MountEntry): readonly string[] 
     .map(({ keys }) => keys);
 }
 
-/** A mapping of the GitHub method has them in `value`, separated by commas. */
+/** Collects the policy names from any JSON document. A mapping of the GitHub auth method has them in `value`, separated by commas. */
 function namesIn(document: unknown): readonly string[] {
   if (!isObject(document)) return [];
   return Object.entries(document).flatMap(([field, value]) => {

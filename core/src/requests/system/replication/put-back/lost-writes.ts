@@ -1,4 +1,8 @@
-/** Groups the changes of a stranded set by the API paths that clients wrote. plan.ts compares each with this cluster. */
+/**
+ * Groups the storage changes of a stranded set into lost writes, one for each API path that clients wrote. plan.ts compares each
+ * with this cluster. A lost mount is one that was created by the lost writes. A ruling is the put-back rule and API path found
+ * for a storage key.
+ */
 
 import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
 import { mapPaced, paceOf } from '../../../../base/pace.ts';
@@ -46,26 +50,31 @@ import { underlyingSets } from './underlying-sets.ts';
 export type WriteFilter = {
   readonly path?: (path: string) => boolean;
   readonly rule?: (rule: PutBack | Collection) => boolean;
-  /** False leaves out the rows that come with a lost mount. */
+  /** If false, a lost mount is returned without the storage entries that are put back with it. */
   readonly carriesRows?: boolean;
   /** Called for every operation of the set, with the path at which it was written. */
   readonly sees?: (op: LostOp, ruling: RuleMatch) => void;
-  /** Saves a pass over the set, if the request has made it already. */
+  /** The result of `mountWrites`, if the request already has it. This saves a pass over the set. */
   readonly mounts?: MountWrites | undefined;
 };
 
+/**
+ * The lost writes to the mount tables, the mounts that this cluster has under another UUID after a recovery, and where each mount
+ * was at each time.
+ */
 export type MountWrites = {
   readonly drafts: readonly Draft[];
   readonly recovered: readonly RecoveredMount[];
   readonly origins: Origins;
 };
 
+/** A lost write before its times, WAL indexes and location are known. */
 type Draft = Pick<LostWrite, 'id' | 'path' | 'owner' | 'how' | 'changes' | 'item'>;
 
 /** A write with the path that its mount has on this cluster. */
 type Unplaced = Omit<LostWrite, 'origins' | 'below'>;
 
-/** The chosen writes: those to the mount tables, then the others in the order of the log. */
+/** Returns the selected lost writes: those to the mount tables first, then the others in WAL order. */
 export async function lostWrites(
   core: Core,
   stranded: LocatedStrandedSet,
@@ -300,7 +309,10 @@ function halfRecoveredPutBack({ kind }: Draft['how']): Draft['how'] {
   };
 }
 
-/** The indexes of a set of performance replication are those of another WAL. */
+/**
+ * Returns the point at which the set diverged from this cluster's WAL, if known. A set from performance replication has none,
+ * because its indexes belong to another WAL.
+ */
 function forkOf({ set: { complete, cause, from, head } }: LocatedStrandedSet): LostWrite['fork'] {
   return complete && (cause === undefined || cause === 'restore')
     ? { index: from - 1, epoch: head.epoch.counter }
@@ -323,7 +335,7 @@ function draftOf(core: Core, item: LostItem): Draft {
   };
 }
 
-/** Where a write was made. A tune belongs to the mount that it changes. */
+/** Returns the path and the mount locations at which a write was made. A tune belongs to the mount that it changes. */
 async function locationOf(
   core: Core,
   origins: Origins,
@@ -338,7 +350,7 @@ async function locationOf(
   const moved = movedTo(item);
   const here = moved && (await mountHere(core, origins, moved));
   const start = here && origins.startOf(here);
-  // It would also undo what an administrator has decided since.
+  // This cluster has moved the mount too, so the lost move would undo an administrator's later decision.
   if (here && !(start && sameLocation(start, here)))
     return { path: write.path, below: undefined, origins: [here] };
   const path = write.how.locate === undefined ? write.path : await located(core, write);

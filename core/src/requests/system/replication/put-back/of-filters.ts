@@ -1,6 +1,6 @@
 /**
- * Put-back of paths filters. A lost change that would let more mounts pass is a conflict, because replicated data cannot be
- * recalled.
+ * Put-back of the paths filters of performance replication. A lost change that would replicate more mounts is a conflict, because
+ * replicated data cannot be recalled. `lost` is the filter in the stranded set, and `here` this cluster's.
  */
 
 import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
@@ -60,7 +60,7 @@ export const PATHS_FILTERS: PutBack = {
       await noteLostFilter(at.tx, lost);
       await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
     };
-    // Otherwise an operator who knew of this revision has changed the filter.
+    // If neither holds, an operator who knew of the lost revision has changed the filter since.
     return [{ apply, isCertain: isWithheld || !isKnown }];
   },
 };
@@ -79,7 +79,10 @@ async function compared({ tx, env }: PutBackContext, rows: LostRows) {
   return { here, lost, merged, isKnown: await isKnownFilter(tx, lost) };
 }
 
-/** Whether a filter is provisionally narrowed. A pause alone is not ended by a stranded set, which may be older than the failover. */
+/**
+ * Whether a filter is provisionally narrowed until an operator decides. A paused link alone does not count: the stranded set may
+ * be older than the failover, so it must not end the pause.
+ */
 function isNarrowed(filter: PathsFilter): boolean {
   const { undecided } = filter;
   return undecided !== undefined && !(undecided.pause && sameRule(filter, undecided.previous));

@@ -1,6 +1,7 @@
 /**
- * Lost entities and groups, with their ids. They are stored as a client's would be, which checks names, aliases and members.
- * A user whose entity was lost gets a new one at the next login here: its successor.
+ * Put-back rules for entities and groups. They keep their IDs, and pass the same checks of names, aliases and members as a
+ * client's write. A user whose entity was lost gets a new one at the next login: its successor. `lost` is the stranded value, and
+ * `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
  */
 
 import type { Bytes } from '../../../../base/bytes.ts';
@@ -80,7 +81,10 @@ const GROUP_PUT_BACK: PutBack = {
   restrictions: groupRestrictions,
 };
 
-/** A group needs the plan of `groupPutBack`. */
+/**
+ * The rules for entities, groups and memberships. Before a group is planned, its rule must be replaced by the result of
+ * `groupPutBack`.
+ */
 export const MEMBER_RULES: readonly LostRule[] = [
   {
     ...namedRows('entity', ENTITIES, 'entity/id/'),
@@ -108,7 +112,7 @@ export const MEMBER_RULES: readonly LostRule[] = [
   },
 ];
 
-/** Reads the set once more, for the lost entities among the members that `changes` of groups name. */
+/** Returns the put-back rule for groups. It reads the stranded set again to find the lost entities that `changes` name as members. */
 export async function groupPutBack(
   core: Core,
   stranded: LocatedStrandedSet,
@@ -177,7 +181,7 @@ async function planLocalAliases(at: PutBackContext, rows: LostRows): Promise<Put
     state: sameJson(here, lost) ? 'same' : plan.state,
     name: (lost[0] ?? here[0])?.name,
     deletedAt: lost.map((alias) => `entity-alias/id/${alias.id}`),
-    // They count once their entity is here, which may be put back after them.
+    // The aliases take effect once their entity exists here. It may be put back after them.
     apply: () => saveLocalAliases(tx, { id, aliases: lost }),
   };
 }
@@ -191,14 +195,17 @@ async function localAliasRestrictions(
   return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [{}];
 }
 
-/** Templates in policies read names and metadata. Each login renews the metadata of its alias. */
+/**
+ * Whether every alias keeps its name and custom metadata, which policy templates can read. Other metadata is ignored, because
+ * each login rewrites it.
+ */
 function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): boolean {
   return before.every(({ id, name, customMetadata }) =>
     after.some((one) => one.id === id && one.name === name && sameJson(one.customMetadata, customMetadata)),
   );
 }
 
-/** Deleting or disabling an entity ends all its tokens. A merge deletes one too, and its tokens live on. */
+/** Deleting or disabling an entity invalidates all its tokens. A merge also deletes an entity, but its tokens stay valid. */
 async function entityRestrictions(
   { tx, untouched, related }: PutBackContext,
   rows: LostRows,
@@ -235,7 +242,7 @@ async function groupRestrictions(
     (await idsWithout(before, after, pace)).length > 0 ||
     (here !== undefined && !sameJson(factsOf(here), factsOf(lost))) ||
     (await narrows(tx, here?.policies ?? [], lost.policies)) ||
-    // New members come under what its policies deny.
+    // New members become subject to the deny rules of the group's policies.
     (after.length > before.length && (await narrows(tx, [], lost.policies))) ||
     (after.length > before.length && (await requiresMfa(tx, lost.id)));
   return isNarrower ? [{}] : [];
@@ -252,7 +259,10 @@ async function narrows(tx: ReadTx, before: readonly string[], after: readonly st
   return false;
 }
 
-/** A login found that the auth method no longer lists its user in the group. Older tokens here keep its policies. */
+/**
+ * Plans a lost removal from an external group, made when a login found that the auth method no longer lists the user in it.
+ * Without it, older tokens here keep the group's policies.
+ */
 async function planExternalMember(
   { tx, untouched }: PutBackContext,
   rows: LostRows,
@@ -277,7 +287,8 @@ export async function mergeSuccessors(
 ): Promise<void> {
   const ended = [lost, here, ...successors].flatMap((one) => one?.mergedEntityIds ?? []);
   const mergedEntityIds = [...new Set([...ended, ...successors.map(({ id }) => id)])];
-  // A group takes only a member that exists, and the aliases are free only when the successors have gone.
+  // First store the entity without aliases: a group accepts only members that exist, and the aliases are free only after the
+  // successors are deleted.
   const interim = successors.length === 0 ? here : { ...lost, aliases: [], mergedEntityIds: [] };
   if (interim !== undefined && interim !== here) await saveEntity(tx, interim, here);
   for (const successor of successors) {
@@ -415,12 +426,12 @@ function refused(plan: PutBackPlan, danger: string): PutBackPlan {
   };
 }
 
-/** An entity keeps the successors that it has absorbed. */
+/** Serializes an entity for comparison, without the list of entities that were merged into it. */
 function contentOf(entity: Entity | undefined): string | undefined {
   return entity && JSON.stringify({ ...entity, mergedEntityIds: undefined });
 }
 
-/** Each cluster counts the changes of a group itself, and orders its members by how it stores them. */
+/** Serializes a group for comparison. The modify index and the order of members are ignored, because they differ between clusters. */
 async function groupContent(group: Group | undefined, pace: Pace): Promise<string | undefined> {
   if (group === undefined) return undefined;
   const { modifyIndex: _, memberEntityIds, ...rest } = group;

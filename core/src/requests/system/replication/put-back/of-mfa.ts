@@ -1,4 +1,7 @@
-/** Lost MFA methods, enforcements and secrets, and passcodes that the former primary had accepted. */
+/**
+ * Put-back rules for MFA methods, enforcements and secrets, and for passcodes that the former primary had accepted. `lost` is the
+ * stranded value, and `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
+ */
 
 import { deleteMethod, saveMethod } from '../../../../backends/engines/identity/mfa/method.ts';
 import { putUse, UNUSED, USES, type Use } from '../../../../backends/engines/identity/mfa/passcode.ts';
@@ -45,7 +48,10 @@ const METHOD: PutBack = {
   },
 };
 
-/** An enforcement brings along the lost methods that it uses, without which nobody could satisfy it. */
+/**
+ * The rule for login enforcements. It also puts back the lost methods that an enforcement uses, without which nobody could
+ * satisfy it.
+ */
 function enforcements({ replication }: Core): PutBack {
   return {
     ...namedRows('mfa-enforcement', ENFORCEMENTS, 'mfa/login-enforcement/'),

@@ -1,6 +1,7 @@
 /**
- * Lost changes of the mount tables: enables, disables, moves and tunes. A new mount comes back under its old uuid and accessor,
- * in one WAL entry with its settings, issuers and salts.
+ * Put-back rules for the mount tables: enables, disables, moves and tunes. A mount that the lost writes created is restored under
+ * its old UUID and accessor, in one WAL entry with its settings, issuers and salts. `lost` is the stranded mount entry, and
+ * `here` this cluster's.
  */
 
 import { assert } from '../../../../base/assert.ts';
@@ -58,7 +59,8 @@ const TABLE = {
     }
     return undefined;
   },
-  // A WAL entry changes one mount: it disables the one whose data it schedules for deletion, or else may add the last one.
+  // Whether the first lost WAL entry may have changed this mount. A WAL entry changes one mount: it disables the one whose data
+  // it schedules for deletion, or else may add the last one in the table.
   mayBeLost({ id, lost, here, isLast }, keys) {
     if (lost === undefined) return keys.includes(LOCAL_DELETIONS + id);
     if (isBuiltin(lost) && here === undefined) return true;
@@ -116,7 +118,7 @@ export function mountRules(core: Core): readonly LostRule[] {
         name: mountRequestPath(here),
         mount: here,
         apply() {
-          // A key-value mount that has got versions here never loses them.
+          // A KV mount that was upgraded to versioning on this cluster is never downgraded.
           const { options, versionedSince } = here.versionedSince === undefined ? lost : here;
           const tuned = {
             ...lost,
@@ -180,13 +182,14 @@ export async function sameMountHere(
 ): Promise<MountEntry | undefined> {
   const here = isBuiltin(lost) ? undefined : await relativeOf(tx, lost);
   if (here === undefined || here.uuid === lost.uuid) return undefined;
-  // Its former path has to be given up, which takes the lost disable.
+  // The mount was recovered under a new path, so the lost disable must still free the former one.
   const isRenamed = here.path !== lost.path && items.some((item) => disables(item, here));
   return !isRenamed && sameNamespace(here.namespace, lost.namespace) && backendOf(here) === backendOf(lost)
     ? here
     : undefined;
 }
 
+/** Whether the lost item is the disable of this mount. */
 export function disables({ id, lost }: LostItem, { uuid }: MountEntry): boolean {
   return id === uuid && lost === undefined;
 }
@@ -226,7 +229,7 @@ export function newMountPutBack(
           const localPaths = backendAt(backends, mount)?.keys.localPaths;
           const view = localPaths && (await mountView(tx, mount, localPaths));
           for (const [key, value] of rows) {
-            // The former primary may have had another layout.
+            // The former primary may have used another storage layout, so drop its key prefix.
             if (value !== undefined && view !== undefined) view.put(key.split('/').slice(3).join('/'), value);
             else if (value !== undefined) tx.put(key, value);
             await pace();

@@ -1,4 +1,8 @@
-/** Lost creations, changes, locks and deletions of namespaces. One comes back under its old ID, so its mounts can follow. */
+/**
+ * Put-back rules for the creation, change, lock and deletion of namespaces. A namespace is restored under its old ID, so that its
+ * mounts can be put back too. `lost` is the stranded entry, and `here` this cluster's. `restrictions` lists how the lost write
+ * takes access away; `[{}]` means that the whole write does.
+ */
 
 import type { Namespace } from '../../../../base/namespace.ts';
 import { paceOf } from '../../../../base/pace.ts';
@@ -33,12 +37,12 @@ const STAYS_LOCKED = 'this cluster has changed it since the failover, and it kee
 const OTHER =
   'this cluster has created another namespace of that name: move its mounts away, also the local ones of other clusters, and delete it first';
 
-/** Whether the plan is that of a lost namespace whose name another one has here. */
+/** Whether the plan conflicts because another namespace on this cluster has the same name. */
 export function isNameTaken({ danger }: Pick<PutBackPlan, 'danger'>): boolean {
   return danger === OTHER;
 }
 
-/** The API path that creates it, from the root namespace. */
+/** Returns the API path that creates the namespace, relative to the root namespace. */
 export function pathOfNamespace(namespace: Namespace): string {
   const name = nameOf(namespace);
   return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;

@@ -1,4 +1,7 @@
-/** Lost changes of the plugin catalog. They take effect by themselves: every use of a plugin reads it. */
+/**
+ * Put-back rules for the plugin catalog and version pins. No reload is needed, because every use of a plugin reads the catalog.
+ * `restrictions` decides whether a lost write counts as taking access away.
+ */
 import {
   alwaysRestricts,
   copyRows,

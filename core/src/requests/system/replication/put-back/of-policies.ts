@@ -1,4 +1,7 @@
-/** Lost policies, and whether one can take access away. */
+/**
+ * Put-back rules for ACL and password policies. `lost` is the stranded policy, and `here` this cluster's. `restrictions` returns
+ * `[{}]` if the lost write may take access away, and `[]` if not.
+ */
 
 import { paceOf } from '../../../../base/pace.ts';
 import {
@@ -35,7 +38,7 @@ function aclPolicies(core: Core): LostRule {
       const here = await getJson<PolicyEntry>(at.view, key);
       // Built-in policies, and those that older versions wrote, have neither a version nor settings.
       if (lost === undefined || (lost.version ?? here?.version) === undefined) return copy;
-      // A version that a client has read here never comes back with other rules.
+      // Raise the version, so that a number that a client has read here is never reused for different rules.
       const settings = { ...lost, version: Math.max(versionOf(lost), versionOf(here) + 1) };
       return {
         action: 'write',
@@ -53,7 +56,7 @@ function aclPolicies(core: Core): LostRule {
       const [key, stored] = onlyRow(rows);
       const lost = stored && parseJsonEntry<PolicyEntry>(stored);
       const here = await getJson<PolicyEntry>(view, key);
-      // Tokens may carry the name of a policy before it exists.
+      // Even a new policy can restrict, because tokens may carry its name before it exists.
       if (here === undefined || expireTimeOf(here) <= env.clock.now())
         return lost !== undefined && mayForbid(lost.policy) ? [{}] : [];
       if (lost === undefined || settingsMayNarrow(here, lost)) return [{}];
@@ -67,7 +70,7 @@ function aclPolicies(core: Core): LostRule {
 function settingsMayNarrow(before: PolicyEntry, after: PolicyEntry): boolean {
   return (
     expireTimeOf(after) < expireTimeOf(before) ||
-    // Its denials would end too early here.
+    // Without the lost extension, the policy's deny rules would expire too early here.
     (expireTimeOf(after) > expireTimeOf(before) && mayForbid(after.policy)) ||
     before.semantics !== after.semantics ||
     (['allowsSlashes', 'allowsWildcards'] as const).some((name) => before[name] && !after[name]) ||

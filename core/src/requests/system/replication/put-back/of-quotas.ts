@@ -1,4 +1,7 @@
-/** Lost changes of quotas, in any namespace. They take effect by themselves: the server watches their keys. */
+/**
+ * Put-back rules for quotas, in any namespace. No reload is needed, because the server watches their keys. `restrictions` returns
+ * `[{}]` if the lost write may tighten a limit, and `[]` if not.
+ */
 
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';

@@ -1,4 +1,7 @@
-/** A lost rekey. Release 0.1.0 rejoins without stopping at one, which leaves only the stranded set to recover it from. */
+/**
+ * The put-back rule for a rekey that a failover lost. Release 0.1.0 rejoins without stopping at a lost rekey, so the stranded set
+ * is then its only copy. `mine` is the lost seal configuration, and `theirs` this cluster's.
+ */
 
 import { copyRows, type PutBack } from '../../../../model/logical/lost-writes.ts';
 import { canCarryOver, haveSameShares } from '../../../../replication/dr/keys/lost-rekey.ts';
@@ -22,9 +25,9 @@ export const REKEY: PutBack = {
       return undefined;
     const mine = parseJsonEntry<SealConfig>(stored);
     if (haveSameShares(mine, theirs)) return { action: 'write', state: 'same', apply() {} };
-    // The rekey of a later release has stopped the rejoin, and key holders have given it up.
+    // A rekey by a later release stops the rejoin, so the key holders have already chosen to give it up.
     if (mine.replaces !== undefined || !canCarryOver({ mine, theirs })) return undefined;
-    // Its shares open the root key of their time.
+    // The lost shares unseal only the root key of their time, and this cluster has rotated it.
     if ((await at.view.get(ROOT_KEYS_KEY)) !== undefined) return undefined;
     return {
       action: 'write',

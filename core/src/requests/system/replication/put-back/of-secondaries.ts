@@ -1,4 +1,7 @@
-/** Lost revocations of performance secondaries. A lost enrolment is not put back. */
+/**
+ * The put-back rule for lost revocations of performance secondaries. A lost enrolment is not put back. `restrictions` returns
+ * `[{}]` because every revocation takes access away.
+ */
 
 import { namedRows, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
 import { isSameEnrolment } from '../../../../replication/link/enroll/registry.ts';

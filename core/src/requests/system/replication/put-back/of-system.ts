@@ -1,4 +1,7 @@
-/** The rules for the lost writes below `sys/`, except those to the mount tables. */
+/**
+ * The put-back rules for lost writes below `sys/`, except those to the mount tables. `lost` is the stranded value, and `here`
+ * this cluster's. `restricts` and `restrictions` say whether a lost write takes access away (`[{}]` for yes, `[]` for no).
+ */
 
 import { RESTORE_TESTS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
 import { type Settings, shareFiles } from '../../../../backup/settings.ts';

@@ -1,4 +1,7 @@
-/** Lost tokens, leases and lockouts. */
+/**
+ * Put-back rules for tokens, leases and user lockouts. Tokens are never put back; their rules only give the reason. `lost` is the
+ * stranded value, and `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
+ */
 
 import { takeoverBy } from '../../../../backends/accounts/found-users.ts';
 import { LOCKS, type Lock } from '../../../../backends/auth/lockout/locks.ts';
@@ -111,7 +114,7 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
   const { tx, untouched, env } = at;
   const [stored] = rows.values();
   const lost = stored && parseJsonEntry<LeaseRow>(stored);
-  // A lost revocation is a revived credential.
+  // A lost revocation is handled by `revived`, not by put-back.
   if (lost?.kind !== 'secret' || lost.attempts !== undefined) return undefined;
   const found = await findMountInCluster(tx, lost.path);
   if (found === undefined || mountPrefix(found.mount) !== lost.storage) return undefined;
@@ -136,7 +139,8 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
     ...(isDoubtful && { danger: PERHAPS_REVOKED }),
     ...(ended && { danger: REVOKED }),
     async announce() {
-      // The secret's user was dropped under a lease that the search created, whose ID the holder does not know.
+      // The search for orphaned secrets dropped this secret's user under a lease of its own. The holder does not know that lease
+      // ID, so record the end under the lost one.
       const needsNotice = ended && at.isNew && untouched && !at.wasPutBack && !lost.unconfirmed;
       const key = ENDED_LEASE_PREFIX + lost.id;
       if (needsNotice && (await tx.get(key)) === undefined) putJson(tx, key, { revoked: true });
@@ -163,7 +167,7 @@ async function wasRevoked(at: PutBackContext, { id, namespace }: SecretLease): R
     }
   for (const prefix of foldersOf(`${id.slice(own.length)}/`)) {
     const ended = await wasEnded(at, endedLease(own, 'prefix', prefix));
-    // Without the fork, the lease may be newer than the revocation.
+    // If the point of divergence is unknown, the lease may be newer than the revocation.
     results.add(ended === 'yes' && at.fork === undefined ? 'perhaps' : ended);
   }
   return results.has('yes') ? 'yes' : results.has('perhaps') ? 'perhaps' : 'no';

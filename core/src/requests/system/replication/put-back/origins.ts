@@ -1,4 +1,7 @@
-/** Tracks the locations that the mounts of a stranded set had at the time of each write. */
+/**
+ * Tracks the location (namespace and path) that each mount had at the time of each write in a stranded set. An underlying set is
+ * another stranded set that holds earlier writes of the same lost history.
+ */
 
 import { namespacePath } from '../../../../base/namespace.ts';
 import { LocationHistory, type MountLocation, sameLocation } from '../../../../model/mounts/location.ts';
@@ -40,7 +43,10 @@ export class Origins {
     this.#set = set;
   }
 
-  /** Records each lost change of a mount table, in the order of the set. An entry without a WAL entry has its last state. */
+  /**
+   * Records each lost change of a mount table, in the order of the set. A change without a WAL index counts as the table's last
+   * state.
+   */
   see({ key, value, index = this.#set.to + 1 }: LostChange): void {
     for (const mount of value ? mountsIn(key, value) : []) this.#history.see(index, mount);
   }
@@ -81,8 +87,8 @@ export class Origins {
   }
 
   /**
-   * Returns the origins of a write to `mount` at a WAL entry of the set, in which the mount had `uuid`. See
-   * `ReturningData.origins`.
+   * Returns the locations at which the data of a write may have been stored. The write was made at the WAL index `index`, when
+   * `mount` had the UUID `uuid`. See `ReturningData.origins`.
    */
   of(mount: MountEntry, uuid: string, index = 0): readonly MountLocation[] {
     const start = this.#starts.get(mount.uuid);

@@ -1,4 +1,8 @@
-/** Compares one lost write with this cluster, and plans its put-back. */
+/**
+ * Compares one lost write with this cluster, and plans its put-back. A plan is `ready`, `same`, `conflict` (with the reason in
+ * `danger`) or `done`. Its restrictions are the ways in which the write takes access away; `[{}]` means that the whole write
+ * does.
+ */
 
 import { toHex, utf8 } from '../../../../base/bytes.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -37,6 +41,7 @@ export type LostWrite = {
   readonly id: string;
   readonly path: string;
   readonly owner: KeyOwner;
+  /** The put-back rule. */
   readonly how: Omit<PutBack, 'pathOf'>;
   readonly changes: LostChange[];
   readonly item?: LostItem;
@@ -46,7 +51,7 @@ export type LostWrite = {
   readonly mark: string;
   /** The time of its last change. */
   readonly time: number | undefined;
-  /** It came with or after the lost disable of its mount. */
+  /** The write was made with or after the lost disable of its mount. */
   readonly isCollateral: boolean;
   /**
    * The indexes of the WAL entries of its first and its last change. A change without one counts as made just before the first of
@@ -54,8 +59,12 @@ export type LostWrite = {
    */
   readonly firstIndex: number | undefined;
   readonly lastIndex: number;
-  /** See `ReturningData`. Absent for a built-in mount, which never moves, and for a write that says where its mount is. */
+  /**
+   * Where the write's mount may have been when it was made (see `ReturningData`). Absent for a built-in mount, which never moves,
+   * and for a write that itself sets the mount's location.
+   */
   readonly origins: ReturningData['origins'] | undefined;
+  /** The path relative to the mount. */
   readonly below: ReturningData['below'];
 };
 
@@ -70,7 +79,10 @@ export type WritePlan = Omit<PutBackPlan, 'state'> & {
   readonly restrictions: () => Promise<readonly Restriction[]>;
 };
 
-/** No DELETE request has the path of these kinds, so a flood of deletion marks must not block them. */
+/**
+ * Kinds that no DELETE request can address. The check for client deletions skips them, so that a flood of deletions cannot block
+ * them.
+ */
 const UNDELETABLE = ['lease', 'secret-id', 'revocation', 'lockout'];
 const CAS_DIGITS = 16;
 const OF_DISABLED = 'a lost write disabled its whole mount, which clients of this cluster may still use';
@@ -83,6 +95,7 @@ const OF_UNLOGGED =
 const OF_EITHER =
   'both clusters have changed the list that holds it, so this difference may be a change made here since the failover';
 
+/** Returns the last lost value of each storage key of a write. */
 export function rowsOf({ changes }: Pick<LostWrite, 'changes'>): LostRows {
   return new Map(changes.map(({ key, value }) => [key, value]));
 }
@@ -133,6 +146,7 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
   };
 }
 
+/** Explains a plan in the state `done` or `conflict`. Returns '' for the others. */
 export function reasonOf({ state, danger }: WritePlan): string {
   if (state === 'done') return 'an operator put it back, and this cluster has changed it since';
   return state === 'conflict' ? (danger ?? 'this cluster has changed it since the failover') : '';
@@ -151,7 +165,10 @@ export async function casOf(core: Core, tx: Tx, write: LostWrite, plan: WritePla
   return toHex(core.env.crypto.sha256(utf8(hashes.join()))).slice(0, CAS_DIGITS);
 }
 
-/** Gives an item of a collection the conflict rules of a row. */
+/**
+ * Returns the put-back rule for one item of a collection (an entry that holds many items), with the same conflict rules as for a
+ * whole entry.
+ */
 export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): LostWrite['how'] {
   return {
     kind: rule.kind,

@@ -60,6 +60,7 @@ type Holders = {
 };
 
 const CLOSING = ['mount', 'namespace', 'namespace-lock'];
+/** The kinds of writes that hold key material. */
 export const KEYS = ['key', 'issuer'];
 const RULES = ['role', 'config'];
 /** These record that something was revoked, spent or issued, and give nobody access. */
@@ -67,6 +68,10 @@ const RECORDS = ['revocation', 'code', 'certificate', 'one-time-password', 'chec
 /** With more restrictions than this on one mount, each is assumed to concern all of its secrets. */
 const COMPARED_BY_PATH_MAX = 1000;
 
+/**
+ * Finds the restrictions (lost writes that took access away) that must be in force on this cluster before a lost write is put
+ * back.
+ */
 export class Prerequisites {
   readonly #pace: Pace;
   readonly #access: RevivedAccess;
@@ -125,7 +130,10 @@ export class Prerequisites {
     else if (governsLogin(mount, write.how.kind)) yield* this.#beforeLogin(tx, write, mount);
   }
 
-  /** An auth method takes its logins to the policies of another namespace, so that is a grant. */
+  /**
+   * Yields the restrictions that a lost move waits for. Moving an auth method to another namespace gives its logins that
+   * namespace's policies, so it counts as a grant.
+   */
   *#beforeMove(write: LostWrite, mount: MountEntry): Generator<LostRestriction> {
     for (const restriction of [...(this.#byMount.get(mount.uuid)?.values() ?? [])].flat()) {
       const isGrant =
@@ -181,7 +189,7 @@ export class Prerequisites {
       if (mount.type === 'identity') yield* (await this.#holdersIn(namespace)).withEntity;
     }
     if (mount.table !== 'auth') return;
-    // A role decides what its secret IDs are good for.
+    // A role also waits for restrictions of its secret IDs, because it determines what they allow.
     const kinds = write.how.kind === 'role' ? ['config', 'secret-id'] : RULES;
     for (const restriction of this.#inMount(write, mount, kinds)) {
       const { kind, path } = restriction;
@@ -290,7 +298,10 @@ function isEngine({ table, type }: MountEntry): boolean {
   return table === 'mounts' && !SINGLETON_TYPES.has(type);
 }
 
-/** Whether it is a record of a secrets engine, or a role or a user that certainly allows nothing new. */
+/**
+ * Whether a write grants nothing: it only records an event in a secrets engine (`RECORDS`), or it is a role or a user that
+ * certainly allows nothing new.
+ */
 export async function isHarmless(tx: ReadTx, { how, owner, changes }: LostWrite): Promise<boolean> {
   if (isEngine(owner.mount) && RECORDS.includes(how.kind)) return true;
   const [change, another] = changes;

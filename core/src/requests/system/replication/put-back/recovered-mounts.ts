@@ -1,7 +1,7 @@
 /**
- * A lost write to a mount that this cluster has deleted and recovered since. The recovery brought back the roles of its snapshot,
- * and with a namespace also its policies and logins. They may allow more than those that governed the write, and nothing tells
- * what those were.
+ * Checks lost writes to a mount that this cluster has since deleted and recovered from a snapshot. The recovery restored the
+ * snapshot's roles, and for a namespace also its policies and logins. These may allow more than the rules that applied to the
+ * write, which are no longer known.
  */
 
 import { liveChain } from '../../../../model/namespaces/registry.ts';

@@ -1,6 +1,7 @@
 /**
- * Policies that this cluster has created since a point in its history. A user, role or group names its policies, so one that returns
- * from before that point would get a policy that was never meant for it. A policy that was only edited is still the same.
+ * Detects policy names that this cluster has reused since a point in its history. Users, roles and groups refer to policies by
+ * name. So one that is put back or recovered from before that point could get a new policy that was never meant for it. Editing a
+ * policy does not count as reuse.
  */
 
 import { matchesAny } from '@holdfast/api/glob';
@@ -22,17 +23,17 @@ import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
 import type { Core } from '../../../kernel/core.ts';
 
-/** Where the history of the returning logins leaves that of this cluster. */
+/** The point at which the history of the restored users, roles or groups diverges from this cluster's. */
 export type Divergence = {
-  /** Undefined when this cluster's WAL does not continue it. */
+  /** Undefined if this cluster's WAL does not continue from that point. */
   readonly position: () => Promise<WalPoint | undefined>;
   /** ms since 1970. Without the WAL, each policy that was written since then counts as created. */
   readonly time: number;
-  /** Whether a WAL entry brings back a write of that history. */
+  /** Whether a WAL entry puts back a write of the other history. */
   readonly isReturn?: (record: LogRecord) => boolean;
 };
 
-/** The policy that a name meant in that history, as far as it is known. */
+/** Returns the policy that had this name in the other history, if it is known. */
 type Meant = (name: string) => Promise<PolicyEntry | undefined>;
 
 export class ReusedPolicies {
@@ -52,8 +53,8 @@ export class ReusedPolicies {
   }
 
   /**
-   * Names a policy among `names`, in the namespace of `tx`, that was created since the divergence and allows more than the name
-   * meant before. See `ReturningData.lacks`.
+   * Looks among `names`, in the namespace of `tx`, for a policy that was created since the divergence and allows more than the
+   * former policy of that name. Returns a message about the first one, or undefined.
    */
   async among(tx: ReadTx, names: Iterable<string>, meant: Meant): Promise<string | undefined> {
     for (const given of await expanded(tx, names)) {
@@ -109,7 +110,7 @@ export class ReusedPolicies {
   }
 }
 
-/** A token role also names policies by a glob. */
+/** Adds the policies that match any glob among the names. A token role can list globs. */
 async function expanded(tx: ReadTx, given: Iterable<string>): Promise<ReadonlySet<string>> {
   const names = [...given];
   const globs = names.filter((name) => name.includes('*'));

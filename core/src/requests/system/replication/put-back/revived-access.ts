@@ -1,6 +1,6 @@
 /**
- * Computes who has access on this cluster because a lost restriction is not in force, and to what. When in doubt, each result
- * includes more.
+ * Computes who has access on this cluster, and to which paths, because a lost restriction is not in force. A restriction is a
+ * stranded write that took access away, and a grant is one that gave access. The results err on the side of too much access.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -92,7 +92,10 @@ export class RevivedAccess {
     this.#pace = pace;
   }
 
-  /** The paths of a secrets engine to which the missing restriction leaves access; undefined if there are none. */
+  /**
+   * Returns a test for the paths of a secrets engine that stay accessible while the restriction is missing, or undefined if there
+   * are none.
+   */
   async to(restriction: LostRestriction, mount: MountEntry): Promise<Covers | undefined> {
     const path = mountRequestPath(mount);
     const present = await this.#presentTo(restriction, mount);
@@ -329,6 +332,7 @@ export function governsLogin({ table, type }: MountEntry, kind: string): boolean
   return table === 'auth' || (type === 'identity' && OF_IDENTITY.test(kind));
 }
 
+/** Returns the range of all paths below `path`. */
 export function folderRange(path: string): PathRange {
   return { stem: path, matches: 'all-below' };
 }
@@ -343,7 +347,10 @@ function loginOf({ kind, owner, closedMount }: LostRestriction): MountEntry | un
   return governsLogin(mount, kind) ? mount : undefined;
 }
 
-/** Whether a write to an auth method admits somebody to roles that it does not name. A lost mount brings its secret IDs and settings. */
+/**
+ * Whether a write to an auth method can let a user log in with roles that the write does not name. A lost mount can, because its
+ * secret IDs and settings are put back with it.
+ */
 function admitsToAnyRole({ how: { kind }, owner, changes }: LostWrite): boolean {
   if (kind === 'mount') return owner.isLost === true;
   return kind === 'secret-id' || kind === 'config' || changes.some(({ value }) => hasGroups(value));

@@ -1,4 +1,7 @@
-/** Finds the put-back rule of a storage key in the key table of its mount. An undeclared key is named as sys/raw names it. */
+/**
+ * Finds the put-back rule of a storage key in the key table of its mount, where the backend declares its keys. An undeclared key
+ * is reported under its `sys/raw/` path.
+ */
 
 import { namespacePath } from '../../../../base/namespace.ts';
 import { familyOf, type KeyFamily, type KeyTable } from '../../../../model/logical/key-table.ts';
@@ -14,8 +17,9 @@ import { namespaceRules } from './of-namespaces.ts';
 import { systemRules } from './of-system.ts';
 
 /**
- * The rule and API path of a storage key. `id` stays the same when the mount moves or is recovered, and differs for a new mount
- * at the same path.
+ * The rule and API path of a storage key. `way` says whether it is put back as whole entries (`rows`), as single items of an
+ * entry that holds many (`items`), or not at all. `id` stays the same when the mount moves or is recovered, and differs for a new
+ * mount at the same path.
  */
 export type RuleMatch = { readonly path: string } & (
   | { readonly way: 'rows'; readonly rule: PutBack; readonly id: string }
@@ -48,6 +52,7 @@ export class PutBackRules {
     ];
   }
 
+  /** Returns all put-back rules of the owner's mount. */
   of(owner: KeyOwner): readonly LostRule[] {
     const table = tableOf(owner);
     const rules = this.#known.get(table) ?? [
@@ -57,6 +62,7 @@ export class PutBackRules {
     return rules;
   }
 
+  /** Returns the rule and API path for one storage key. */
   ruling({ owner, key, value }: Pick<LostOp, 'owner' | 'key' | 'value'>): RuleMatch {
     if (owner === undefined) return { way: 'none', rule: OF_REMOVED_MOUNT, path: `sys/raw/${key}` };
     const { mount } = owner;
@@ -91,6 +97,7 @@ export class PutBackRules {
   }
 }
 
+/** Returns the full API path of `below`, which is relative to the mount, or to its namespace if it starts with a slash. */
 export function apiPath(mount: MountEntry, below: string): string {
   return below.startsWith('/')
     ? namespacePath(mount.namespace) + below.slice(1)

@@ -1,6 +1,7 @@
 /**
- * A stranded set continues a state of the data. A later restore or failover may go back to before that state, and then the set's
- * earlier moves and restrictions are in the stranded set of that later event.
+ * Finds the stranded sets that underlie another one. The writes of a stranded set were made on top of some state of the data. If
+ * a later restore or failover goes back to before that state, the mount moves and revocations that led to it end up in a second,
+ * underlying set.
  */
 
 import { restoreLinksAfter } from '../../../../replication/dr/restores.ts';

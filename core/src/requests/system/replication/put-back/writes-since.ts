@@ -1,4 +1,7 @@
-/** The mounts to which clients of this cluster have written since it diverged from a stranded set. */
+/**
+ * Determines whether clients of this cluster have written to a mount since the cluster's history diverged from that of a stranded
+ * set.
+ */
 
 import type { WalReader } from '../../../../backup/wal-since.ts';
 import { Mutex } from '../../../../base/mutex.ts';
@@ -71,6 +74,10 @@ export class WritesSince {
   }
 }
 
+/**
+ * Returns the WAL position and the time at which a stranded set diverged from this cluster, and a test for the WAL entries that
+ * put its writes back.
+ */
 export function divergenceOf({ barrier }: Core, { set, rows }: LocatedStrandedSet): Required<Divergence> {
   // The former primary may have made its first lost write after the promotion.
   const promotion = barrier.ledger.epochs().find(({ counter }) => counter > set.head.epoch.counter);

@@ -45,10 +45,12 @@ export class Endings {
     this.#deps = deps;
   }
 
+  /** Whether the storage key holds a token or a lease. */
   concern(key: string): boolean {
     return key.startsWith(TOKEN_PREFIX) || key.startsWith(LEASE_PREFIX);
   }
 
+  /** Records how a lost WAL entry ended tokens and leases. Call it for each entry, in order. */
   see({ ops, time }: LogRecord): void {
     const written = new Set(ops.filter(({ value }) => value !== undefined).map(({ key }) => key));
     const newEnds = [...written].filter((key) => key.startsWith(LEASE_EXPIRES_PREFIX)).map(dueLeaseAt);

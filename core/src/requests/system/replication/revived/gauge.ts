@@ -15,6 +15,7 @@ const LAST: Slot<{ count: number; dueMonotonic: number }> = {
   create: () => ({ count: UNKNOWN, dueMonotonic: Number.NEGATIVE_INFINITY }),
 };
 
+/** Publishes the last count (-1 if unknown), and starts a new count in the background if one is due. */
 export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
   const { clock, metrics } = core.env;
   const last = core.memory.of(LAST);

@@ -1,6 +1,7 @@
 /**
- * Secrets that a plugin issued in the lost writes. They stay valid in the other system, and no search finds them there. The
- * stranded lease has what revokes one, so it is stored here as a revoked lease, and the expiry job does the rest.
+ * Revokes secrets that a plugin issued in the lost writes. They stay valid in the external system, where they cannot be searched
+ * for. The stranded lease has the data needed to revoke one, so it is stored on this cluster as a revoked lease, and the
+ * expiration job revokes the secret.
  */
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
@@ -26,7 +27,10 @@ export const LOST_LEASE = 'lost-lease';
 
 const NO_MOUNT = 'this cluster lacks its mount: put that back first, or revoke the secret manually';
 
-/** Returns a lost lease as a revived credential. `marks` include that of put-back, so neither command undoes or repeats the other. */
+/**
+ * Returns a lost lease as a revived credential. `marks` are the storage keys that record that the change was applied. They
+ * include put-back's, so neither command undoes or repeats the other.
+ */
 export async function lostSecret(
   core: Core,
   tx: Tx,
@@ -61,8 +65,8 @@ export async function lostSecret(
 }
 
 /**
- * Whether the lost change confirms a lease. Then only the lease that was stored in advance has reached this cluster, and it may
- * lack the name of the secret.
+ * Whether the lost change confirms a lease that was stored before the secret was issued. This cluster then has only that
+ * preliminary lease, which may lack the name of the secret.
  */
 function isConfirmation({ first }: LostChange): boolean {
   const lease = first && parseJsonEntry<SecretLease>(first);

@@ -1,3 +1,4 @@
+/** sys/replication/{dr,performance}/revived/revoke: repeats lost revocations and restrictions, selected by ID or with `all`. */
 import { sysReplicationPerformanceRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-safety';
 import { mapPaced, paceOf } from '../../../../base/pace.ts';

@@ -1,4 +1,7 @@
-/** Applies many lost changes, as durably as a client's write. Each has its own transaction, so that one conflict stops no other. */
+/**
+ * Applies many lost changes, as durably as a client's write. Each has its own transaction, so that one conflict does not stop the
+ * others. A change is identified by its mark, the storage key that records that it was applied.
+ */
 
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
@@ -34,7 +37,10 @@ export function mustChoose(field: string, named: number, all: boolean): void {
   if (named > 0 === all) throw badRequest(`give either "${field}" or all=true`);
 }
 
-/** Applying a lost write does the work of a request to its path, so an explicit deny on that path holds. */
+/**
+ * Returns a failed outcome if the caller's policies explicitly deny the path. Applying a lost write has the effect of a request
+ * to that path.
+ */
 export function deniedTo(caller: Caller | undefined, path: string): ApplyOutcome | undefined {
   return caller?.acl.denies({ path })
     ? { result: 'failed', reason: `permission denied: a policy of this token denies ${path}` }
@@ -120,6 +126,7 @@ async function applyTogether<T>(
   return [];
 }
 
+/** Maps `items` with `work`, `BATCH_SIZE` at a time, and yields to other work between batches. */
 export async function inBatches<T, U>(
   env: Core['env'],
   items: readonly T[],

@@ -25,12 +25,15 @@ import type { Core } from '../../../kernel/core.ts';
 import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
 import { successorOf } from '../../../kernel/snapshots/counterparts.ts';
 
-/** The mount here that a key belongs to, and the prefix of its storage. Tokens, leases and policies belong to `sys/`, and have whole keys, as identity and token roles do. In a namespace those are its logical keys. */
+/**
+ * The mount on this cluster that owns a storage key, and the prefix of its storage. Tokens, leases and policies belong to `sys/`.
+ * They have an empty prefix, as identity data and token roles do, and their keys are relative to their namespace.
+ */
 export type KeyOwner = {
   readonly mount: MountEntry;
   readonly backend: Backend | undefined;
   readonly prefix: string;
-  /** The mount was created in the loss window, so this cluster may lack it. */
+  /** The mount was created by the lost writes, so this cluster may lack it. */
   readonly isLost?: boolean;
 };
 
@@ -71,8 +74,11 @@ export type LostOp = {
  */
 export type RecoveredMount = { readonly uuid: string; readonly here: MountEntry; readonly filledAt: number };
 
+/** Callbacks for one pass over a stranded set. */
 export type FoldOptions = {
+  /** Selects the operations to fold. */
   readonly wants: (op: LostOp, stored: Pick<Op, 'key' | 'value'>) => boolean;
+  /** Called for each WAL entry of the set. */
   readonly sees?: (record: LogRecord) => void;
   /** Called for each change of a key that `wants` accepts. */
   readonly each?: (change: LostChange, record: LogRecord | undefined) => void;
@@ -112,7 +118,10 @@ export async function lostChanges(
   }
 }
 
-/** Hash of what is stored at `key` now, '' when nothing is. `tx` runs again when that changes before its commit. */
+/**
+ * Returns the hash of the ciphertext at `key`, or '' if there is none. The key is also read in `tx`, so the transaction is
+ * retried if it changes before the commit.
+ */
 export async function storedHash({ barrier, env }: Core, tx: ReadTx, key: string): Promise<string> {
   if ((await tx.get(key)) === undefined) return '';
   const stored = await barrier.ledger.begin().get(key);

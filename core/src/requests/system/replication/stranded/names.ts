@@ -1,4 +1,4 @@
-/** The API path of each change of a stranded set that this cluster keeps. */
+/** Maps each storage change in one of this cluster's stranded sets to an API path and a kind, for listings. */
 
 import type { Slot } from '../../../../base/memory.ts';
 import { Refusal } from '../../../../base/refusal.ts';
@@ -14,6 +14,7 @@ export type Name = { readonly path: string; readonly kind: string };
 type Change = { readonly index: number | undefined; readonly key: string };
 type NameOf = (change: Change) => Name;
 
+/** The names found by one read of the stranded set `id`. `covers` says whether it reached a change. */
 type Pass = { readonly id: string; readonly nameOf: NameOf; readonly covers: (change: Change) => boolean };
 
 /** Maximum number of changes that one pass names: ten of the largest pages. */
@@ -39,7 +40,10 @@ export async function namesOf(
 async function readNames(core: Core, id: string, first: Change | undefined): Promise<Pass> {
   let named = 0;
   const records = new Map<number | undefined, Map<string, Name>>();
-  /** Names that need more than the key and the value, by storage key or by collection and record. */
+  /**
+   * Names that cannot be derived from the key and the value alone. Keyed by storage key, or for an entry that holds many items,
+   * by that collection and the WAL index.
+   */
   const located = new Map<string, Name>();
   const collectionAt = (uuid: string, path: string, index: number | undefined) => `${uuid} ${path} ${index}`;
   const collections = new Map<string, readonly [uuid: string, path: string]>();

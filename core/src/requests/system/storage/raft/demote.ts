@@ -8,7 +8,7 @@ const update: SystemHandler<typeof sysStorageRaftDemote> = async ({ core, fields
   const { id, nonVoter, isSelf } = await requireServer(core, fields.server_id);
   if (isSelf) throw badRequest('refusing to demote current leader: run "operator step-down" first');
   if (nonVoter) throw badRequest(`server ${id} is already a non-voter`);
-  // In this order, a demotion that is refused for the quorum's sake changes nothing.
+  // Remove the vote first: if that is refused to protect the quorum, nothing has changed.
   await core.raft?.setVoter(id, false);
   await core.raft?.setNonVoter(id, true);
   return NO_CONTENT;

@@ -1,4 +1,7 @@
-/** Restores or converts a snapshot that was uploaded as the body of a request. */
+/**
+ * Restores a snapshot that was uploaded as the body of a request. A foreign snapshot, one of Vault or OpenBao, is converted
+ * instead.
+ */
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
@@ -42,6 +45,7 @@ export async function restoreFrom(
   return NO_CONTENT;
 }
 
+/** Starts the conversion of an uploaded Vault or OpenBao snapshot, or its dry run. */
 export async function convertFrom(
   core: Core,
   request: Request,
@@ -54,6 +58,7 @@ export async function convertFrom(
   return conversionsOf(core).start({ file, exclude: request.query['exclude'] ?? [], isDryRun, keepsClosed });
 }
 
+/** Returns the node's snapshot converter. Throws Refusal 400 on an isolated copy, which has none. */
 export function conversionsOf({ conversions }: Core): ConversionControl {
   if (conversions === undefined)
     throw badRequest('this server is an isolated copy: it converts no snapshots');

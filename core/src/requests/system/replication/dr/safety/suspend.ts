@@ -6,10 +6,13 @@ import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { systemRoute } from '../../../../kernel/core.ts';
 import { showSafety } from '../safety.ts';
 
-/** They are stored in the row of the role. */
+/** Maximum number of suspended mounts. The list is stored in the one entry that holds the cluster's replication role. */
 const MOUNTS_MAX = 100;
 
-/** Named mounts join those that are `suspended`, which would otherwise refuse writes again. */
+/**
+ * Validates the `given` mount paths and merges them with those already `suspended`, which would otherwise refuse writes again. An
+ * empty result means all mounts.
+ */
 async function mountsAt(
   tx: ReadTx,
   given: readonly string[],
