@@ -98,7 +98,7 @@ const MFA_HINT =
 
 type LoginCall = Call<typeof loginFlags>;
 
-/** Throws Failure 2, also for what went wrong at a prompt. */
+/** Runs the login. Throws Failure 2, also for an error at a prompt. */
 async function authenticate(method: LoginMethod, request: LoginRequest): Promise<Secret> {
   try {
     return await method.login(request);

@@ -22,7 +22,7 @@ Usage: {program} lease lookup ID
   },
 });
 
-/** The one argument. Throws Failure 1. */
+/** Returns the lease ID, the only argument. `expected` is the argument count as the error message words it. Throws Failure 1. */
 export function leaseId(args: readonly string[], expected: string): string {
   if (args.length === 0) throw new Failure(1, 'Missing ID!');
   if (args.length > 1) throw new Failure(1, `Too many arguments (expected ${expected}, got ${args.length})`);

@@ -62,7 +62,7 @@ Configuration:
   },
 };
 
-/** '' outside of a pod. */
+/** Returns the pod's service account token; '' outside of a pod. */
 function podToken(): string {
   try {
     return readTextFile(POD_TOKEN);

@@ -23,7 +23,7 @@ export type LoginRequest = {
 };
 
 export type LoginMethod = {
-  /** `{program}` becomes the name we were called by. */
+  /** The help text. `{program}` is replaced by the name that the program was invoked by. */
   readonly help: string;
   /** Throws RequestError or Failure. */
   login(request: LoginRequest): Promise<Secret>;

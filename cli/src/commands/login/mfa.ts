@@ -44,7 +44,7 @@ export async function completeMfa(call: BaseCall, client: Client, response: Secr
   }
 }
 
-/** One passcode serves every enforcement that has its method. */
+/** Returns the MFA method if all enforcements name the same single one. One passcode then satisfies them all. */
 function onlyMethod(requirement: TreeMap): TreeMap | undefined {
   const methods = [...mapOf(requirement.get('mfa_constraints')).values()].flatMap((constraint) => {
     const any = mapOf(constraint).get('any');
@@ -53,7 +53,10 @@ function onlyMethod(requirement: TreeMap): TreeMap | undefined {
   return new Set(methods.map((method) => method.get('id'))).size === 1 ? methods[0] : undefined;
 }
 
-/** The prompt goes to stderr, so that `$(… -token-only)` gets the token alone. A Vault server may have push methods. */
+/**
+ * Prompts for the passcode. The prompt goes to stderr, so that `$(… -token-only)` gets the token alone. A push method, which a
+ * Vault server may have, needs no passcode.
+ */
 async function passcodeFor(call: BaseCall, method: TreeMap): Promise<string> {
   if (method.get('uses_passcode') !== true) {
     call.terminal.warn('Confirm the login in your authenticator app.');

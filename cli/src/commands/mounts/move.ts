@@ -10,7 +10,7 @@ import { mapOf, textOf } from '../../output/tree.ts';
 const WAITS_MS: readonly number[] = [50, 100, 250, 500, 1_000, 2_000, 5_000];
 const WAIT_MS_MAX = 10_000;
 
-/** @param thing "secrets engine" or "auth method". */
+/** Moves the mount that the arguments name. `thing` is "secrets engine" or "auth method", for messages. */
 export async function moveMount(call: BaseCall, thing: string): Promise<ExitCode> {
   const [from, to] = exactly(2, call.args).map(withTrailingSlash);
   const source = from ?? '';

@@ -16,7 +16,7 @@ import {
   textOf,
 } from '../../output/tree.ts';
 
-/** Which columns differ between the two. */
+/** What differs between the listing of secrets engines and that of auth methods. */
 export type MountKind = {
   readonly apiPath: 'sys/mounts' | 'sys/auth';
   readonly failed: string;

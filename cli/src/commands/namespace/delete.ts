@@ -25,7 +25,8 @@ Usage: {program} namespace delete [options] PATH
       client.request('DELETE', `sys/namespaces/${name}`),
     );
     const secret = parseSecret(answer.body);
-    // A body says that the deletion continues in the background, and a warning without one that the name is unknown.
+    // A response with a body means that the deletion continues in the background. A warning without a body means that the name is
+    // unknown.
     if (secret !== undefined) return printSecret(call.terminal, secret);
     if (answer.warnings.length === 0) call.terminal.output(`Success! Namespace deleted at: ${name}/`);
     return 0;

@@ -11,7 +11,7 @@ export const metadataFlag = flags({
   },
 });
 
-/** The one argument. Throws Failure 1. */
+/** Returns the namespace name, the only argument. Throws Failure 1. */
 export function childName(args: readonly string[]): string {
   return checked(exactly(1, args));
 }

@@ -146,7 +146,7 @@ function modeOf({ flags: values, given }: ExportCall): string {
   return mode;
 }
 
-/** The target gets no token, header or certificate that is meant for this cluster. */
+/** Returns the client for the target. It sends no token, header or certificate that is meant for this cluster. */
 async function targetOf(call: ExportCall, client: Client): Promise<Client> {
   const given = call.flags;
   const tls = tlsFor('target', given);

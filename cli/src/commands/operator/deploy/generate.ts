@@ -78,7 +78,7 @@ Usage: {program} operator deploy generate [options] FILE
   },
 });
 
-/** A first run has one line for each directory. */
+/** Lists the changes. A first run shows one line for each directory instead of each file. */
 function changeLines({ changes, isNew }: Plan): readonly string[] {
   if (isNew)
     return [

@@ -1,4 +1,7 @@
-/** The description and the directory that a `deploy` command is given. */
+/**
+ * Reads the arguments of a `deploy` command: the description (the file that describes the deployment), and the directory of the
+ * generated files.
+ */
 import type { Description } from '@holdfast/server/deploy/description';
 import { exactly } from '../../../arguments.ts';
 import { Failure } from '../../../failure.ts';

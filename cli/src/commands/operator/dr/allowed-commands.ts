@@ -1,4 +1,7 @@
-/** The last table of `operator dr status`: the runbook's commands, then the single steps of the API. */
+/**
+ * Builds the last table of `operator dr status`, which says which commands are allowed now: first the runbook's workflows, then
+ * the low-level API operations.
+ */
 import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
 import type { Plan, Workflow } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';

@@ -27,6 +27,7 @@ export function isNameOf({ cluster }: Plan, text: string): boolean {
   );
 }
 
+/** Throws Failure 1 unless `meant` is the name or ID of the plan's cluster. */
 export function checkName(plan: Plan, meant: string): void {
   // The typed text stays out of the message: it may be a key share that came too early.
   if (!isNameOf(plan, meant))

@@ -75,7 +75,7 @@ Usage: {program} operator dr demote [options]
       checkName(plan, answer);
     }
     const body = { cluster: cluster.cluster_id };
-    // Its warnings are about a planned promotion of this cluster's secondaries.
+    // The response's warnings are not shown: they are about a planned promotion of this cluster's secondaries.
     await orFail('Error demoting', client.write('sys/replication/dr/primary/demote', body));
     terminal.output(
       `Success! ${name} no longer serves clients. Once it can reach the new primary,\nrejoin it:\n\n    ${program} operator dr follow -address=${client.addressText}`,

@@ -150,7 +150,7 @@ export async function printDiagnosis(
   return report.get('verdict') === 'stop' ? 2 : 0;
 }
 
-/** Throws Failure 1. */
+/** Reads the files that were generated from the description `file`; undefined without one. Throws Failure 1. */
 async function generatedOf(file: string, out: string): Promise<Generated | undefined> {
   if (file === '' && out !== '') throw new Failure(1, '-out needs -description');
   if (file === '') return undefined;
@@ -159,7 +159,10 @@ async function generatedOf(file: string, out: string): Promise<Generated | undef
   return orRefused(() => generatedFiles(description, folder, Date.now()));
 }
 
-/** The released fields keep describing the connection. On a primary that has none to check, they describe the deployment. */
+/**
+ * Checks both the connection and the deployment. The top-level fields of the result describe the connection, as in earlier
+ * releases. On a primary that has no connection to check, they describe the deployment.
+ */
 async function diagnoseAll(
   call: BaseCall,
   client: Client,
@@ -196,7 +199,10 @@ function withoutPrimary({ message }: ApiError, primary = 'PRIMARY_ADDRESS'): Fai
   return new Failure(2, `${FAILURE}: ${message.trimEnd()}\n\n${advice}`);
 }
 
-/** A secondary does not keep the CA of its primary's API, so it gets the one that this command trusts. */
+/**
+ * Checks this cluster's connection to its primary. A secondary does not keep the CA of its primary's API, so the check is
+ * repeated with the CA that this command trusts.
+ */
 async function ownConnection(client: Client): Promise<Secret | undefined> {
   const first = await client.write(DOCTOR, {});
   const lacksCa = rowsOf(first?.data?.get('hops')).some(
@@ -205,7 +211,7 @@ async function ownConnection(client: Client): Promise<Secret | undefined> {
   const ca = lacksCa ? certificatesPem(String(client.settings.transport.tls.trust().ca ?? '')) : '';
   if (ca === '') return first;
   const second = await client.write(DOCTOR, { ca_cert: ca }).catch(() => undefined);
-  // Replication works without the API, so a closer look at it must not fail the command.
+  // Replication works without the API, so a failure of this second check must not fail the command.
   return second === undefined || second.data?.get('verdict') === 'stop' ? first : second;
 }
 

@@ -17,7 +17,10 @@ export const ATTEMPT = `${CEREMONY}/attempt`;
 const UPDATE = `${CEREMONY}/update`;
 const POLL_MS = 500;
 
-/** Key holders use a link, or the shares come from stdin, where the caller may have read the first. */
+/**
+ * How key shares arrive: with `byLink`, key holders enter them in the Web UI. Otherwise they come from stdin, where the caller
+ * may already have read the `first`.
+ */
 type ShareInput = { readonly byLink?: boolean | undefined; readonly first?: string | undefined };
 
 /** Returns the new token. Throws Failure, after cancelling the attempt so that the next one can begin. */
@@ -101,7 +104,7 @@ async function collectShares(
       // Another key may be valid: the server keeps the valid ones, and reports the progress.
       const now = await client.json('GET', ATTEMPT);
       if (textOf(now.get('nonce')) !== nonce) throw posting(error, name);
-      // The end of a pipe cancels the attempt, and then nothing is kept.
+      // Piped input that ends cancels the attempt, so the message must not promise that valid shares are kept.
       const cause = call.host.stdin.isTerminal
         ? error.message
         : error.message.replace('; the valid ones are kept', '');

@@ -1,4 +1,7 @@
-/** `operator dr events`, `lag` and `topology`: a cluster's view of its replication set. None needs a token. */
+/**
+ * `operator dr events`, `lag` and `topology`: a cluster's view of its replication set. Only a hardened listener requires a token
+ * for them.
+ */
 import type { Topology } from '@holdfast/api/history';
 import { exactly } from '../../../arguments.ts';
 import type { Client, Query } from '../../../client/client.ts';
@@ -139,7 +142,7 @@ async function show(
   return 0;
 }
 
-/** A warm standby knows its lag only in seconds. */
+/** Formats a cluster's lag in WAL entries, or in seconds for a warm standby, which knows only those. */
 function behindOf(cluster: TreeMap): string {
   if (cluster.get('connected') === false) return 'unknown';
   const [records = '', seconds = ''] = cells(cluster, 'lag_records', 'lag_seconds');

@@ -26,7 +26,7 @@ import { table } from '../../../output/table.ts';
 import { anonymousAt } from './other-nodes.ts';
 import { requestDr } from './responses.ts';
 
-/** As long as the server waits for its peers, so that a failover waits for both at once. */
+/** The timeout of each query. It equals the server's own wait for its peers, so that a failover waits for both at once. */
 const RESPONSE_MS_MAX = 2000;
 
 /** Adds `clusters` to the cache for the address of `client`. */
@@ -72,8 +72,8 @@ export async function findWhoServes(call: BaseCall, client: Client): Promise<Who
 }
 
 /**
- * The other clusters of the replication set that serve, as this machine finds them. When the sites are cut off from each other,
- * an operator often still reaches both. `status` is that of the secondary.
+ * Returns the other clusters of the replication set that accept writes, as queried from this machine. When the sites are cut off
+ * from each other, an operator often still reaches both. `status` is that of the secondary.
  */
 export async function writersSeenFromHere(
   client: Client,
@@ -138,7 +138,10 @@ async function queryKnown(call: BaseCall, client: Client): Promise<WhoServes | u
     : whoServes(await Promise.all(known.map((site) => observeAnyNode(client, site))));
 }
 
-/** The saved address is that of the node that was active then. Another node may have taken over since. */
+/**
+ * Queries every known node of a site. The cached address is that of the node that was active then, and another may have taken
+ * over since.
+ */
 async function observeAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
   const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
   const all = await Promise.all([
@@ -149,7 +152,7 @@ async function observeAnyNode(client: Client, site: KnownSite): Promise<Observed
 }
 
 async function observe(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
-  // The response only chooses among addresses that a trusted server named.
+  // The response is not verified, but it only chooses among addresses that a trusted server named.
   if (!/^https?:\/\//i.test(cluster.api_address)) return observedClusterOf(cluster, undefined);
   try {
     const other = anonymousAt(client, cluster.api_address, RESPONSE_MS_MAX);

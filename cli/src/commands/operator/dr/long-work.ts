@@ -17,7 +17,7 @@ export function requestDrData<T>(client: Client, what: string, path: string, bod
   return requestData(client, what, `sys/replication/dr/${path}`, body);
 }
 
-/** The same for any path. */
+/** Like `requestDrData`, for any API path. */
 export async function requestData<T>(
   client: Client,
   what: string,

@@ -19,7 +19,10 @@ export function anonymousAt(client: Client, address: string, timeoutMs: number):
   });
 }
 
-/** Whether the connection would be verified, or stay on this machine. The operator vouches for the addresses in `given`. */
+/**
+ * Whether a token may be sent to `address`: the connection would be verified, or would stay on this machine. The operator vouches
+ * for the addresses in `given`.
+ */
 export function maySendToken(client: Client, address: string, given: readonly string[] = []): boolean {
   const { transport, address: own } = client.settings;
   const isLocal = ({ hostname }: URL) => isLoopback(hostname.replace(/^\[|\]$/g, ''));

@@ -124,7 +124,10 @@ async function readStatus(client: Client): Promise<ReportedStatus> {
   return drStatusIn(await client.read(DR_STATUS));
 }
 
-/** The promotion deletes the operation token, so a hardened listener may show no more than the health. */
+/**
+ * Reads the role from the DR status, or else from sys/health. The promotion deletes the operation token, so a hardened listener
+ * may refuse the status.
+ */
 async function readRole(client: Client): Promise<ReportedStatus> {
   try {
     return await readStatus(client);
@@ -149,7 +152,7 @@ function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
   throw new Failure(2, wrap(`Error promoting: ${textOf(promote.reason)}`));
 }
 
-/** The same for a witness that the promotion needs and cannot reach. */
+/** Throws Failure 2 if the promotion needs the witness and cannot reach it. */
 async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedStatus): Promise<void> {
   if (auto_failover === undefined || auto_failover.witness?.state === 'reachable') return;
   const { needs } = await orFail('Error promoting', requestDr<Plan>(client.forPreflight(), 'failover'));
@@ -157,7 +160,7 @@ async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedS
     throw new Failure(2, wrap(`Error promoting: ${NEEDS_WITHOUT_WITNESS}`));
 }
 
-/** An earlier release does not say so; there only these roles could be forced. */
+/** Whether -force can override the refusal. An earlier release does not report `forcible`; there only these roles could be forced. */
 function isForcible(promote: Reported<CommandStatus>, status: ReportedStatus): boolean {
   return promote.forcible === true || ['syncing', 'replaced'].includes(String(status.role));
 }

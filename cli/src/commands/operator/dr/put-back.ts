@@ -153,7 +153,7 @@ async function list(
   return 0;
 }
 
-/** The reason of a write that waits has its own advice. */
+/** Whether -cas can resolve the conflict. A write that waits for an earlier lost change has its own advice. */
 function canOverwrite(conflict: TreeMap): boolean {
   return conflict.get('waits') !== true;
 }

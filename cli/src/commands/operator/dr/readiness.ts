@@ -29,7 +29,7 @@ Usage: {program} operator dr readiness [options]
       call,
       client,
       'Error reading the readiness',
-      // Every release serves this name of the path.
+      // `verdict` is the older name of the path, which every release serves.
       requestDr<Readiness>(client, 'verdict'),
     );
     if (call.terminal.format === 'table')

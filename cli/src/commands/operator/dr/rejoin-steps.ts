@@ -1,7 +1,10 @@
 /** The commands that rejoin a replaced primary as a secondary. */
 import type { TlsNames } from '../../../client/tls-files.ts';
 
-/** `tls`: what this command needed to trust the API; the server needs the same for that of the new primary. */
+/**
+ * Returns the instructions as text. `tls` has the CA settings that this command needed to trust the API; the server needs the
+ * same for the API of the new primary.
+ */
 export function rejoinSteps(program: string, tls: TlsNames): string {
   const ownAuthority = [tls.caCert, tls.caCertBytes, tls.caPath].some((name) => name !== '');
   const authority = ownAuthority ? ` \\\n           ca_file="${tls.caCert || '/path/ca.pem'}"` : '';

@@ -65,7 +65,10 @@ export function printReport({ terminal }: BaseCall, report: Report): ExitCode {
   return 0;
 }
 
-/** The report once its hooks have had their first attempt, if that is soon. The operation has succeeded either way. */
+/**
+ * Waits briefly until the hooks have had their first attempt, and returns the updated report. The operation has succeeded either
+ * way.
+ */
 export async function afterHooks({ host }: BaseCall, client: Client, done: Report): Promise<Report> {
   if (done.hooks === undefined) return done;
   const deadline = performance.now() + HOOKS_WAIT_MS_MAX;

@@ -1,7 +1,8 @@
 /**
- * The token of a role change: that of -dr-token, else the caller's batch token if the server accepts it, else one from key shares.
- * It is obtained as late as possible, so that nobody enters a share for a plan that is refused. A hardened listener needs it for the plan.
- * A token in the environment does not show that anybody means to promote a cluster, so that use of it needs a confirmation.
+ * Obtains the token that authorizes a role change: that of -dr-token, else the caller's batch token if the server accepts it,
+ * else one generated from key shares. It is obtained as late as possible, so that nobody enters a share for a plan that is
+ * refused. Only a hardened listener needs it already for reading the plan. A token in the environment does not show that anybody
+ * intends to promote a cluster, so using it needs a confirmation.
  */
 import type { Plan, Workflow } from '@holdfast/api/failover';
 import { isKeyShare } from '@holdfast/server/seal/key-share';
@@ -71,7 +72,10 @@ export class RoleChangeToken {
     return this.#prepared;
   }
 
-  /** `isConfirmed`: the operator has already agreed at a prompt. Throws Failure 1 if a required confirmation is not given. */
+  /**
+   * Returns the token. `isConfirmed`: the operator has already agreed at a prompt. Throws Failure 1 if a required confirmation is
+   * not given.
+   */
   async get({ isConfirmed }: { readonly isConfirmed: boolean }): Promise<string> {
     const token = await this.#obtain();
     const plan = this.#ownPlan;
@@ -98,7 +102,10 @@ export class RoleChangeToken {
       .catch(() => {});
   }
 
-  /** Undefined after silence at a terminal: a script of 0.3.0 waits there for the prompt for key shares. */
+  /**
+   * Prompts for the cluster's name. Undefined if nobody types at the terminal: a script written for 0.3.0 waits there for the
+   * prompt for key shares.
+   */
   async #promptForClusterName(plan: Plan): Promise<string | undefined> {
     try {
       return await promptForClusterName(this.#call, plan, await firstKeyMsOf(this.#call.host));
@@ -139,7 +146,10 @@ export class RoleChangeToken {
     }
   }
 
-  /** A primary generates no operation tokens. A ceremony that needs a token explains that itself. */
+  /**
+   * Whether this server can generate an operation token from key shares, which a primary cannot. A 403 counts as yes: the key
+   * ceremony then explains itself that it needs a token.
+   */
   #hasCeremony(): Promise<boolean> {
     return this.#reader.json('GET', ATTEMPT).then(
       () => true,

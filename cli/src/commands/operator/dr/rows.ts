@@ -61,7 +61,7 @@ export function rowsOf(list: Tree | undefined): readonly TreeMap[] {
   return isList(list) ? list.filter(isMap) : [];
 }
 
-/** `titles` has the title of each column by its field. '' without rows. */
+/** Formats rows as a table; '' without rows. `titles` maps each field to its column title. */
 export function rowsTable(rows: readonly TreeMap[], titles: Readonly<Record<string, string>>): string {
   const cells = rows.map((row) => Object.keys(titles).map((field) => goValue(row.get(field) ?? '')));
   return rows.length === 0 ? '' : table([Object.values(titles), ...cells]);

@@ -3,6 +3,7 @@ import { pastedText } from '@holdfast/api/text';
 import type { BaseCall } from '../../../command.ts';
 import { askHidden } from '../../../input/hidden.ts';
 
+/** The prompt options for a value that can also be piped as one line. */
 export const LINE = {
   to: 'stderr',
   what: 'a value',
@@ -15,6 +16,7 @@ export const DR_TOKEN_FLAG = {
     'DR operation token or batch token, for a DR secondary. "-" reads it from stdin. The default is your token.',
 } as const;
 
+/** Returns the flag's value, or for "-" prompts for `name` or reads it from stdin. */
 export async function secretOf(call: Pick<BaseCall, 'host'>, flag: string, name: string): Promise<string> {
   if (flag !== '-') return pastedText(flag);
   return pastedText(await askHidden(call.host, { ...LINE, text: `${name} (will be hidden): ` }));

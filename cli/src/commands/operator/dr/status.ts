@@ -82,7 +82,7 @@ Usage: {program} operator dr status [options]
   },
 });
 
-/** The failure of a sealed, dead or hanging node ends with what the other nodes say. */
+/** Reads the DR status. If the node is sealed, dead or hanging, the error ends with a summary from the other nodes. */
 async function readStatus(call: StatusCall, client: Client): Promise<Secret | undefined> {
   try {
     return await withInterimSummary(call, client, client.read(DR_STATUS));
@@ -122,7 +122,7 @@ function unsealAdvice(program: string): string {
   return `The replication state is encrypted: unseal this server first with "${program} operator unseal".\nA DR secondary uses the unseal keys of its primary. With an auto seal, "${program} status" shows why it is sealed. You can also check the status on the other cluster.`;
 }
 
-/** While a node hangs, the operator reads on stderr what the other nodes say. A slow response still counts. */
+/** Awaits `response`. If it is slow, a summary from the other nodes is printed to stderr meanwhile. */
 async function withInterimSummary<T>(call: StatusCall, client: Client, response: Promise<T>): Promise<T> {
   const { terminal, program } = call;
   if (terminal.format !== 'table') return await response;
@@ -220,7 +220,7 @@ function clusterRows(data: ReportedStatus): Rows {
   ];
 }
 
-/** Absent from an earlier release; null when nobody serves, or nobody there knows who does. */
+/** The rows for the serving cluster. `serving` is absent from an earlier release, and null when no cluster is known to serve. */
 function servingRows(data: ReportedStatus): Rows {
   const serving = data.serving;
   if (serving === undefined) return [];
@@ -249,7 +249,7 @@ function primaryRows(data: ReportedStatus): Rows {
   const isProtected = protection.protected === true ? 'yes' : 'NO';
   const shown: Rows =
     data.protection === undefined ? [] : [['Protected', `${isProtected}: ${textOf(protection.reason)}`]];
-  // Scripts wait for the first title, which means that a stranded set can be read.
+  // Scripts wait for the title "Stranded Writes", which means that a stranded set can be read.
   const title = keptOnSecondaries(data).length > 0 ? 'Stranded Writes' : 'Lost Writes';
   return [
     ...shown,
@@ -427,7 +427,7 @@ function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
   ];
 }
 
-/** Absent from an earlier release, and on a cluster that is not a DR secondary. */
+/** The row that counts the checks. `checks` is absent from an earlier release, and on a cluster that is not a DR secondary. */
 function checksRow(data: ReportedStatus): Rows {
   if (data.checks === undefined) return [];
   const all = checksOf({ status: data }).length;

@@ -89,7 +89,10 @@ function nothingToDrop(id: string): Failure {
   );
 }
 
-/** A stranded set is kept where the writes were made, and not on the new primary, where operators look first. */
+/**
+ * Returns the text for an empty list, which names the clusters that do have stranded sets. A set is kept where the writes were
+ * made, and not on the new primary, where operators look first.
+ */
 async function noSets(client: Client): Promise<string> {
   const status = await client.read(DR_STATUS).catch(() => undefined);
   const elsewhere = strandedElsewhere(drStatusIn(status));

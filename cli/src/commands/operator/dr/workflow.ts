@@ -73,7 +73,7 @@ export const JOIN_FLAGS = flags({
   },
 });
 
-/** An error from the current primary names "primary_token", and concerns that token. */
+/** Matches a denial by this cluster. An error from the current primary names "primary_token", and concerns that token. */
 const OWN_DENIAL = /^(?!.*primary_token).*permission denied/s;
 
 type WorkflowCall = BaseCall & {
@@ -125,7 +125,7 @@ async function planAndRun(
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 
-/** If the server returns no status, the plan reports why. */
+/** Returns the other clusters that accept writes. Empty if the server returns no status; the plan then reports why. */
 function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
   return requestDr<ReportedStatus>(client, 'status').then(
     (status) => writersSeenFromHere(client, status),
@@ -187,7 +187,10 @@ async function findsNoPrimary(call: WorkflowCall, client: Client, { needs }: Pla
   return who?.clusters.every(({ state }) => state !== 'serving' && state !== 'out-of-service') === true;
 }
 
-/** A cluster can be ready to take over while the plan has blockers, so the last line says which counts. */
+/**
+ * Returns the last line of a dry run, which says whether the operation would start. A cluster can be ready to take over while the
+ * plan has blockers.
+ */
 function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean): string {
   const outcome = {
     yes: refused ? 'would be refused, because of the blocker above' : 'would start',
@@ -200,7 +203,10 @@ function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean
   return wrap(`This was a dry run. Nothing was changed. The ${verb} ${isAlone ? unreached : outcome}.`);
 }
 
-/** Printed last, because the table with the same information has scrolled away by then. */
+/**
+ * Warns of other clusters that serve or have newer data. Printed last, because the table with the same information has scrolled
+ * away by then.
+ */
 function warningsText({ clusters }: WhoServes, plan: Plan): string {
   const own = clusters.filter(({ this_cluster }) => this_cluster);
   return clusters

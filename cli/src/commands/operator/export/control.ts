@@ -58,7 +58,7 @@ export async function collectShares(session: Session, first: ExportAttempt): Pro
     attempt = await send(session, 'update', { nonce });
     if (key === '' || attempt.state !== 'awaiting-keys') break;
     attempt = await send(session, 'update', { nonce, key }).catch((error: unknown) => {
-      // A person can type it again.
+      // At a terminal, the user can enter the share again.
       if (!host.stdin.isTerminal || !(error instanceof Failure)) throw error;
       session.terminal.error(error.message);
       return attempt;

@@ -1,5 +1,6 @@
 /**
- * Sends the snapshot from this cluster to the target, so that at most one of them serves at any moment.
+ * Sends the snapshot from this cluster to the target (the Vault or OpenBao that receives an export), so that at most one of them
+ * serves at any moment.
  *
  * The target restores only a whole file, whose last bytes hold its checksums. Those are withheld until this cluster and its DR
  * secondaries have stopped. If the command ends earlier, the target stays empty, and the server ends the export by itself.
@@ -18,14 +19,20 @@ import { mustBeUnchanged, SNAPSHOT_PATH, type Target } from './target.ts';
 /** `unknown`: this cluster has stopped, and the target got the whole file or nearly so, but has not confirmed it. */
 export type Handover = { readonly kind: 'restored' } | { readonly kind: 'unknown'; readonly reason: string };
 
-/** Only a command that has asked for the completion may undo one: any other belongs to another export. */
+/**
+ * The export that this command runs. `mayHaveCompleted` is set once it has requested the completion. Only then may it undo a
+ * completion, because any other belongs to another export.
+ */
 export type Attempt = { readonly nonce: string; mayHaveCompleted: boolean };
 
 /** The checksums and the end of the archive take less than 1 KB. */
 const WITHHELD_BYTES = 16 * 1024;
 const RESPONSE_MS_MAX = 120_000;
 
-/** When it throws, the target has certainly not restored the snapshot. `interruption` counts until the last bytes are sent. */
+/**
+ * Streams the snapshot to the target, and completes the export. If it throws, the target has certainly not restored the snapshot.
+ * `interruption` can abort it until the last bytes are sent.
+ */
 export async function handOver(
   session: Session,
   target: Target,
@@ -51,7 +58,7 @@ export async function handOver(
     );
     return failure;
   });
-  // Writes are stopped meanwhile.
+  // Writes are stopped during the transfer, so a stalled one is aborted.
   const stall = setTimeout(
     () =>
       answered.abort(new Failure(2, `The snapshot has not moved for ${EXPORT_SILENCE_MS / 1000} seconds.`)),

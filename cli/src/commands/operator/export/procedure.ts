@@ -1,4 +1,7 @@
-/** The steps of an export: dry run, preparation of the target, key shares, reading, handover, verification. */
+/**
+ * The steps of an export to a target (an empty Vault or OpenBao): dry run, preparation of the target, key shares, reading the
+ * data, handover of the snapshot, verification.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { EXPORT_SILENCE_MS, type ExportReport, type ExportStatus } from '@holdfast/api/export-status';
 import { messageOf } from '@holdfast/api/values';
@@ -38,14 +41,14 @@ type Exported = {
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const PROGRESS_MS = 5000;
-/** For a target that may never have got the whole snapshot. */
+/** The shorter wait for a target that may never have got the whole snapshot. */
 const DOUBTFUL_MS_MAX = 60_000;
 const UNDO_ATTEMPTS = 10;
 const UNDO_PAUSE_MS = 2000;
 
 export async function exportTo(session: Session, targetClient: Client, options: Options): Promise<ExitCode> {
   const { terminal, host } = session;
-  // Before anybody types a key: it fails without a root token.
+  // Read the status before anybody types a key, because it fails without a root token.
   const before = await readStatus(session);
   if (before.exported) throw new Failure(2, `Error: ${before.message}.`);
   const target = await openTarget(session, targetClient);
@@ -93,7 +96,10 @@ function obstacleIn({ blockers, losses, warnings }: ExportReport, options: Optio
   return steps.filter(Boolean).join('; ') || undefined;
 }
 
-/** The dry run before an export is quick: the export itself finds every loss, and cannot complete with one that was not accepted. */
+/**
+ * Creates the export, or its dry run, on the server. The dry run before an export is quick: the export itself finds every loss,
+ * and cannot complete with one that was not accepted.
+ */
 async function prepare(
   session: Session,
   target: Target,
@@ -134,7 +140,7 @@ async function transfer(
   signal: AbortSignal,
 ): Promise<Exported> {
   const { nonce } = attempt;
-  // A step that fails reports it.
+  // Errors of the heartbeat are ignored: the step that fails reports them.
   const heartbeat = setInterval(() => void readStatus(session).catch(() => undefined), EXPORT_SILENCE_MS / 6);
   try {
     session.host.stderr.write('Stopping writes, rotation and revocation.\n');
@@ -156,7 +162,10 @@ async function transfer(
   }
 }
 
-/** A signal to the process aborts `work`, so that the command can tell which server serves. */
+/**
+ * Runs `work`, which a signal to the process aborts instead of ending the process, so that the command can still say which server
+ * serves.
+ */
 async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interruption = new AbortController();
   const interrupt = () => interruption.abort(new Failure(2, 'The export was interrupted.'));
@@ -168,7 +177,10 @@ async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Prom
   }
 }
 
-/** `work` fails only while the target is certainly empty, so this cluster may serve again. */
+/**
+ * Runs `work`, and cancels the export if it fails. It fails only while the target is certainly empty, so this cluster may serve
+ * again.
+ */
 async function withUndo(
   session: Session,
   attempt: Attempt,

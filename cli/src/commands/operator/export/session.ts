@@ -19,7 +19,7 @@ export async function readStatus({ client }: Session): Promise<ExportStatus> {
   return JSON.parse((await orFail('Error reading the export', client.request('GET', EXPORT_PATH))).body).data;
 }
 
-/** `step` is '' or a path below sys/export. */
+/** Sends one step of the export, and returns its state. `step` is '' or a path below sys/export. */
 export async function send<T extends ExportAttempt = ExportAttempt>(
   { client }: Session,
   step: string,

@@ -14,7 +14,7 @@ import type { Session } from './session.ts';
 export type Target = {
   readonly client: Client;
   readonly keys: readonly string[];
-  /** For `target_plugins`. */
+  /** The built-in plugins and audit devices that it has, as sent in `target_plugins`. */
   readonly plugins: readonly string[];
   /** The paths of its mounts at the beginning. */
   readonly mounts: string;
@@ -22,7 +22,7 @@ export type Target = {
 
 export const SNAPSHOT_PATH = 'sys/storage/raft/snapshot';
 
-/** The storage of earlier versions lacks fields that carry restrictions. */
+/** The oldest supported versions. The storage of earlier ones lacks fields that carry restrictions. */
 const OLDEST = { Vault: [2, 0], OpenBao: [2, 7] } as const;
 /** The snapshot of an empty server is about 20 KB. */
 const SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024;

@@ -65,7 +65,10 @@ async function read(client: Client, { namespace, path }: ExportCheck): Promise<R
   }
 }
 
-/** The names in a client's document may be confidential. */
+/**
+ * Returns the names of the fields that differ. For a client's own document it returns only "its content", because its field names
+ * may be confidential.
+ */
 function differingFields({ except, exact }: ExportCheck, ours: unknown, theirs: unknown): readonly string[] {
   if (!isObject(ours) || !isObject(theirs)) return isAlike(ours, theirs, except) ? [] : ['its content'];
   if (exact) {

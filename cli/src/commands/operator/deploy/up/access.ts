@@ -1,4 +1,4 @@
-/** Audit devices, logins and tokens on the primary. Each function can be repeated. */
+/** The steps of `operator deploy up` that set up audit devices, logins and tokens on the primary. Each function is idempotent. */
 import { randomBytes } from 'node:crypto';
 import { ADMIN, ON_CALL, ON_CALL_ROLE, ON_CALL_TTL } from '@holdfast/api/operator-policies';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -26,7 +26,10 @@ export async function enableAudit(primary: Cluster): Promise<void> {
   }
 }
 
-/** A password file that exists is used, and the password of a user who exists is never changed. */
+/**
+ * Creates a userpass login for each administrator, and tests it. A password file that exists is used, and the password of a user
+ * who exists is never changed.
+ */
 export async function createAdministrators(primary: Cluster): Promise<void> {
   const { run } = primary;
   if (!('userpass/' in (await primary.read<object>('sys/auth'))))
@@ -52,7 +55,7 @@ export async function createOnCallToken(primary: Cluster): Promise<void> {
     display_name: `${ON_CALL}-${onCallHolder(primary.run)}`,
   });
   writeSecret(primary.run.options.folder, LAYOUT.onCallToken, auth.client_token);
-  // A `max_lease_ttl` may have shortened its life.
+  // A `max_lease_ttl` may have shortened the token's TTL.
   for (const text of warnings ?? [])
     primary.run.options.call.terminal.warn(`WARNING: The on-call token: ${text}`);
 }
@@ -84,7 +87,7 @@ export function passwordOf({ options }: Run, name: string): string {
   return readOptional(options.folder, LAYOUT.administrator(name))?.replace(/\r?\n$/, '') ?? '';
 }
 
-/** Undefined for a wrong password, and for a login that needs a second factor. */
+/** Logs in, and returns the token. Undefined for a wrong password, and for a login that needs a second factor. */
 export async function logIn(primary: Cluster, name: string, password: string): Promise<string | undefined> {
   if (password === '') return undefined;
   const login = await primary
@@ -93,7 +96,10 @@ export async function logIn(primary: Cluster, name: string, password: string): P
   return login?.auth.client_token || undefined;
 }
 
-/** Without the root token, only an administrator who may write policies can repair a mistake in them. */
+/**
+ * Checks that the administrator can log in and write policies. Once the root token is revoked, nobody else could repair a mistake
+ * in them.
+ */
 async function checkLogin(primary: Cluster, name: string): Promise<void> {
   const { run } = primary;
   const token = await logIn(primary, name, passwordOf(run, name));

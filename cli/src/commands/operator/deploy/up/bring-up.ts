@@ -1,4 +1,7 @@
-/** Checks the deployment, shows the plan, and performs its steps, each as early as it can run. */
+/**
+ * The driver of `operator deploy up`. It checks the deployment, shows the plan, and performs its steps, each as soon as its
+ * dependencies are done.
+ */
 import assert from 'node:assert/strict';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import type { ExitCode } from '../../../../command.ts';
@@ -104,7 +107,7 @@ async function perform(run: Run, step: Step): Promise<void> {
   const { done } = run.state;
   try {
     if (once && once.name in done) {
-      // From here on, the result of the former input may be gone.
+      // The step runs again with changed input, so its earlier result no longer counts as done.
       delete done[once.name];
       run.save();
     }

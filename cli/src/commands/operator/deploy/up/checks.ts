@@ -1,4 +1,4 @@
-/** Preconditions that are checked before a run changes anything, and before the second site's data is replaced. */
+/** Preconditions that are checked before `operator deploy up` changes anything, and before the second site's data is replaced. */
 
 import { existsSync } from 'node:fs';
 import type { Site } from '@holdfast/server/deploy/description';
@@ -68,6 +68,7 @@ export async function checkDeployment(run: Run, clusters: readonly Cluster[]): P
     );
 }
 
+/** Throws Failure 2 if the cluster holds any data, which it would lose as a DR secondary. */
 export async function checkEmpty(cluster: Cluster): Promise<void> {
   const namesAt = async (path: string): Promise<readonly string[]> =>
     path.endsWith('/')

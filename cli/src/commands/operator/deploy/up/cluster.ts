@@ -1,4 +1,7 @@
-/** The cluster of one site. Every search for its active node checks that it is this deployment's, in the expected role. */
+/**
+ * The cluster of one site, as `operator deploy up` reaches it. Every search for its active node checks that the cluster belongs
+ * to this deployment, and has the expected role. A method that throws `Pending` is retried by its caller.
+ */
 import assert from 'node:assert/strict';
 import type { Site } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -30,7 +33,7 @@ export class Cluster {
     return this.state.keys ?? assert.fail('the site has no keys yet');
   }
 
-  /** A request to the active node. */
+  /** Sends a request to the active node. */
   async send<T>(
     path: string,
     body?: Tree,
@@ -87,6 +90,7 @@ export class Cluster {
     if (reasons.length > 0) throw new Pending(reasons.join('; '));
   }
 
+  /** Returns the error for a node that was initialized with other keys than this deployment's. */
   foreign(address: string): Failure {
     return new Failure(
       2,
@@ -117,7 +121,7 @@ export class Cluster {
     return refusal;
   }
 
-  /** The sets of key shares to try: that of the data which it may have received, and its own. */
+  /** The sets of key shares to try: those of the data that the cluster may have received by replication or a restore, and its own. */
   #quorums(): readonly (readonly string[])[] {
     const { state, keyShares } = this.run;
     const quorumOf = ({ keys }: SiteState) => keys?.shares.slice(0, keys.threshold);

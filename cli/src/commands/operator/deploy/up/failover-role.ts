@@ -1,4 +1,7 @@
-/** The smaller on-call policy and its token role. A deployment that 0.4.0 has brought up gets them from a later run. */
+/**
+ * Installs `on-call-failover`, the smaller on-call policy, and its token role. A deployment that was created by 0.4.0 gets them
+ * from a later run of `operator deploy up`.
+ */
 import {
   ON_CALL_FAILOVER,
   ON_CALL_FAILOVER_POLICY,
@@ -21,8 +24,9 @@ export function failoverPolicy(folder: string): string {
 }
 
 /**
- * Adds them at the primary's active node, as the first administrator whose password is still in the directory. A refused login is
- * not repeated by later runs, which would lock that user out. Returns whether it has written anything; a failure is a warning.
+ * Adds the policy and the role at the primary's active node, as the first administrator whose password is still in the directory.
+ * A refused login is not repeated by later runs, which would lock that user out. Returns whether it has written anything; a
+ * failure is a warning.
  */
 export async function addFailoverRole(run: Run, address: string): Promise<boolean> {
   const { folder, description, send, call, isDryRun } = run.options;

@@ -10,7 +10,7 @@ import { makeFolderSync } from '@holdfast/server/process/make-folder';
 import { Failure } from '../../../../failure.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
 
-/** Undefined only if the file does not exist. */
+/** Reads a file of the deployment directory. Undefined only if the file does not exist. */
 export function readOptional(folder: string, name: string): string | undefined {
   try {
     return decodeText(readFileSync(join(folder, name)));
@@ -29,7 +29,7 @@ export function readGenerated(folder: string, name: string): string {
   );
 }
 
-/** The caller holds the lock of `lockDeployment`. */
+/** Writes a secret file atomically. The caller holds the lock of `lockDeployment`. */
 export function writeSecret(folder: string, name: string, line: string): void {
   const path = join(folder, name);
   try {

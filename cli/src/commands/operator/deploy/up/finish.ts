@@ -1,4 +1,4 @@
-/** The last step, after which neither the servers nor the state have a root token. */
+/** The last step of `operator deploy up`. It revokes the root token, and removes all secrets from the saved state. */
 import { revokeRootToken } from './access.ts';
 import type { Cluster } from './cluster.ts';
 import { writeKeyShares } from './key-shares.ts';
@@ -11,10 +11,10 @@ export async function finish(primary: Cluster, secondary: Cluster): Promise<void
     run.state.phase = 'revoking';
     run.save();
     await revokeRootToken(primary);
-    // A failover must not revive the token.
+    // Wait until the revocation is replicated: a failover must not revive the token.
     await awaitReplication(primary, secondary);
   }
-  // The state is about to forget the shares, so it first replaces any file that was lost meanwhile.
+  // The key shares are about to be removed from the saved state, so first rewrite any share file that is missing.
   if (run.state.rebuild === undefined) await writeKeyShares(primary, 'missing');
   writeState(run.options.folder, finishedState(run.state));
 }

@@ -16,7 +16,10 @@ type InitResponse = {
 
 type Peers = Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
 
-/** The keys are generated and stored here before the server gets them, so a lost response loses nothing. */
+/**
+ * Initializes the cluster unless it already is, and records its ID. The keys are generated and stored here before the server gets
+ * them, so a lost response loses nothing.
+ */
 export async function initialize(cluster: Cluster): Promise<void> {
   const { run, site, state } = cluster;
   if (!(await cluster.nodes()).some(({ initialized }) => initialized)) await sendInit(cluster);
@@ -83,7 +86,7 @@ async function sendInit({ run, site, state }: Cluster): Promise<void> {
     };
     run.save();
   } catch (error) {
-    // The request of an interrupted run may have come first. The root token will tell.
+    // The request of an interrupted run may have initialized the node first. The caller finds out by trying the root token.
     if (!hasStatus(error, 400) || !error.body.includes('already initialized')) throw error;
   }
 }

@@ -1,4 +1,7 @@
-/** The steps of a first run of `up`, and what each waits for. */
+/**
+ * The steps of a first run of `operator deploy up`, and their dependencies. The last argument of `step` is the name and input
+ * under which its completion is saved.
+ */
 import { ADMIN, ON_CALL, ON_CALL_FAILOVER, ON_CALL_FAILOVER_ROLE } from '@holdfast/api/operator-policies';
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -52,7 +55,7 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
 
   const initA = step(`Initialize ${a}`, [], () => initialize(primary), [`init ${a}`]);
   const shares = writeShares([initA]);
-  // Of two runs from two copies of the directory, only the one that has initialized the first site continues.
+  // If two runs start from two copies of the directory, only the one that initializes the first site continues.
   const initB = step(`Initialize ${b}`, [initA], () => initialize(secondary), [`init ${b}`]);
   const votersA = step(voters(primary), [shares], () => awaitVoters(primary), [`voters ${a}`]);
   const votersB = step(voters(secondary), [initB], () => awaitVoters(secondary), [`voters ${b}`]);

@@ -1,4 +1,4 @@
-/** The first restore test and the first drill. */
+/** The steps of `operator deploy up` that schedule the backup, and run the first restore test and the first drill. */
 
 import { type BackupRow, type BackupStatus, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
 import { DRILL_INTERRUPTED, type DrillStatus, type SignedDrill } from '@holdfast/api/drill';

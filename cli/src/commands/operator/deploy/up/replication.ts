@@ -1,4 +1,7 @@
-/** Makes the two clusters a DR pair. Each function can be repeated. */
+/**
+ * The steps of `operator deploy up` that make the two clusters a DR pair. Each function is idempotent, and throws `Pending` to be
+ * retried.
+ */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
@@ -26,8 +29,9 @@ export async function enablePrimary(primary: Cluster): Promise<void> {
 }
 
 /**
- * The request of an interrupted run may still be under way, and revoking its activation token would leave a secondary that can
- * never connect. So a stored token is tried again, and replaced only after the second site has refused it.
+ * Enables the second site as a DR secondary. The request of an interrupted run may still be under way, and revoking its
+ * activation token would leave a secondary that can never connect. So a stored token is tried again, and replaced only after the
+ * second site has refused it.
  */
 export async function enableSecondary(primary: Cluster, secondary: Cluster, caPem: string): Promise<void> {
   const { run } = primary;
@@ -144,7 +148,10 @@ async function newActivationToken(primary: Cluster, id: string): Promise<string>
   return created.wrap_info.token;
 }
 
-/** Undefined without a valid token, and before 0.4.0, where a hardened listener closes the status even to tokens. */
+/**
+ * Reads the DR status. Undefined without a valid token, and before 0.4.0, where a hardened listener refuses the status even with
+ * a token.
+ */
 function statusOf(cluster: Cluster): Promise<ReportedStatus | undefined> {
   return cluster.read<ReportedStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
 }

@@ -38,6 +38,7 @@ export const HEALTH = 'sys/health';
 const REQUEST_MS_MAX = 60_000;
 const HEALTH_MS_MAX = 10_000;
 
+/** Returns a `Send` that trusts the deployment's CA, and neither retries nor follows redirects. */
 export function sender(
   { host, program }: Pick<BaseCall, 'host' | 'program'>,
   { sites }: Description,
@@ -106,7 +107,7 @@ export function reasonOf(error: RequestError): string {
   return `status ${error.status}: ${(decodedErrors(error.body) ?? []).join('; ').replace(/\s+/g, ' ').trim()}`;
 }
 
-/** Unlike `Promise.all`, it leaves nothing running when it rejects. */
+/** Like `Promise.all`, but waits for every promise, so that nothing is left running when it rejects. */
 export async function allOf<T>(promises: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(promises);
   return Promise.all(promises);

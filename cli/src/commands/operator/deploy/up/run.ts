@@ -1,4 +1,4 @@
-/** One run of `up`: its inputs, its state, and how it waits. */
+/** One run of `operator deploy up`: its options, its saved state, and its retry loop. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Description } from '@holdfast/server/deploy/description';
@@ -14,7 +14,7 @@ export type UpOptions = {
   readonly folder: string;
   readonly send: Send;
   readonly pgpKeys: readonly string[];
-  /** By default the first administrator. */
+  /** Who gets the on-call token. By default the first administrator. */
   readonly onCallHolder?: string | undefined;
   readonly isDryRun: boolean;
   readonly rebuilds?: boolean;
@@ -35,12 +35,12 @@ export class Run {
   readonly state: State;
   /** The address of each site's active node, until a request fails. */
   readonly active = new Map<string, string>();
-  /** The first step that fails ends the waits of the others. */
+  /** Aborted by the first step that fails, which ends the waits of the others. */
   readonly failed = new AbortController();
 
   /** In a rebuild: the key shares of the existing data. */
   keyShares: readonly string[] | undefined;
-  /** In a rebuild whose primary holds data. */
+  /** The tokens to use in a rebuild whose primary already holds data. */
   tokens: { readonly primary: string; readonly onCall: string } | undefined;
 
   constructor(options: UpOptions, state: State) {

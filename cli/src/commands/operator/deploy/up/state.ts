@@ -1,6 +1,6 @@
 /**
- * The state that a run saves for the next one. A secret is stored here before any server depends on it, so no interruption loses
- * one. The finished state holds no secret.
+ * The state that a run of `operator deploy up` saves for the next one. A secret is stored here before any server depends on it,
+ * so no interruption loses one. The finished state holds no secret.
  */
 
 import { hash } from 'node:crypto';
@@ -13,7 +13,7 @@ import type { PreparedKeys } from '@holdfast/server/seal/prepared-keys';
 import { Failure } from '../../../../failure.ts';
 import { readOptional, writeSecret } from './files.ts';
 
-/** `address` is the node to which they are sent. */
+/** The key shares and root token with which a site is initialized. `address` is the node to which they are sent. */
 export type SiteKeys = PreparedKeys & { readonly threshold: number; readonly address: string };
 
 export type SiteState = {
@@ -23,12 +23,15 @@ export type SiteState = {
   clusterId?: string;
 };
 
-/** A rebuild of `hosts` is never stored: each run derives it from the nodes. */
+/**
+ * What is rebuilt: both sites from a backup (`restore`), one `site` from the other, or single `hosts`. A rebuild of `hosts` is
+ * never stored: each run derives it from the nodes.
+ */
 export type Rebuild = {
   readonly kind: 'restore' | 'site' | 'hosts';
   /** An index into `sites`. */
   readonly primary: 0 | 1;
-  /** '' for the latest backup. */
+  /** The time to restore; '' for the latest backup. */
   time: string;
   /** The time of a restore that may have succeeded. */
   requested?: string | undefined;
@@ -56,7 +59,10 @@ export type State = {
   readonly rebuild?: Rebuild;
 };
 
-/** An earlier release would take an unfinished rebuild for a first run. */
+/**
+ * The format version of the state file. A rebuild has version 2, because an earlier release would take an unfinished rebuild for
+ * a first run.
+ */
 const versionOf = (state: State | undefined) => (state?.rebuild ? 2 : 1);
 
 export function readState(folder: string, { sites: [first, second] }: Description): State {

@@ -1,4 +1,4 @@
-/** The steps of a run and their dependencies. A step may be interrupted anywhere, and then starts again. */
+/** The steps of `operator deploy up` and their dependencies. A step may be interrupted anywhere, and then starts again. */
 import { fingerprint } from './state.ts';
 
 export type Step = {

@@ -31,7 +31,10 @@ const DOING: Readonly<Record<BackupTask, string>> = {
 const ON_A_SECONDARY =
   'This needs "read" on sys/replication/dr/backup/status. A DR secondary supports only "backup status", with -dr-token. Run the other commands on the primary.';
 
-/** `-time` for the API. An invalid one has exit code 2 in these commands, like a time that the server refuses. */
+/**
+ * Converts `-time` to RFC 3339 for the API. An invalid one has exit code 2 in these commands, like a time that the server
+ * refuses.
+ */
 export function timeField(text: string): string {
   try {
     return text === '' ? '' : new Date(pointInTime(text)).toISOString();
@@ -46,7 +49,7 @@ export function statusOf(client: Client): Promise<BackupStatus> {
   );
 }
 
-/** The name in `args`, or that of the only backup, or of one that covers `time`. */
+/** Returns the backup's name: the one in `args`, or that of the only backup, or of one that covers `time`. */
 export async function backupNameIn(
   call: BaseCall,
   client: Client,
@@ -116,7 +119,8 @@ function nameCovering({ terminal }: BaseCall, backups: readonly BackupRow[], tim
   const moment = Date.parse(time);
   const covers = ({ windows }: BackupRow) =>
     windows.some(({ from, to }) => Date.parse(from) <= moment && moment <= Date.parse(to));
-  // The server first backs up the writes since the last incremental backup.
+  // A backup will also cover a time after its last file, because the server first backs up the writes since the last incremental
+  // backup.
   const willCover = ({ incremental, last_error, last_backup }: BackupRow) =>
     incremental === true && last_error === '' && Date.parse(last_backup) < moment;
   const chosen = backups.find(covers) ?? backups.find(willCover);

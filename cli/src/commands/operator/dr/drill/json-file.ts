@@ -5,7 +5,7 @@ import { fileCause } from '../../../../input/file-cause.ts';
 import { syntaxErrorPosition } from '../../../../input/json-position.ts';
 import { readTextFile } from '../../../../input/text-file.ts';
 
-/** "-" is the standard input. Throws Failure 1 with the cause, and without the content. */
+/** Reads and parses a JSON file; "-" is the standard input. Throws Failure 1 with the cause, and without the content. */
 export async function readJsonFile<T>(host: Host, path: string, parse: (text: string) => T): Promise<T> {
   let text = '';
   try {

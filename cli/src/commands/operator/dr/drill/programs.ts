@@ -1,6 +1,6 @@
 /**
- * Runs the operator's programs on the operator's machine. They get a loopback address in VAULT_ADDR, and each request to it
- * travels to the copy inside a request to the DR secondary.
+ * Runs the `-exec` programs of a drill on the operator's machine. They get a loopback address in VAULT_ADDR, and each request to
+ * it is tunneled through the DR secondary to the drill's isolated copy.
  */
 import { once } from 'node:events';
 import type { DrillCheck } from '@holdfast/api/drill';
@@ -20,7 +20,7 @@ export type Programs = {
   readonly signal: AbortSignal;
 };
 
-/** These could lead a program to a real cluster, or let it promote one. */
+/** Environment variables that the programs do not get: they could lead a program to a real cluster, or let it promote one. */
 const WITHHELD = /^(?:VAULT|HOLDFAST|BAO)_(?:ADDR|AGENT_ADDR|PROXY_ADDR|HTTP_PROXY|TOKEN|DR_TOKEN)$/;
 
 export async function runPrograms(
@@ -47,7 +47,7 @@ export async function runPrograms(
   return results;
 }
 
-/** Its output goes to the terminal and never into the record: it may hold secrets. */
+/** Runs one program. Its output goes to the terminal and never into the drill record, because it may hold secrets. */
 async function run(host: Host, command: string, env: Environment, signal: AbortSignal): Promise<Result> {
   const { spawn } = await import('node:child_process');
   const begun = performance.now();

@@ -1,4 +1,7 @@
-/** The state and the findings of a warm standby as text. */
+/**
+ * Formats the state of a warm standby, and the findings of its conversion, as text. Its source is the Vault or OpenBao cluster
+ * that it follows.
+ */
 import type { Reported } from '@holdfast/api/dr-status';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceDetails, SourceFinding, SourceStatus } from '@holdfast/api/warm-standby';

@@ -55,7 +55,7 @@ export async function awaitSettledWithShares(call: BaseCall, client: Client): Pr
     const key = await askShare(call, status);
     if (key === '') return status;
     const submitted = requestDr<SourceKeyProgress>(client, 'source/key', { key }).catch((error: unknown) => {
-      // A person can try again.
+      // At a terminal, the user can enter the share again.
       if (!call.host.stdin.isTerminal || !(error instanceof ApiError) || error.status !== 400) throw error;
       call.terminal.error(error.message);
     });
@@ -101,7 +101,10 @@ async function statusOf(client: Client, retries: number): Promise<SourceStatus> 
   throw new Failure(2, 'This cluster is not the warm standby of a Vault or OpenBao cluster.');
 }
 
-/** A key holder may have no token. The remedy says how to list them. */
+/**
+ * Returns the conversion's findings, or nothing if they cannot be read: a key holder may have no token. The remedy text says how
+ * to list them.
+ */
 function findingsIfAllowed(client: Client): Promise<readonly string[]> {
   return requestDr<SourceDetails>(client, 'source').then(findingParagraphs, () => []);
 }

@@ -34,7 +34,7 @@ export function addressesIn(values: readonly string[]): readonly string[] {
   return values.flatMap((value) => value.split(/[\s,]+/)).filter(Boolean);
 }
 
-/** Leaves out what was not given, which the server then keeps. */
+/** Returns the request fields for the settings. Those that were not given are left out, and the server keeps them. */
 export function settingsOf(call: SettingsCall): Struct {
   const { ca, cert, key, serverName } = sourceTls(call).trust();
   const unlessKept = (flag: keyof typeof SETTINGS_FLAGS, value = '') =>

@@ -25,7 +25,7 @@ function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
   return variable(call.host.env, 'CLIENT_TIMEOUT') ? client.settings.transport.timeoutMs : defaultMs;
 }
 
-/** `outcome` is that of reading the status from `given`. */
+/** Collects the facts about the whole deployment. `outcome` is the DR status that `given` has read, or the error that it got. */
 export async function readDeployment(
   call: BaseCall,
   given: Client,
@@ -74,7 +74,7 @@ export async function readDeployment(
 
 function readerOf(client: Client): Read {
   return async (path, query) => {
-    // These would only leave a denial in the audit log.
+    // Without a token, other paths would only leave a denial in the audit log.
     if (client.settings.token === '' && !isStatusPath(path)) return undefined;
     try {
       const data = (await client.read(path, query))?.data;

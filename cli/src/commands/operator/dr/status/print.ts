@@ -1,4 +1,7 @@
-/** The summary as text. No label is one of the tables' keys, for which scripts search. */
+/**
+ * Formats the summary of `operator dr status` as text. Its labels differ from the keys of the status tables, because scripts
+ * search for those.
+ */
 import { type Summary, servingLine } from '@holdfast/api/summary/summarize';
 import { wrap } from '../../../../output/wrap.ts';
 
@@ -9,7 +12,10 @@ const OTHERS_MAX = { brief: 2, normal: 4, detailed: Number.POSITIVE_INFINITY };
 
 export type Length = keyof typeof OTHERS_MAX;
 
-/** The brief form leaves out consequences, and then its last rows until it fits. */
+/**
+ * Formats the summary. The brief form leaves out problems that another one has caused, and then its last rows until it fits the
+ * screen.
+ */
 export function summaryText(summary: Summary, program: string, length: Length): string {
   const [first, ...all] = summary.problems;
   const others = length === 'brief' ? all.filter(({ caused_by }) => caused_by === undefined) : all;
@@ -32,7 +38,7 @@ export function summaryText(summary: Summary, program: string, length: Length): 
     Note: summary.notes.flatMap(wrapped),
   };
   const lines = Object.entries(rows).flatMap(([label, lines]) =>
-    // Other servers wrote parts of these lines.
+    // Other servers wrote parts of these lines, so control characters are removed.
     lines.map((line, at) => (at === 0 ? `${label}:` : '').padEnd(INDENT) + line.replace(/\p{Cc}/gu, ' ')),
   );
   const answerEnd = lines.findIndex((line) => /^(?:Also|Unchecked|Note):/.test(line));

@@ -57,7 +57,10 @@ export async function strandedClient(call: DrTokenCall): Promise<StrandedClient>
   };
 }
 
-/** Undefined when the status is unreadable. The request itself then reports why. */
+/**
+ * Whether the cluster is a DR secondary or fenced, where nobody can log in. Undefined when the status is unreadable; the request
+ * itself then reports why.
+ */
 async function hasNoLogins(client: Client): Promise<boolean | undefined> {
   try {
     const { mode, role } = drStatusIn(await client.forPreflight().read(DR_STATUS));

@@ -12,7 +12,7 @@ import { readOptional } from '../files.ts';
 import { allowing, DR } from '../requests.ts';
 import type { Run } from '../run.ts';
 
-/** A longer file is a PGP message. */
+/** A longer file holds a PGP-encrypted share, which cannot be used. */
 const SHARE_LENGTH_MAX = 100;
 /** The TTL of the on-call token with which this run reads the DR secondary's status. */
 const TOKEN_TTL = '8h';
@@ -79,7 +79,7 @@ export async function authorize(primary: Cluster): Promise<() => Promise<unknown
     });
 }
 
-/** Each password is tried once, which locks nobody out. */
+/** Logs in as an administrator, and returns the token. Each password is tried only once, so that nobody is locked out. */
 async function administratorsLogin(primary: Cluster, hadToken: boolean): Promise<string> {
   const { run, site } = primary;
   const { description, call } = run.options;

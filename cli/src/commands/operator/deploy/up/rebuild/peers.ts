@@ -3,7 +3,7 @@ import { onCallToken } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
 import { awaitVoters, peersOf } from '../initialize.ts';
 
-/** The peers that the description no longer names and that are down. One that still runs gets a warning. */
+/** Returns the Raft peers that the deployment description no longer names and that are down. Warns of those that still run. */
 export async function formerPeersOf(cluster: Cluster): Promise<readonly string[]> {
   const { run, site } = cluster;
   if (site.kubernetes) return [];
@@ -18,6 +18,7 @@ export async function formerPeersOf(cluster: Cluster): Promise<readonly string[]
   return former.filter(([, { healthy }]) => !healthy).map(([id]) => id);
 }
 
+/** Waits until the site's hosts are voters, and then removes the `former` peers. */
 export async function replacePeers(cluster: Cluster, former: readonly string[]): Promise<void> {
   const token = onCallToken(cluster.run);
   await awaitVoters(cluster, token, former);

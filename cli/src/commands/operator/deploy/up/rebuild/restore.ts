@@ -28,7 +28,10 @@ export function staticKeysOf({ options: { folder, description } }: Run): readonl
   return description.sites.flatMap(({ name }) => readOptional(folder, LAYOUT.sealKey(name))?.trim() || []);
 }
 
-/** The root token of this run is added to the restored data, so it is valid before and after. */
+/**
+ * Restores the backup as of `time`, and waits until every node has the data. The root token of this run is added to the restored
+ * data, so it is valid before and after.
+ */
 export async function restore(
   primary: Cluster,
   rebuild: Rebuild,
@@ -119,8 +122,8 @@ async function showProgress(primary: Cluster, signal: AbortSignal): Promise<void
 }
 
 /**
- * Lets the restored cluster serve without the lost ones. It would otherwise wait for their grants, their confirmations, and their
- * successor at the witness.
+ * Lets the restored cluster serve without the lost ones. It would otherwise wait for their write lease grants and synchronous
+ * acknowledgements, or stay fenced by a failover that the witness has recorded.
  */
 export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<void> {
   const { run, site } = primary;

@@ -14,7 +14,7 @@ import type { Rebuild, State } from '../state.ts';
 /** A cluster that has just lost a host elects an active node within this time. */
 const ELECTION_MS_MAX = 30_000;
 
-/** The state with which the rebuild begins. Throws Failure. */
+/** Inspects the nodes, and returns the state with which the rebuild begins. Throws Failure. */
 export async function survey(run: Run): Promise<State> {
   const { description } = run.options;
   const { sites, phase, pgpKeys, hasFailoverRole } = run.state;
@@ -86,7 +86,10 @@ function primaryAmong({ options }: Run, actives: readonly (NodeHealth | undefine
   );
 }
 
-/** The description may name new hosts while the former ones still serve. */
+/**
+ * Throws Failure 2 if a node with data still responds at the public address or on a former host. The description may name new
+ * hosts while the former ones still serve.
+ */
 async function mustBeLost({ options: { description, folder, send } }: Run): Promise<void> {
   const lock = await orRefused(() => readLock(new Draft(folder)));
   const former = description.sites.flatMap(
