@@ -23,10 +23,12 @@ export class CheckRequests {
     this.#nodes = nodes;
   }
 
+  /** The ID of this node's open request, for its status message. */
   get wanted(): string | undefined {
     return this.#pendingId;
   }
 
+  /** This node's results by request ID: whether its store was intact. */
   get answers(): StoreStatus['checks'] {
     return this.#results;
   }
@@ -54,6 +56,7 @@ export class CheckRequests {
       .filter((id) => this.#results?.[id] === undefined);
   }
 
+  /** Records the result of a scrub for the requests `ids`. */
   answer(ids: readonly string[], isIntact: boolean): void {
     const all = [...Object.entries(this.#results ?? {}), ...ids.map((id) => [id, isIntact] as const)];
     if (ids.length > 0) this.#results = Object.fromEntries(all.slice(-RESULTS_MAX));

@@ -23,8 +23,9 @@ export interface CommitLog {
   /** Becomes the one writer. No append with an earlier fence takes effect afterwards. */
   takeOver(): Promise<FencingToken>;
   /**
-   * Resolves when a quorum has the commit on disk. `sequence` must follow the last commit. Rejects with FencedError or NoFreeSpace
-   * when nothing was or will be appended. After any other rejection the outcome is unknown, and the fence is spent.
+   * Resolves when a quorum has the commit on disk. `sequence` must follow the last commit. Rejects with FencedError or
+   * NoFreeSpace when nothing was or will be appended. After any other rejection the outcome is unknown, and the fencing token is
+   * no longer valid.
    */
   append(sequence: number, commit: Bytes, fence: FencingToken, need: SpacePriority): Promise<void>;
   /** Reads about `bytesMax` bytes, and at least one commit. */

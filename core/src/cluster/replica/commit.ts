@@ -1,4 +1,8 @@
-/** A commit as the log of a Raft cluster holds it: a frame of the embedded store, and its hash (docs/formats/raft-log.md). */
+/**
+ * Encodes the commits in the log of a Raft cluster. Each is a frame of the embedded store, followed by its hash
+ * (docs/formats/raft-log.md). A swap replaces all data with a staged generation (a separate copy of all data): `prepare`
+ * announces it, and `swap` or `abort` ends it.
+ */
 
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
@@ -27,7 +31,7 @@ export type Command =
   /** The members are to remove deleted entries from their files. */
   | { readonly kind: 'compact' };
 
-/** `id` is the hash of the commit that announced it. */
+/** A swap that has been announced, but not completed. `id` is the hash of its `prepare` commit. */
 export type PendingSwap = {
   readonly id: string;
   readonly sequence: number;
@@ -56,7 +60,7 @@ type Header = {
   readonly repairing: boolean;
 };
 
-/** `records` are log rows, and `entries` are the writes that none of them holds. */
+/** The changes of one commit. `records` are encoded WAL entries, and `entries` are the writes that are in none of them. */
 export type Changes = { readonly records: readonly Bytes[]; readonly entries: readonly Write[] };
 
 export type Commit = Header &

@@ -1,4 +1,7 @@
-/** Fetches a generation from another member: a copy of its store in place of this one, or the files of a pending swap. */
+/**
+ * Fetches a generation (one complete copy of the data) from another Raft member. It either replaces this member's damaged or
+ * outdated store, or is held ready for a pending swap, a commit that replaces all data.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../base/env.ts';
@@ -81,7 +84,8 @@ export class Copier {
       await this.#verify(source, copy, signal);
       const { machine } = local;
       const applied = await readApplied(machine, content);
-      // A source reports itself as complete until it meets the trim or the swap. This store may be the last that is past them.
+      // A source reports itself as complete until it notices that the log was trimmed or swapped past it. Do not replace what may
+      // be the last current store with such a copy.
       if (await orAborted(this.#isTrimmedAway(applied.position), signal)) throw new Fault(OUTDATED);
       await machine.exclusive(async () => {
         if (!machine.reads) throw new Fault('this node has become active');
@@ -96,6 +100,7 @@ export class Copier {
     });
   }
 
+  /** Fetches the files of a pending swap, and records them as prepared. */
   async prepare({ id, sequence, source, root }: PendingSwap, signal: Signal): Promise<void> {
     const { local, follower } = this.#deps;
     await this.#withCopy(source, id, signal, async ({ content }) => {
@@ -105,11 +110,11 @@ export class Copier {
           await local.store.setPrepared({ id, sequence, generation: content.rows.generation });
       });
     });
-    // The swap may have passed meanwhile.
+    // The swap may have been committed meanwhile.
     if (follower.gap !== undefined) await orAborted(follower.follow('latest'), signal);
   }
 
-  /** Gives `use` the files of another store, unverified. */
+  /** Fetches the files of another store, and lends them to `use` without verifying them. */
   borrow(
     source: string,
     signal: Signal,

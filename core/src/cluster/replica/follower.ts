@@ -1,4 +1,7 @@
-/** Reads the commit log into a member's store while another node writes, and knows when the log does not continue that store. */
+/**
+ * Applies the Raft commit log to a member's store while another node writes. It also detects a gap: a state in which the log
+ * cannot be applied to the store, which then needs a copy from another member.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
@@ -16,7 +19,10 @@ import type { CommitLog, LogConsistency, LogPage } from './commit-log.ts';
 import type { LocalStore } from './local-store.ts';
 
 const READ_BYTES: number = 1024 * 1024;
-/** A routine read of the log spreads its work over half of the time until the next, unless it finds more WAL entries than this. */
+/**
+ * Background reads spread their work over half of the time until the next read, unless they find more than SPREAD_RECORDS_MAX WAL
+ * entries.
+ */
 const SPREAD_MS_MAX = 125;
 const SPREAD_RECORDS_MAX = 128;
 const SPREAD_PAUSE_MS = 6;

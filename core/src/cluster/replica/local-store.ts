@@ -4,7 +4,7 @@
  *
  * Invariants
  *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.
- *   -    `synced` never names a commit that a power loss can take.
+ *   -    `synced` never names a commit that a power loss could undo.
  */
 
 import { DamagedData, type Write } from '../../storage/engine/engine.ts';
@@ -20,7 +20,10 @@ import { type Membership, StateMachine } from '../../storage/ledger/state-machin
 import { LOG_START, type LogPosition } from './commit.ts';
 import { type OwnBalance, OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter } from './own-sum.ts';
 
-/** The row `applied`. `compacted` is the `compact` commit since which the files of its generation were rewritten. */
+/**
+ * The row `applied`: the store's position in the commit log. `compacted` is the last `compact` commit that this store has carried
+ * out. `own` is the checksum of the entries below `own/`, which DR replication does not copy.
+ */
 export type Applied = { readonly position: LogPosition; readonly compacted: number; readonly own?: OwnSum };
 
 type Summed = Required<Applied>;
@@ -150,8 +153,8 @@ export class LocalStore {
   }
 
   /**
-   * Whether the prepared generation can be deleted. After a power loss the store may be before the `prepare` commit again, and
-   * still needs the generation.
+   * Whether the generation that was fetched for a swap (a commit that replaces all data) can be deleted. After a power loss the
+   * store may be before the `prepare` commit again, and still needs the generation.
    */
   hasObsoletePrepared(): boolean {
     const prepared = this.store.prepared();

@@ -1,4 +1,8 @@
-/** The ledger of one vault of a Raft member. It follows the commit log, and writes it once its node has taken over. */
+/**
+ * The ledger of one `Vault` instance on a Raft member. It follows the commit log, and writes to it once its node has become
+ * active. All data is replaced by a swap: the members first fetch a staged generation (a separate copy of all data), and one
+ * commit then makes it current.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { Fault, NotActive, Refusal } from '../../base/refusal.ts';
@@ -36,6 +40,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     this.#machine = deps.local.machine;
   }
 
+  /** Returns the interface that the `Vault` instance uses. */
   forVault(): StandbyLedger {
     return {
       ...this.parts,
@@ -138,7 +143,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     });
   }
 
-  /** The next ledger goes on with the index in memory, so only the end of the replica asks for a checkpoint. */
+  /** Closes the ledger. The next ledger reuses the Merkle index in memory, so a checkpoint is needed only when the replica ends. */
   override close({ checkpoint = false } = {}): Promise<void> {
     this.#closing ??= this.stop({ checkpoint })
       .then(() => this.#machine.settled())

@@ -1,6 +1,7 @@
 /**
- * Repairs a member's entries below `own/` from another store, which may be damaged too, or at another commit. No index says
- * which of two values is right. So it takes those differences that together restore the member's checksum, or none.
+ * Repairs a Raft member's entries below `own/` from another member's store, which may be damaged too, or at another commit. These
+ * entries are not in the Merkle index, so only their overall checksum can tell which of two values is right. The repair searches
+ * for a combination of the differing values that restores the checksum, and changes nothing if there is none.
  */
 import { equalConstantTime } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -16,7 +17,7 @@ import { type OwnChange, ownChanges } from './own-sum.ts';
 /** Maximum number of differing entries. Every combination of them is tried. */
 const DIFFERENCES_MAX = 14;
 
-/** Returns how many entries it has repaired. */
+/** Repairs the entries from `other`, and returns how many it has changed. */
 export async function repairOwn(local: LocalStore, other: Content): Promise<number> {
   const { machine } = local;
   const { engine, content } = machine;

@@ -1,6 +1,7 @@
 /**
- * The checksum of a member's entries below `own/`, which are in no Merkle root. It needs no key, so a sealed node can check
- * them. Each member keeps its own: a commit takes out the value that it finds stored, so damage never enters another's sum.
+ * The checksum of a member's entries below `own/`, which are in no Merkle root. It needs no key, so a sealed node can check them.
+ * Each member keeps its own checksum: a commit subtracts the old value as that member has stored it, so one member's damage never
+ * affects another's checksum.
  */
 import { utf8 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -20,6 +21,7 @@ export type OwnChange = { readonly row: Key; readonly difference: EntrySum };
 /** The checksum minus the sum of the stored entries. No commit changes it. Undefined if the entries cannot be read. */
 export type OwnBalance = EntrySum | undefined;
 
+/** Whether the stored entries match their checksum. */
 export function isBalanced(balance: OwnBalance): boolean {
   return balance !== undefined && isEmpty(balance);
 }

@@ -1,4 +1,4 @@
-/** The other members of a Raft cluster, as a replica sees them, and what they ask of it. */
+/** The other members of a Raft cluster as a replica sees them, and the requests that they send to it. */
 
 import type { Signal } from '../../base/env.ts';
 import type { FileExport, HeldFiles } from '../../storage/ledger/copy/by-files.ts';
@@ -17,7 +17,10 @@ export type Peer = {
 export interface ReplicaService {
   /** Undefined until the store has been compared with the log. */
   status(): StoreStatus | undefined;
-  /** The current generation, or the one that is staged for the swap `swapId`. The caller releases it. */
+  /**
+   * Exports the files of the current data, or those staged for the swap `swapId`, which will replace all data. The caller
+   * releases the export.
+   */
   exportCopy(swapId: string | undefined): Promise<FileExport>;
 }
 

@@ -278,7 +278,10 @@ export class Replica implements ReplicaService {
     this.#caughtUp.resolve();
   }
 
-  /** A damaged store fetches the files of a swap first: they replace it too, and the writer waits for them. */
+  /**
+   * Starts a copy from another node, if one is needed. A damaged store fetches the files of a pending swap (a replacement of all
+   * data) first: they repair it too, and the writer waits for them.
+   */
   #startCopy({ scrub, follower, copier }: Parts): void {
     const swap = follower.isAnchored && follower.gap === undefined ? copier.wantedSwap() : undefined;
     const reason = follower.gap ?? scrub.damage();

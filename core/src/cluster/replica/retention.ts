@@ -1,4 +1,7 @@
-/** How much of the commit log the members' stores still need. */
+/**
+ * Computes how much of the Raft commit log the members' stores still need, and so where it can be trimmed. A `LogMark` is a
+ * position in the log, as a sequence number and a byte offset.
+ */
 
 import type { LogMark } from '../../storage/ledger/member/store-status.ts';
 import type { Peer } from './peers.ts';

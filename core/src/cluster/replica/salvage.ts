@@ -1,6 +1,7 @@
 /**
- * When no member is intact, each repairs its entries from the files of the others: they rarely have the same damage, and the
- * Merkle index, or the sum of `own/`, verifies every value. The first that is whole again gives the others a copy.
+ * Repairs a Raft member's store when no member is intact. Each member copies good values from the files of the others, which
+ * rarely have the same damage. Every value is verified by the Merkle index, or below `own/` by the checksum of those entries. The
+ * first member that is intact again gives the others a full copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { orAborted } from '../../base/scope.ts';
@@ -39,7 +40,10 @@ export class Salvage {
     this.#deps = deps;
   }
 
-  /** Whether the files of this node can add nothing. Without its index, this store can verify none of their entries. */
+  /**
+   * Whether the files of node `id` can repair nothing more: it was tried already, or this store has lost the Merkle index that
+   * would verify its entries.
+   */
   hasTried(id: string): boolean {
     return this.#triedAt.has(id) || this.#deps.local.machine.integrity.isIndexLost;
   }

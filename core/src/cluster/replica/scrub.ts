@@ -1,9 +1,10 @@
 /**
- * A member's scrub of its own store, sealed or not: the entries against the Merkle index, those of `own/` against their sum, and
- * the retained WAL against its hashes (docs/decisions/0104-members-repair-themselves.md).
+ * A Raft member's scrub of its own store, whether sealed or not. It checks the entries against the Merkle index, the entries
+ * below `own/` (which are in no index) against their checksum, and the retained WAL against its hashes
+ * (docs/decisions/0104-members-repair-themselves.md).
  *
- * Every member may have inherited the same damage to the last two from a single node. So they make the
- * store 'damaged' only while another member can give a better copy.
+ * All members may have inherited the same damage to `own/` or the WAL from the node that founded the cluster. So such damage
+ * makes the store 'damaged' only while another member can give a better copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import type { Jobs } from '../../base/jobs.ts';
@@ -56,6 +57,7 @@ export class Scrub {
     this.#dueAt = deps.env.clock.monotonic() + FIRST_SCRUB_MS;
   }
 
+  /** The state of the data outside the Merkle index: `own/` and the retained WAL. */
   get unindexed(): StoreStatus['unindexed'] {
     const { own, hole } = this.#current();
     return own === 'own-intact' && hole !== undefined && !this.#hasHole() ? 'intact' : own;
@@ -189,7 +191,7 @@ async function lastHole(machine: StateMachine, step: CheckStep): Promise<number>
     if (!(error instanceof DamagedData)) throw error;
     hole = index + 1;
   }
-  // A truncation that has taken the entry away has been announced by then.
+  // Wait for pending commits, so that an entry which a truncation has just removed is not taken for damage.
   await machine.settled();
   return hole;
 }

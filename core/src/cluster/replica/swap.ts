@@ -22,7 +22,7 @@ const STALLED_MS = 45_000;
 /** How long the other live members may take after a majority, ms. They are incomplete until they have the files. */
 const STRAGGLERS_MS = 2000;
 
-/** Step 1. Nobody writes to `staged` any more. */
+/** Performs step 1, and waits for a majority to have the files. Nobody may write to `staged` any more. */
 export async function prepareSwap(writer: Writer, staged: StateMachine): Promise<void> {
   const { env, local, peers } = writer.deps;
   const { head, rows } = staged.content;
@@ -49,6 +49,7 @@ export function isPrepared(writer: Writer): boolean {
   return swap !== undefined && hasMajority(nodes(), (node) => holds(node, swap));
 }
 
+/** Returns the error for a swap whose files have not reached a majority of the voters. */
 export function notPrepared(writer: Writer): Refusal {
   const { local, nodes } = writer.deps;
   const lacking = nodes()

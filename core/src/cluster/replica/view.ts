@@ -1,4 +1,7 @@
-/** `MemberView` over the parts of a replica. */
+/**
+ * Builds the `MemberView` through which the rest of the server inspects a Raft member's store: its status, whether it is stale or
+ * awaits a copy, and a scrub of all members.
+ */
 import type { Env } from '../../base/env.ts';
 import type { MemberView } from '../../storage/ledger/member/view.ts';
 import type { CheckRequests } from './check-requests.ts';

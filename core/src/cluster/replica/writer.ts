@@ -130,7 +130,7 @@ export class Writer {
     if (!isErasing && !isWorthTrimming(this.#tail, point, limits)) return;
     this.#logStart = Math.max(this.#logStart, point.sequence);
     await this.deps.log.trim(point.sequence, this.#fence).catch(async (error: unknown) => {
-      // An idle writer would learn of a spent fence only by failing the next client's write.
+      // Fail now. An idle writer would otherwise learn that its fencing token is invalid only by failing the next client's write.
       if (error instanceof FencedError) await this.machine.exclusive(async () => this.machine.fail(error));
       throw error;
     });

@@ -1,9 +1,11 @@
 /**
  * The interface between the conversion run and a converter, which turns Vault's or OpenBao's entries into Holdfast's.
  *
- * The unit of conversion is an item: one entry of the source with all that it reads. An item is a function from what it reads to
- * what it writes. The run records both, so that a warm standby converts only the items whose input has changed, and deletes what
- * they no longer write. So a converter keeps no state between items, and calls no external system.
+ * The unit of conversion is an item: one entry of the source with all that it reads. The source is the Vault or OpenBao cluster.
+ * An item is a function from what it reads to what it writes. One that cannot be converted either blocks the restore, or is
+ * closed: replaced by a substitute that grants nothing. The run records both, so that a warm standby converts only the items
+ * whose input has changed, and deletes what they no longer write. So a converter keeps no state between items, and calls no
+ * external system.
  *
  * An item sees the writes of earlier items, and may replace them. Items that update the same key are converted again together, so
  * numerous items should not share one. `env.entropy` gives an item the same bytes each time that it is converted.
@@ -104,7 +106,10 @@ export type Item = Reporter & {
    * that close with it.
    */
   close(path: string, reason: string, accessors?: readonly string[]): void;
-  /** If the plugin cannot run here, fails the part, or where blockers are kept, only reports `path` as closed. Call it last. */
+  /**
+   * Requires a plugin. If it cannot run here, the part fails, or, when the run keeps unconvertible items, `path` is only reported
+   * as closed. Call it last.
+   */
   needPlugin(path: string, id: PluginId): Promise<void>;
   /** Runs `work`. If it fails, undoes its writes and returns the reason. It reports nothing, so the caller must. */
   failureOf(work: () => Promise<void>): Promise<string | undefined>;
@@ -134,7 +139,10 @@ export type Section =
       readonly ifExcluded?: string;
       /** A closed item is kept with the entries that it has read. This reads those that an early failure would miss. */
       readonly readRest?: (item: Item) => Promise<unknown>;
-      /** Any client creates these, under paths that cannot be excluded in advance, and their absence grants nothing. */
+      /**
+       * Whether an unconvertible entry may be dropped. Any client creates such entries, under paths that cannot be excluded in
+       * advance, and their absence grants nothing.
+       */
       readonly isDispensable?: boolean;
     }
   /** `skipped` says why they need no conversion of their own: other items read them, or they are an index or a cache. */

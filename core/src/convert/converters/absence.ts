@@ -1,10 +1,14 @@
-/** Determines what must be closed along with an item that cannot be converted, so that its absence grants nothing. */
+/**
+ * Determines what must be closed (made unusable) along with a Vault or OpenBao entry that cannot be converted. A missing entry
+ * may be a missing restriction, and that must not grant any access.
+ */
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 
 /**
- * `logins` are the auth methods of its namespace and below. With `promotion` the cluster would serve without the restriction, so a warm
- * standby asks first. With `everything`, nothing less would do, so the item stays a blocker.
+ * What to close. `mount` is the entry's mount, and `logins` are the auth methods of its namespace and below. `promotion` means
+ * that the cluster would serve without the restriction, so a warm standby asks before it is promoted. `everything` means that no
+ * narrower measure is safe, so the entry blocks the conversion.
  */
 export type Closes = 'nothing' | 'mount' | 'logins' | 'promotion' | 'everything';
 
@@ -24,6 +28,7 @@ const ADMITS = /^(?:\w+ (?:cel\/)?role\/|cert cert\/|userpass user\/|approle sec
 /** The entries in `sys/` without which whatever needs them fails. Any other entry may be a restriction. */
 const ENABLES = /^sys\/(?:login-mfa\/method\/|password_policy\/|workflows\/|external-keys\/|config\/cors)$/;
 
+/** Returns what to close when an entry in this section of this mount cannot be converted. */
 export function closesWith(
   { table, type }: MountEntry,
   { entries, ifExcluded }: { readonly entries: string; readonly ifExcluded?: string },

@@ -1,6 +1,7 @@
 /**
- * AppRole. A role keeps its key, so each secret ID keeps its hash. Vault stores the key as a JSON string, which cannot hold the
- * random bytes of a role that 0.4.0 or earlier created: that role gets a new key, and loses its secret IDs.
+ * Exports an AppRole mount to Vault or OpenBao. A role keeps its HMAC key, so each secret ID keeps its hash. Vault stores the key
+ * as a JSON string, which cannot hold the random bytes of a role that 0.4.0 or earlier created: that role gets a new key, and
+ * loses its secret IDs.
  */
 
 import { keyedHash, ROLE_IDS, ROLES, type Role, SALT } from '../../../backends/auth/approle/role.ts';

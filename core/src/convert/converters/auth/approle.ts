@@ -1,8 +1,9 @@
 /**
- * AppRole. Vault hashes secret IDs as Holdfast does, so a role keeps its key and each secret ID its hash.
+ * Converts an AppRole mount from Vault or OpenBao. Vault hashes secret IDs as Holdfast does, so a role keeps its key and each
+ * secret ID its hash.
  *
- * A secret ID's entry does not name its role: it is in a folder that is an HMAC of that name. So each role leaves a link from its
- * folder, and a change of its other settings converts none of its secret IDs again.
+ * A secret ID's entry does not name its role: it is in a folder that is an HMAC of that name. So each role records a link from
+ * that folder to itself. Secret IDs read only the link, and are not converted again when the role's other settings change.
  */
 
 import { keyedHash, putRole, putSalt, type Role } from '../../../backends/auth/approle/role.ts';
@@ -23,6 +24,7 @@ type Folders = { readonly secretIds: string; readonly accessors: string };
 
 export const SHARED: Folders = { secretIds: 'secret_id/', accessors: 'accessor/' };
 export const LOCAL: Folders = { secretIds: 'secret_id_local/', accessors: 'accessor_local/' };
+/** The stored names of the deprecated token fields. */
 export const TWINS = { policies: 'policies', period: 'period' };
 
 export const approleConverter: Converter = {
@@ -84,7 +86,7 @@ async function spellingOf(item: Item, roleId: string): Promise<string> {
   return spelling;
 }
 
-/** Here the deprecated fields win. */
+/** Returns the CIDRs from which a login is allowed. Unlike elsewhere, the deprecated fields take precedence. */
 function loginCidrs(stored: Stored): readonly string[] {
   const oldest = stored
     .text('bound_cidr_list')

@@ -1,4 +1,7 @@
-/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones are exported too. */
+/**
+ * Exports an aws auth mount to Vault or OpenBao (the target). Entries of its identity access list and role tag deny list apply
+ * until a tidy removes them, so the expired ones are exported too.
+ */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { seconds } from '../../../backends/accounts/schedule.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';

@@ -1,4 +1,4 @@
-/** A role of the aws auth method, and what its tokens need for a renewal. */
+/** Exports the roles of an aws auth mount to Vault or OpenBao, and the data that its tokens need for a renewal. */
 import { canonicalArn } from '../../../backends/auth/aws/arn.ts';
 import type { Ec2Login } from '../../../backends/auth/aws/ec2-login.ts';
 import type { IamLogin } from '../../../backends/auth/aws/iam-login.ts';

@@ -1,6 +1,6 @@
 /**
- * A role of the aws auth method, with the upgrades that Vault makes when it reads one. Version 0 had one value for each constraint,
- * version 1 still matched the ARNs of an instance by prefix, and version 2 had no role ID.
+ * Converts a role of the aws auth method from Vault, and applies the upgrades that Vault makes when it reads one. Version 0 had
+ * one value for each constraint, version 1 still matched the ARNs of an instance by prefix, and version 2 had no role ID.
  */
 import { isWildcard } from '../../../backends/auth/aws/arn.ts';
 import { INSTANCE_BOUNDS } from '../../../backends/auth/aws/role.ts';
@@ -13,6 +13,7 @@ import { tokenFields } from './token-fields.ts';
 
 export const VERSION_MAX = 3;
 const BOUNDS = [...INSTANCE_BOUNDS, 'bound_iam_principal_arn', 'bound_iam_principal_id'] as const;
+/** The stored names of the deprecated token fields. */
 export const TWINS = { policies: 'policies', ttl: 'ttl', max_ttl: 'max_ttl', period: 'period' };
 
 type Bounds = Record<(typeof BOUNDS)[number], readonly string[]>;

@@ -1,4 +1,7 @@
-/** The aws auth method. Entries of its two lists count until a tidy removes them, so the expired ones are converted too. */
+/**
+ * Converts an aws auth mount from Vault or OpenBao. Entries of its identity access list and role tag deny list apply until a tidy
+ * removes them, so the expired ones are converted too.
+ */
 import { tagIn } from '../../../backends/auth/aws/deny-list.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';

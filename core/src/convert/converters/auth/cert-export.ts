@@ -1,4 +1,4 @@
-/** The cert auth method. */
+/** Exports a cert auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/cert/config.ts';
 import { LISTS, type Origin, SERIALS, serialsKey } from '../../../backends/auth/cert/lists.ts';
 import { certificatesIn, getRole, ROLES } from '../../../backends/auth/cert/role.ts';
@@ -12,7 +12,7 @@ import { fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { exportRole } from './cert-role-export.ts';
 
-/** A read shows no more than 10,000. */
+/** Larger CRLs are not read back for verification, because a read shows no more than 10,000 serial numbers. */
 const VERIFIED_SERIALS_MAX = 1000;
 
 export const certExporter: Exporter = {
@@ -55,7 +55,10 @@ async function exportList(item: ExportItem): Promise<void> {
   if (Object.keys(serials).length <= VERIFIED_SERIALS_MAX) item.verify(`crls/${item.name}`);
 }
 
-/** At a renewal Vault compares the key IDs of the certificate, and OpenBao all of it. Holdfast keeps only the former. */
+/**
+ * Returns the token data that identifies the login's certificate. At a renewal Vault compares the certificate's key IDs, and
+ * OpenBao the whole certificate. Holdfast keeps only the key IDs.
+ */
 async function identityOf(item: ExportItem, metadata: Readonly<Record<string, string>>): Promise<Json> {
   const idOf = (name: string) => toBase64(fromHex((metadata[name] ?? '').replaceAll(':', '')) ?? EMPTY);
   const ids = { subject_key_id: idOf('subject_key_id'), authority_key_id: idOf('authority_key_id') };

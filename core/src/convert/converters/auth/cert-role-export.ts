@@ -1,4 +1,4 @@
-/** A role of the cert auth method. */
+/** Exports a role of the cert auth method to Vault or OpenBao (the target). */
 import {
   certificatesIn,
   getRole,
@@ -97,7 +97,10 @@ function ocspFields(ocsp: OcspRules, isVault: boolean): Json {
   });
 }
 
-/** For a login that names no role, the target applies the `ocsp_fail_open` of one role to all. */
+/**
+ * Returns the `ocsp_fail_open` to export. It is cleared if any role of the mount fails closed: for a login that names no role,
+ * the target applies one role's setting to all.
+ */
 async function mayFailOpen(
   item: ExportItem,
   path: string,

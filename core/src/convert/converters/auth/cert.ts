@@ -1,10 +1,11 @@
-/** The cert auth method. */
+/** Converts a cert auth mount from Vault or OpenBao. */
 import { groupedSerials, putList } from '../../../backends/auth/cert/lists.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { tokenFields } from './token-fields.ts';
 
+/** The stored names of the deprecated token fields. */
 export const TWINS = {
   policies: 'Policies',
   ttl: 'TTL',

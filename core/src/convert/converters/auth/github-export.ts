@@ -1,4 +1,4 @@
-/** The github auth method. */
+/** Exports a github auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/github/config.ts';
 import { type Mapping, TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
 import type { Credential } from '../../../backends/auth/github/renewal.ts';
@@ -44,7 +44,10 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify('config');
 }
 
-/** A mapping may assign a policy that denies. */
+/**
+ * Builds the section for team or user mappings. A mapping may assign a policy that denies, so the mount is left out if one cannot
+ * be exported.
+ */
 function mappings(folder: string): ExportSection {
   return {
     keys: folder,

@@ -1,10 +1,11 @@
-/** The github auth method. */
+/** Converts a github auth mount from Vault or OpenBao. */
 import { getConfig } from '../../../backends/auth/github/config.ts';
 import { TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
 import type { Credential } from '../../../backends/auth/github/renewal.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
 import { tokenFields } from './token-fields.ts';
 
+/** The stored names of the deprecated token fields. */
 export const TWINS = { ttl: 'ttl', max_ttl: 'max_ttl' };
 
 export const githubConverter: Converter = {

@@ -1,4 +1,4 @@
-/** The jwt and oidc auth methods. */
+/** Exports a jwt or oidc auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, DISCOVERY_PATH } from '../../../backends/auth/jwt/config.ts';
 import {
   hasInlineKey,

@@ -1,4 +1,4 @@
-/** The jwt and oidc auth methods. The issuer is not contacted until the first login. */
+/** Converts a jwt or oidc auth mount from Vault or OpenBao. The issuer is not contacted until the first login. */
 
 import { jwtRole } from '@holdfast/api/endpoints/jwt';
 import { firstKeys } from '@holdfast/api/import-ignored';
@@ -12,6 +12,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
+/** The stored names of the deprecated token fields. */
 export const TWINS = {
   policies: 'policies',
   num_uses: 'num_uses',
@@ -102,7 +103,7 @@ async function convertRole(item: Item): Promise<void> {
   });
 }
 
-/** A claim that is bound to null admits nobody, so it stays. */
+/** Copies the bound claims. A claim that is bound to null matches no token, so it is kept as a restriction. */
 function claimsOf(claims: Stored): Json {
   return Object.fromEntries(claims.names().map((name) => [name, claims.raw(name) ?? null]));
 }

@@ -1,4 +1,4 @@
-/** The kubernetes auth method. */
+/** Exports a kubernetes auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
 import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
@@ -30,7 +30,7 @@ export const kubernetesExporter: Exporter = {
   },
 };
 
-/** Without it the target refuses every login. */
+/** Exports the configuration. If that fails, the target refuses every login. */
 async function exportConfig(item: ExportItem): Promise<void> {
   const config = item.json<Config>();
   const isVault = item.target.product === 'vault';
@@ -70,7 +70,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify('config', { except });
 }
 
-/** A group may carry a denial or an MFA enforcement. */
+/** Fails if the mount has group aliases. The target would ignore them, and a group may carry a deny policy or an MFA enforcement. */
 async function checkGroupAliases({ tx, mount }: ExportItem): Promise<void> {
   if ((await tx.scan(groupFactorKey(mount.entry.accessor, ''), 1)).length > 0)
     throw new Unconvertible(

@@ -1,4 +1,4 @@
-/** The kubernetes auth method. */
+/** Converts a kubernetes auth mount from Vault or OpenBao. */
 import { firstKeys } from '@holdfast/api/import-ignored';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
 import { putRole } from '../../../backends/auth/kubernetes/role.ts';
@@ -7,6 +7,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
+/** The stored names of the deprecated token fields. */
 export const TWINS = {
   policies: 'policies',
   num_uses: 'num_uses',

@@ -1,4 +1,4 @@
-/** The ldap auth method. */
+/** Exports an ldap auth mount to Vault or OpenBao (the target). */
 
 import { getPassword } from '../../../backends/accounts/password.ts';
 import { SEED } from '../../../backends/accounts/seed.ts';

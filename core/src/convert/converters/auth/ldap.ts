@@ -1,4 +1,4 @@
-/** The ldap auth method. */
+/** Converts an ldap auth mount from Vault or OpenBao (the source). */
 
 import { type Config, nameAliasesByBind } from '../../../backends/auth/ldap/config.ts';
 import { urlsOf } from '../../../backends/auth/ldap/login.ts';
@@ -49,7 +49,10 @@ async function convertConfig(item: Item): Promise<void> {
     );
 }
 
-/** Vault records its versions since 1.9. OpenBao descends from 1.14. */
+/**
+ * Determines which LDAP client behavior the source has. Vault records its version history since 1.9, and OpenBao was forked from
+ * 1.14.
+ */
 async function clientOf({ product, rootSource }: Item): Promise<Client> {
   if (product === 'openbao') return 'before-1.16';
   const versions = await rootSource.list('core/versions/');

@@ -13,7 +13,7 @@ const STRICT_BLOCK = /^-----BEGIN ([A-Z ]+)-----\r?\n([A-Za-z0-9+/=\r\n]+)^-----
 const CERTIFICATE = 'CERTIFICATE';
 const PUBLIC_KEY = 'PUBLIC KEY';
 
-/** `blocks` are the certificates that Holdfast finds in `text`. */
+/** Returns the certificates in a form that Go reads. `blocks` are those that Holdfast finds in `text`. */
 export function strictCertificates(
   text: string,
   blocks: readonly PemBlock[] = pemBlocks(text).filter(isCertificate),
@@ -22,7 +22,7 @@ export function strictCertificates(
   return strict.length > 0 && sameJson(strict, blocksForGo(text)) ? text : strict.join('');
 }
 
-/** Go reads one key from each entry. */
+/** Returns the public keys with one key in each entry, since Go reads only one from each. */
 export function strictPublicKeys({ crypto }: Env, texts: readonly string[]): readonly string[] {
   function strictKey({ label, base64 }: PemBlock): string {
     if (label === CERTIFICATE) return pem(label, base64);
@@ -36,7 +36,7 @@ export function strictPublicKeys({ crypto }: Env, texts: readonly string[]): rea
   });
 }
 
-/** For the verification: the names in `given` that have another value in `exported`. */
+/** Returns the fields of `given` that have another value in `exported`. The verification of the export skips them. */
 export function rewritten(given: Json, exported: Json): readonly string[] {
   return Object.keys(given).filter((name) => !sameJson(given[name], exported[name]));
 }

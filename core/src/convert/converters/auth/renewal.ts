@@ -1,7 +1,10 @@
-/** The `login` of the auth methods whose renewals need only the metadata of a token. */
+/** Token conversion for the auth methods whose renewals need only a token's metadata. */
 import type { Converter } from '../../contract/converter.ts';
 
-/** `repeated` are the fields of Vault's `internal_data` that say what the metadata says too. */
+/**
+ * Returns a converter's `login` function that keeps no internal data. `repeated` are the fields of Vault's `internal_data` that
+ * only repeat the metadata.
+ */
 export function renewedByMetadata(...repeated: readonly string[]): NonNullable<Converter['login']> {
   return async (_item, { internal }) => {
     internal.ignore(...repeated);

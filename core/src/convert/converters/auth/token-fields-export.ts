@@ -15,10 +15,13 @@ type TokenSettings = {
   readonly oldNames?: readonly OldTokenField[] | undefined;
 };
 
-/** The decision for the fields that `storedTokenFields` has exported. */
+/** Marks a field as already exported by `storedTokenFields`, for use with `fieldsOf`. */
 export const IN_TOKEN_FIELDS = { omitted: 'among the token fields' } as const;
 
-/** `path` is the API path of the item. */
+/**
+ * Returns the `token_*` fields in the stored form of Vault or OpenBao. `path` is the API path of the item, and `twins` has the
+ * stored names of the deprecated fields.
+ */
 export async function storedTokenFields(
   item: ExportItem,
   path: string,

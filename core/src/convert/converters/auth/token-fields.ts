@@ -56,7 +56,10 @@ export function tokenSettings<Old extends OldTokenField>(
   return { token, oldNames };
 }
 
-/** Like `tokenSettings`, but also applies the version gate, for a role that is stored without a request. */
+/**
+ * Like `tokenSettings`, but also records that the mount uses a newer storage feature, if it does. For a role that is stored
+ * directly, without a request.
+ */
 export async function gatedTokenSettings<Old extends OldTokenField>(
   item: Item,
   stored: Stored,
@@ -77,7 +80,7 @@ function isGiven(value: number | readonly string[]): boolean {
   return (typeof value === 'number' ? value : value.length) > 0;
 }
 
-/** AppRole stored the name before Vault 1.2. */
+/** Returns the token type, which is stored as a number. AppRole stored its name before Vault 1.2. */
 function typeOf(stored: unknown): TokenParameters['type'] {
   const type = TOKEN_TYPES.find((name, number) => name === stored || number === (stored || 0));
   if (type === undefined) throw new Unconvertible('its token type is unknown');

@@ -1,4 +1,4 @@
-/** The userpass auth method. */
+/** Exports a userpass auth mount to Vault or OpenBao. */
 import { USERS, type User } from '../../../backends/auth/userpass/user.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';

@@ -1,4 +1,4 @@
-/** The userpass auth method. */
+/** Converts a userpass auth mount from Vault or OpenBao. */
 import { checkedHash, DUMMY_HASH, putUser } from '../../../backends/auth/userpass/user.ts';
 import { text } from '../../../base/bytes.ts';
 import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
@@ -7,6 +7,7 @@ import type { Stored } from '../../source/stored.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { gatedTokenSettings } from './token-fields.ts';
 
+/** The stored names of the deprecated token fields. */
 export const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
 
 export const userpassConverter: Converter = {
@@ -20,7 +21,10 @@ async function convertUser(item: Item): Promise<void> {
   putUser(item.view, item.name, { passwordHash: await hashOf(item, stored), token, legacy: oldNames });
 }
 
-/** The first versions stored the password itself. Vault accepts it until the user has a hash, and OpenBao never does. */
+/**
+ * Returns the user's password hash. Vault's first versions stored the plaintext password. Vault accepts that until the user has a
+ * hash, and OpenBao never does.
+ */
 async function hashOf(item: Item, stored: Stored): Promise<string> {
   const plain = stored.text('Password');
   // It may be longer than a new password. As at a login, bcrypt reads its first 72 bytes.

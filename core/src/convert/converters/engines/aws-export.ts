@@ -1,4 +1,4 @@
-/** The inverse of `aws.ts`. Only Vault has the engine built in. */
+/** Exports an AWS secrets mount to Vault (the target); the inverse of `aws.ts`. OpenBao does not have the engine built in. */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { KEPT, SETTINGS, type Settings } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
@@ -50,7 +50,7 @@ export const awsEngineExporter: Exporter = {
     { keys: SEARCH, skipped: 'only Holdfast searches for users that a failover has lost' },
     ...accountSections(() => SETTINGS),
   ],
-  // That of STS credentials is empty, and any other is a User.
+  // The lease data is empty for STS credentials, and otherwise a `User`.
   lease: async (item, { internal }) => ({
     internal:
       'serial' in internal

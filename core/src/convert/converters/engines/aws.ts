@@ -1,4 +1,4 @@
-/** The AWS secrets engine. */
+/** Converts an AWS secrets mount from Vault (the source). */
 
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
@@ -58,7 +58,10 @@ export const awsEngineConverter: Converter = {
   },
 };
 
-/** Without its root configuration, the mount would act with the server's own credentials. */
+/**
+ * Whether the source has a root configuration that was not converted. The mount would then act with this server's own
+ * credentials.
+ */
 async function lacksAccount({ view, source }: Item): Promise<boolean> {
   return (await findAccount(view)) === undefined && (await source.get('config/root')) !== undefined;
 }
@@ -135,7 +138,10 @@ async function convertStaticRole(item: Item): Promise<void> {
   putJson(item.view, STATIC_KEYS + item.name, withTimeTexts(key, { expireTime: held.text('expiration') }));
 }
 
-/** The source may have finished the user after the snapshot, so it ends when its lease would have, like one that a search finds. */
+/**
+ * Converts a write-ahead entry for the creation of an IAM user. The source may have finished creating it after the snapshot, so
+ * the user gets a lease that ends when the original would have.
+ */
 async function convertUserIntent(item: Item, { data, time }: Intent): Promise<void> {
   const { mount } = item;
   const user = await userOf(item, item.name, {

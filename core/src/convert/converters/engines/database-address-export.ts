@@ -1,6 +1,7 @@
 /**
- * Holdfast's drivers apply the login and the TLS fields of a connection whatever its URL says. Each Go plugin reads only some of
- * them, so the export spells out what Holdfast does. A restriction that a plugin cannot enforce is Unconvertible.
+ * Rewrites a database connection's URL and TLS settings for an export to Vault or OpenBao. Holdfast's drivers apply the login and
+ * the TLS fields of a connection whatever its URL says. Each Go plugin reads only some of them, so the export spells out what
+ * Holdfast does. A restriction that a plugin cannot enforce is Unconvertible.
  */
 import type { Details } from '../../../backends/engines/database/connection.ts';
 import type { Dialect } from '../../../backends/engines/database/dialects/dialect.ts';
@@ -33,6 +34,7 @@ const REDIS_URL = /^\w+?(s?):\/\/(?:([^:/?]*)(?::([^/?]*))?@)?(?:\[(.*?)\]|([^:/
 const PLAIN = /^[\w.~-]*$/;
 const LOGIN = '{{username}}:{{password}}@';
 
+/** The function that computes the changes, for each kind of database. */
 export const ADDRESS_CHANGES: Readonly<Record<Dialect['kind'], (given: Given) => Changes>> = {
   postgresql: ofPostgresql,
   mysql: ofMysql,
@@ -182,7 +184,10 @@ function isRootUser(user: string, { username }: Details): boolean {
   return user === '' || user === username || user.includes('{{username}}');
 }
 
-/** Holdfast logs in with the stored password, which may have been rotated, also where the URL has none or a former one. */
+/**
+ * Whether the URL needs placeholders for the login. Holdfast uses the stored password, which may have been rotated, even if the
+ * URL has none or an old one.
+ */
 function needsLogin(user: string, urlPassword: string, details: Details, password: string): boolean {
   return password !== '' && isRootUser(user, details) && (user === '' || urlPassword !== '{{password}}');
 }

@@ -1,4 +1,7 @@
-/** A connection of the database secrets engine, with its root password. */
+/**
+ * Exports a connection of the database secrets engine, with its root password, to Vault or OpenBao (the target). An intent is the
+ * target's write-ahead entry for an unfinished rotation.
+ */
 import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
 import {
   type Connection,
@@ -29,7 +32,7 @@ export async function exportConnection(item: ExportItem): Promise<void> {
   const { name, details, schedule } = connection;
   const path = `config/${name}`;
   const { current, pending } = await passwordOf(item, `root/${name}`, path);
-  // The target finds the password that works by a login, and that of an external plugin may test none.
+  // The target finds out which password works by logging in, and an external plugin may not test the login.
   if (pending !== undefined && connection.external) throw new Unconvertible(UNFINISHED);
   const [plugin_name, plugin_version] = await pluginOf(item, connection);
   const own: Json = { ...detailsOf(connection), password: current || undefined };

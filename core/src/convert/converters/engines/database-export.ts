@@ -1,4 +1,4 @@
-/** The inverse of `database.ts`. */
+/** Exports a database secrets mount to Vault or OpenBao (the target); the inverse of `database.ts`. */
 import { getUserState } from '../../../backends/accounts/serials.ts';
 import {
   CONNECTIONS,

@@ -1,4 +1,7 @@
-/** Dynamic and static roles of the database secrets engine. Their statements are written so that the Go plugins run the same. */
+/**
+ * Exports the dynamic and static roles of the database secrets engine to Vault or OpenBao (the target). Their statements are
+ * rewritten where needed, so that the target's Go plugins run the same commands as Holdfast.
+ */
 import type { Password } from '../../../backends/accounts/password.ts';
 import {
   type Connection,
@@ -160,7 +163,10 @@ export function revocationOf(
   return isBlank ? [] : sqlFor(connection, statements);
 }
 
-/** PostgreSQL lowercases a name without quotes. Go then finds no user to drop, and reports success. */
+/**
+ * Whether the role creates PostgreSQL users with an unquoted name, which the database lowercases. The Go plugin then finds no
+ * user to drop, and reports success.
+ */
 export function foldsNames(connection: Connection, { creation }: Role): boolean {
   return (
     dialectOf(connection)?.kind === 'postgresql' &&
@@ -171,7 +177,7 @@ export function foldsNames(connection: Connection, { creation }: Role): boolean 
   );
 }
 
-/** Go reads only the first statement, as a JSON list with one word in each element. */
+/** Converts Redis ACL rules. The Go plugin reads only the first statement, as a JSON list with one word in each element. */
 function aclRulesOf(creation: Statements): Statements {
   const rules = unpacked(creation).flatMap((rule) => rule.split(/\s+/));
   if (rules.some((rule) => /\{\{(?:user)?name\}\}/.test(rule)))

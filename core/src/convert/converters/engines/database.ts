@@ -1,4 +1,8 @@
-/** The database secrets engine. Statements are converted unchecked: one that Holdfast cannot fill fails when it runs. */
+/**
+ * Converts a database secrets mount from Vault or OpenBao. Statements are not checked: one with a placeholder that Holdfast
+ * cannot fill fails when it runs. An intent is Vault's write-ahead entry for an unfinished rotation, and a closed item is one
+ * that could not be converted and is kept in a disabled form.
+ */
 
 import type { Field } from '@holdfast/api';
 import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
@@ -109,7 +113,10 @@ async function convertBuiltIn(item: Item, stored: Stored, plugin: string): Promi
   });
 }
 
-/** The handler would need the plugin, which may be registered only after the move. */
+/**
+ * Stores the connection of an external plugin directly. The write handler would need the plugin, which may be registered only
+ * after the migration.
+ */
 async function convertExternal(item: Item, stored: Stored, version: string): Promise<void> {
   const { view, name, env, config } = item;
   const fields = stored.object('connection_details').rest();
@@ -161,7 +168,7 @@ function keyIn(stored: Stored, field: string): string {
   return text(fromBase64(stored.text(field)) ?? EMPTY);
 }
 
-/** A role may outlast its connection, but is left out with one that is excluded. */
+/** Builds a section of roles. A role whose connection was deleted is converted, but one whose connection is excluded is left out. */
 function roleSection(entries: string, path: string, convert: (item: Item) => Promise<void>): Section {
   return {
     entries,
@@ -205,7 +212,7 @@ async function convertRole(item: Item): Promise<void> {
   putJson(item.view, ROLES + item.name, role);
 }
 
-/** The list wins over the single text that preceded it. */
+/** Reads a list of statements. It takes precedence over the single string that older versions stored. */
 function statementsOf(statements: Stored, name: string, formerName: string): readonly string[] {
   const [list, former] = [statements.texts(name), statements.text(formerName)];
   return list.length > 0 || former === '' ? list : [former];
@@ -268,7 +275,10 @@ async function ownerOf({ view }: Item, name: string): Promise<Task | undefined> 
   return role && (connection ? accountOf(role, connection).owner : `static/${name}`);
 }
 
-/** Its password may be the one in effect, so it stays with a closed role or connection. */
+/**
+ * Converts an unfinished static rotation. Its password may be the one in effect, so it is kept together with a closed role or
+ * connection.
+ */
 async function convertRotationIntent(item: Item, { data }: Intent): Promise<void> {
   const role = data.text('role_name');
   const connection = (await storedAt(item, `static-role/${role}`))?.text('db_name') ?? '';

@@ -1,11 +1,11 @@
-/** Reading and writing the plain JSON entries of a secrets engine. */
+/** Helpers that convert the plain JSON entries of a Vault or OpenBao secrets engine. */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Item, Section } from '../../contract/converter.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 
-/** A section whose entries each become one write. The name of an entry in a folder follows `path`. */
+/** Builds a section that converts each entry by one API write, to `path` followed by the entry's name. */
 export function written(
   entries: string,
   path: string,
@@ -30,7 +30,10 @@ export function sha256Hex({ env }: Item, message: string): string {
   return toHex(env.crypto.sha256(utf8(message)));
 }
 
-/** Drops switches that only allow more: the item at `path` is stricter without them. */
+/**
+ * Drops the boolean settings `names`, with a note for each that is set. They only permit more, so the item at `path` is stricter
+ * without them.
+ */
 export function dropSwitches(item: Item, stored: Stored, path: string, ...names: readonly string[]): void {
   for (const name of names)
     if (stored.flag(name)) item.note(path, `converted without ${name}, which Holdfast does not support`);

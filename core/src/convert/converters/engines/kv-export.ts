@@ -1,4 +1,7 @@
-/** The inverse of `kv.ts`. All three servers store the client's JSON, so its bytes are kept, and with them its numbers. */
+/**
+ * Exports a KV mount to Vault or OpenBao (the target); the inverse of `kv.ts`. All three servers store the client's JSON, so its
+ * bytes are copied, which preserves the digits of its numbers.
+ */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
 import { upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';

@@ -1,4 +1,7 @@
-/** KV version 1, whose keys are the paths, and version 2, which keeps everything below the mount's backend-aware UUID. */
+/**
+ * Converts a KV mount from Vault or OpenBao (the source). In version 1 the storage keys are the paths. Version 2 stores protobuf
+ * messages below the mount's backend-aware UUID; the constants here are their schemas.
+ */
 
 import { type Decoded, decode } from '@holdfast/api/protobuf';
 import { isObject } from '@holdfast/api/values';
@@ -125,7 +128,7 @@ async function convertConfig(item: Item): Promise<void> {
   });
 }
 
-/** The API import names a secret by its metadata. Operators also know it by its data. */
+/** Converts one secret, unless its `data/` or `metadata/` path is excluded. Reports use the metadata path, as the API import does. */
 async function secretPart(item: Item, path: string, work: () => Promise<void>): Promise<void> {
   if (!item.isExcluded(`data/${path}`)) await item.part(`metadata/${path}`, work);
 }
@@ -227,7 +230,7 @@ function authorOf(stored: Bytes | undefined): Record<string, string> | null {
   return Object.fromEntries(Object.entries(decode(AUTHOR, stored)).filter(([, value]) => value !== ''));
 }
 
-/** Both store the client's JSON, so its bytes are kept, and with them its numbers. */
+/** Returns a secret's JSON. Both servers store the client's bytes, so they are copied, which preserves the digits of numbers. */
 async function documentOf({ env }: Item, json: Bytes): Promise<Bytes> {
   const document = jsonOf(json);
   if (document !== null && !isObject(document)) throw new Unconvertible('its data is not a JSON object');

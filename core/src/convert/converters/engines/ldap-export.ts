@@ -1,4 +1,7 @@
-/** The inverse of `ldap.ts`. Only Vault has the engine built in. */
+/**
+ * Exports an LDAP secrets mount to Vault (the target); the inverse of `ldap.ts`. OpenBao does not have the engine built in. A
+ * loan is the check-out of a library account, and an intent is the target's write-ahead entry for an unfinished rotation.
+ */
 
 import { CONNECTIONS, DIRECTORY, getConnection, ROOT } from '../../../backends/directory/connection.ts';
 import { isSameDn } from '../../../backends/directory/names.ts';

@@ -1,6 +1,7 @@
 /**
- * Library sets and their check-outs. The target lends the password that it has stored, so an account is exported as available only
- * with one that nobody has seen. Any other is exported as checked out, with a lease whose end makes the target rotate it.
+ * Exports the library sets of the LDAP secrets engine, and their check-outs (loans), to Vault (the target). The target hands out
+ * the stored password at a check-out, so an account is exported as available only if no client has seen its password. Any other
+ * is exported as checked out, with a lease whose end makes the target rotate the password.
  */
 import {
   type Account,

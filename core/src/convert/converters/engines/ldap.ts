@@ -1,4 +1,4 @@
-/** The LDAP secrets engine, also under its former name `openldap`. */
+/** Converts an LDAP secrets mount (formerly `openldap`) from Vault. A loan is the check-out of a library account. */
 
 import { putPassword } from '../../../backends/accounts/password.ts';
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
@@ -120,12 +120,16 @@ function convertUser(item: Item, { id, internal }: SourceLease): User {
   };
 }
 
-/** An available account keeps its password until its next check-out. The engine plans the end of each loan when it starts. */
+/** Reads the check-out and password entries of a library set's accounts, so that they are kept if the set cannot be converted. */
 async function readAccounts(item: Item): Promise<void> {
   for (const name of item.stored().texts('service_account_names'))
     for (const folder of ['checkout/', 'password/']) await item.source.get(folder + name);
 }
 
+/**
+ * Converts a library set. An available account keeps its password until its next check-out. The engine schedules the end of each
+ * loan when it starts.
+ */
 async function convertSet(item: Item): Promise<void> {
   const { view, env } = item;
   const stored = item.stored();

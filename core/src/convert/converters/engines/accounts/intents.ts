@@ -18,6 +18,7 @@ export function intentOf(entry: Bytes): Intent {
   return { type: stored.text('type'), data: stored.object('data'), time: 1000 * stored.number('created_at') };
 }
 
+/** Builds the section that converts a mount's intents, with one function for each type. */
 export function intentSection(
   byType: Readonly<Record<string, (item: Item, intent: Intent) => Promise<void>>>,
 ): Section {

@@ -1,4 +1,7 @@
-/** The inverse of `passwords.ts`. The target rotates each password when Holdfast would have. */
+/**
+ * Exports the passwords and rotation schedules of static roles and root users to Vault or OpenBao (the target). The target
+ * rotates each password when Holdfast would have. An intent is the target's write-ahead entry for an unfinished rotation.
+ */
 import { getPassword, type Password } from '../../../../backends/accounts/password.ts';
 import { cronDate, type Schedule } from '../../../../backends/accounts/schedule.ts';
 import { SOURCE_EPOCH } from '../../../../backends/accounts/seed.ts';
@@ -39,7 +42,7 @@ export const NEVER_MS: number = 100 * 365 * 24 * 3_600_000;
 export const UNFINISHED =
   'a rotation is unfinished, and the target could lose the credential that works: let the rotation finish, and export again';
 
-/** Longer than an export and its verification take. */
+/** A time longer than an export and its verification take. A credential that rotates sooner is not verified. */
 export const SOON_MS = 3_600_000;
 const CREDENTIAL_FIELDS = ['password', 'last_password', 'rsa_private_key', 'last_vault_rotation'];
 /** Enough for a schedule with several weekdays. */
@@ -76,6 +79,7 @@ export async function isCurrent(item: ExportItem, epoch: string): Promise<boolea
   return epoch === SOURCE_EPOCH || epoch === (planned ?? epoch);
 }
 
+/** Returns the rotation fields of a static role for the target, and reports what the target cannot keep. */
 export async function staticRotationOf(item: ExportItem, role: Rotating): Promise<StaticRotation> {
   const { path, schedule, password, obstacle } = role;
   const decided = { omitted: 'decided below' };

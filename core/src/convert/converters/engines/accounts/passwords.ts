@@ -1,6 +1,7 @@
 /**
- * The passwords of static roles and root users, which the database and LDAP engines store alike. After the failover of a warm
- * standby the engine checks each before it relies on it: the source may have rotated it after the snapshot.
+ * Converts the passwords of static roles and root users from Vault or OpenBao (the source). The database and LDAP engines store
+ * them alike. After the failover of a warm standby, the engine checks each password before it relies on it, because the source
+ * may have rotated it after the snapshot. An intent is the source's write-ahead entry for an unfinished rotation.
  */
 
 import type { Task } from '../../../../backends/accounts/agenda.ts';

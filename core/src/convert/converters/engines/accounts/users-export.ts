@@ -1,4 +1,7 @@
-/** Dynamic users. The target knows them only by their leases, so each one without a lease is a loss. */
+/**
+ * Exports the dynamic users of the database, LDAP and AWS engines to Vault or OpenBao (the target). The target knows such a user
+ * only by its lease, so each one without a lease is reported as lost.
+ */
 import { DUE, PLANS, type Plan, SECONDARY_AGENDA } from '../../../../backends/accounts/agenda.ts';
 import { SEED } from '../../../../backends/accounts/seed.ts';
 import { getUserState, type UserId, type UserState, userKey } from '../../../../backends/accounts/serials.ts';
@@ -17,6 +20,7 @@ const USERS = 'user/';
 const PAGE_KEYS = 256;
 const OF_HOLDFAST = { omitted: 'only Holdfast searches for users that a failover has lost' };
 
+/** Export decisions for the fields that identify a user in Holdfast. All are omitted. */
 export const USER_ID: Decisions<UserId & { readonly isUnique: boolean }> = {
   connection: OF_HOLDFAST,
   epoch: OF_HOLDFAST,

@@ -1,4 +1,4 @@
-/** The inverse of `acme.ts`: accounts, their completed orders, and unused EAB keys. */
+/** Exports a PKI mount's ACME accounts, their completed orders, and unused EAB keys to Vault or OpenBao (the target). */
 
 import type { ExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { orderStatus } from '../../../../backends/engines/pki/acme/orders.ts';

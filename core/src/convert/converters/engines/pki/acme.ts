@@ -1,4 +1,4 @@
-/** ACME accounts, their completed orders, and unused EAB keys. */
+/** Converts a PKI mount's ACME accounts, their completed orders, and unused EAB keys from Vault or OpenBao. */
 
 import { putExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { clientKey } from '../../../../backends/engines/pki/acme/jws.ts';

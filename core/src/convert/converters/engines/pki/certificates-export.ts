@@ -1,5 +1,6 @@
 /**
- * The inverse of `certificates.ts`: certificates and revocations.
+ * Exports a PKI mount's certificates and revocations to Vault or OpenBao (the target). In Holdfast, a revocation's `list`
+ * identifies the CRL that it belongs on.
  *
  * A revocation of the target names one issuer. OCSP finds it by its key, and responds for that issuer, or for all if it names
  * none. A CRL is built from all entries, whatever their keys. So a serial number that belongs on further CRLs gets one more entry
@@ -142,7 +143,10 @@ async function loseRequest(item: ExportItem): Promise<void> {
     );
 }
 
-/** For a revocation that may repeat one below `revoked/`, or share its serial number with a certificate of another CA. */
+/**
+ * Exports a revocation unless one below `revoked/` already covers it. It may also share its serial number with a certificate of
+ * another CA.
+ */
 async function putUnlessLocal(
   item: ExportItem,
   serial: string,
@@ -163,7 +167,7 @@ async function putUnlessLocal(
   await putEntries(item, serial, revocation, certificate, isFirst);
 }
 
-/** `isFirst`: it gets the key that OCSP reads. */
+/** Writes the target's entries for one revocation. With `isFirst`, it gets the key without leading zeros, which OCSP reads. */
 async function putEntries(
   item: ExportItem,
   serial: string,
@@ -207,8 +211,8 @@ function listsIn({ list, otherLists = [] }: Revocation): readonly string[] {
 }
 
 /**
- * Returns the issuers for each list. The target ignores a revocation whose own issuer lacks the usage, even if another issuer of
- * the CA has it.
+ * Returns the issuers that sign each CRL, by `list`. The target ignores a revocation whose own issuer lacks the CRL signing
+ * usage, even if another issuer of the CA has it.
  */
 function crlIssuersOf(item: ExportItem): Promise<ReadonlyMap<string, readonly CrlIssuer[]>> {
   return item.once('listers', async () => {

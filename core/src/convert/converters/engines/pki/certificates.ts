@@ -1,4 +1,7 @@
-/** Certificates, revocations and CRL numbers. Each certificate and revocation writes only its own entries. */
+/**
+ * Converts a PKI mount's certificates, revocations and CRL numbers from Vault or OpenBao (the source). Each certificate and
+ * revocation writes only its own entries.
+ */
 
 import {
   authorityOf,
@@ -41,7 +44,7 @@ export const certificateSections: readonly Section[] = [
   ...LISTS.map((entries) => ({ entries, skipped: 'CRLs are built from the revocations' })),
 ];
 
-/** Vault writes hyphens between the bytes, and once wrote colons. */
+/** Parses the serial number in a storage key. Vault writes hyphens between the bytes, and once wrote colons. */
 export function serialOf(name: string): string {
   const serial = parseSerial(name);
   if (serial === undefined) throw new Unconvertible('its serial number is not hexadecimal');
@@ -52,7 +55,7 @@ export function withHyphens(serial: string): string {
   return withColons(serial).replaceAll(':', '-');
 }
 
-/** Old entries have only the seconds. */
+/** Returns the revocation time in ms. Old entries have only whole seconds. */
 export function revocationTimeOf(stored: Stored): number {
   const seconds = stored.number('revocation_time');
   return stored.time('revocation_time_utc') ?? 1000 * seconds;
@@ -97,7 +100,10 @@ async function convertRevocation(item: Item): Promise<void> {
   putRevocation(view, serial, withTimeTexts(revocation, { time: stored.text('revocation_time_utc') }));
 }
 
-/** An export has written an entry for each CRL that has the serial number. */
+/**
+ * Merges a revocation whose certificate is a placeholder from a Holdfast export. Such an export writes one entry for each CRL
+ * that has the serial number.
+ */
 function unknownRevocation(
   known: Revocation | undefined,
   time: number,

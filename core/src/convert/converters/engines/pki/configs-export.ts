@@ -1,4 +1,7 @@
-/** The inverse of `configs.ts`. A product ignores the fields of the other one. */
+/**
+ * Exports the configuration of a PKI mount to Vault or OpenBao (the target). Each of the two ignores the fields that only the
+ * other has.
+ */
 
 import { acmeConfig } from '../../../../backends/engines/pki/acme/config.ts';
 import { crlConfig } from '../../../../backends/engines/pki/crl-store.ts';

@@ -1,4 +1,4 @@
-/** The configurations of a PKI mount. */
+/** Converts the configuration of a PKI mount from Vault or OpenBao. */
 
 import { ACME_SETTINGS } from '@holdfast/api/endpoints/pki-acme';
 import { CLUSTER_SETTINGS, URL_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';

@@ -1,4 +1,4 @@
-/** The PKI secrets engine. */
+/** Converts a PKI mount from Vault or OpenBao. */
 
 import { getCertificate } from '../../../../backends/engines/pki/stored.ts';
 import type { Converter } from '../../../contract/converter.ts';

@@ -1,6 +1,7 @@
 /**
- * The target serves a stored CRL, and builds none when it starts. So the export signs a complete and an empty delta CRL for each
- * CA, with the revocations of all clusters that this one knows. The target continues their numbers.
+ * Builds the CRLs for the export of a PKI mount. The target (Vault or OpenBao) serves a stored CRL, and builds none when it
+ * starts. So the export signs a complete and an empty delta CRL for each CA, with the revocations of all clusters that this one
+ * knows. The target continues their numbers.
  */
 
 import { authorityFor } from '../../../../backends/engines/pki/authority.ts';
@@ -48,7 +49,8 @@ export async function exportCrls(item: ExportItem, catalog: Catalog): Promise<vo
     const crl = crls.get(authorityOf(issuer));
     if (crl === undefined) continue;
     await signCrls(item, issuer, crl, config.disable ? [] : await entriesOf(item, issuer), nextUpdate);
-    // Another one would stay expired, and start a rebuild every minute.
+    // Schedule the renewal only if the target can sign this CRL. Otherwise it would stay expired, and start a rebuild every
+    // minute.
     if (signsCrlsInGo(await issuerCertificate(item.view, issuer))) renewed.push(crl);
   }
   const byId = (all: Iterable<Crl>, value: (crl: Crl) => unknown) =>
@@ -70,7 +72,10 @@ export async function exportCrls(item: ExportItem, catalog: Catalog): Promise<vo
     );
 }
 
-/** Clients may have a CRL that a failover has lost, or a unified one of another cluster. Both are numbered by the time. */
+/**
+ * Returns a CRL number above any that a client may have. That includes a CRL that a failover has lost, and a unified one of
+ * another cluster; both are numbered by the time.
+ */
 async function nextNumber({ view, now }: ExportItem, issuer: Issuer): Promise<number> {
   const heads = await Promise.all(LIST_KINDS.map((kind) => getHead(view, issuer, kind)));
   const lowest = (await getRecovered(view))?.lowestNumber ?? 0;

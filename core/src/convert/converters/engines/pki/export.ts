@@ -1,4 +1,7 @@
-/** The inverse of `converter.ts`. */
+/**
+ * Exports a PKI mount to Vault or OpenBao (the target); the inverse of `converter.ts`. The catalog is the entry that lists the
+ * mount's issuers and keys.
+ */
 
 import { CATALOG, getCatalog } from '../../../../backends/engines/pki/catalog.ts';
 import { RECOVERED } from '../../../../backends/engines/pki/crl-number.ts';

@@ -1,4 +1,4 @@
-/** The inverse of `issuers.ts`: keys and issuers keep their IDs. */
+/** Exports a PKI mount's keys and issuers to Vault or OpenBao (the target). They keep their IDs. */
 
 import {
   type AwaitedKey,
@@ -29,7 +29,7 @@ import { ALGORITHMS, END_BEHAVIORS, MIGRATION_LOG, USAGE_BITS } from './issuers.
 
 const IN_AIA = { omitted: 'in aia_uris' };
 
-/** Says that there is no CA bundle from before Vault 1.11 to migrate. */
+/** Writes the migration log, which tells the target that there is no CA bundle from before Vault 1.11 to migrate. */
 export function exportMigrationLog(item: ExportItem): void {
   const hash = toHex(item.env.crypto.sha256(EMPTY));
   item.put(MIGRATION_LOG, { hash, created: goTimeOf(item.now), migrationVersion: 2 });
@@ -61,7 +61,7 @@ export async function exportIssuers(item: ExportItem, catalog: Catalog): Promise
   if (defaultKey !== undefined) item.verify('config/keys');
 }
 
-/** Go signs a CRL only under a certificate that has both extensions. */
+/** Whether the target can sign CRLs with this issuer. Go requires a key usage extension and a subject key identifier. */
 export function signsCrlsInGo({ extensions, subjectKeyId }: Certificate): boolean {
   return extensions.has(KEY_USAGE) && subjectKeyId.length > 0;
 }

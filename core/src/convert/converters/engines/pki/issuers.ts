@@ -1,4 +1,7 @@
-/** The keys and issuers of a PKI mount, under their IDs, and the single CA of a mount from before Vault 1.11. */
+/**
+ * Converts a PKI mount's keys and issuers from Vault or OpenBao, keeping their IDs, and the single CA of a mount from before
+ * Vault 1.11.
+ */
 
 import { URL_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
