@@ -27,7 +27,7 @@ import { followRotations, type RenewalDeps } from './skeleton/renewal/follow-up.
 const SALTS_MAX = 4;
 const SALT_LABEL = utf8('holdfast password salt v1');
 
-/** The credentials that the old keys still yield, by their names in `sys/key-status`. */
+/** Lists the credentials that have not been renewed since the last root key rotation, by their names in `sys/key-status`. */
 export async function pendingCredentials(barrier: BarrierControl, tx: ReadTx): Promise<readonly string[]> {
   const rotation = rotationOf(barrier);
   if (rotation === undefined) return [];

@@ -1,4 +1,7 @@
-/** Records when this cluster received each rotated root key. A backup file with a later date must prove that key. */
+/**
+ * Records when this cluster received each rotated root key. A backup file that is dated later must be authenticated with that
+ * key.
+ */
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { isInSet } from '../storage/barrier/set-keys.ts';
@@ -18,7 +21,7 @@ export async function noteRotationTime({ env, barrier }: RenewalDeps, tx: Tx): P
   if (time === undefined) return;
   const stored = await timesIn(tx);
   if (stored[0]?.id === id) return;
-  // A failover has lost the others, and the promoted cluster wrote its backups without them.
+  // Drop rotations that a failover has lost: the promoted cluster wrote its backups without them.
   const known = stored.filter((one) => one.generation < generation && retired.includes(one.id));
   // A performance secondary writes its backups under the former key until the rotation reaches it.
   const since = (await isInSet(tx)) ? Math.max(time, env.clock.now()) : time;

@@ -34,11 +34,14 @@ type Reader = {
   readonly id: string;
   readonly name: string;
   readonly features: Features | undefined;
-  /** A secondary reports it, and does not say whether it is older or unknown. */
+  /** It is a node behind a secondary, whose report does not say whether its version is older or unknown. */
   readonly isIndirect?: boolean;
 };
 
-/** This feature is the response to a leak, so a disconnected reader counts with the version that it last reported. */
+/**
+ * A root key rotation is the response to a leak and must not wait for a disconnected node or secondary, so those count with the
+ * version that they last reported.
+ */
 const URGENT: Feature = 'root-key-rotation';
 /** The IDs of the readers that supported it when they were last seen. */
 const SEEN_KEY = 'own/replication/rotation-ready';

@@ -1,4 +1,7 @@
-/** The key shares belong to the replication set. Only its primary changes them, and it names the secondaries that lack them. */
+/**
+ * Rekey rules for performance replication. All clusters of the replication set use the same key shares, so only the primary may
+ * rekey, and it warns about secondaries that do not have the new shares yet.
+ */
 import { badRequest } from '../../base/refusal.ts';
 import type { RekeyGuard } from '../../storage/seal/ceremonies.ts';
 import { ROTATION_WAIT_MS } from '../skeleton/root-key/exchange.ts';

@@ -44,6 +44,7 @@ import { PERFORMANCE_TEXT } from './texts.ts';
 
 const ROWS_PER_PAGE = 500;
 
+/** Returns the hooks that check a snapshot before a restore, and keep this cluster's membership across it. */
 export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
   const { barrier, versionGate } = deps;
   return {
@@ -63,7 +64,10 @@ export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
   };
 }
 
-/** Detaches a cluster that is a second copy of a member. It runs before the role starts. */
+/**
+ * If this cluster duplicates another member of the replication set, makes it a secondary without a primary, under a new member
+ * ID. It runs before the role starts.
+ */
 export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise<void> {
   if (barrier.ledger.features().length === 0) return;
   await barrier.transact(async (tx) => {

@@ -1,6 +1,7 @@
 /**
- * The owner of the running performance role. The role runs inside the node's active role: the node stops it for every role
- * change, and starts whichever one is stored afterwards. So a promoted DR secondary starts it like any other.
+ * Starts, stops and changes this cluster's performance replication role: primary, secondary or initial sync. For every role
+ * change the node stops the running role, and afterwards starts the one that is stored. So a promoted DR secondary starts it like
+ * any other cluster.
  *
  * Invariant: a command, or the running role, changes the role only under the command lock and as `role.ts` allows.
  */
@@ -160,7 +161,8 @@ export class PerformanceRoleMachine {
     const { deps } = this;
     const fencer = this.#fencer;
     const changeRole = this.#ownChange(row.mode);
-    // A former secondary finishes its departures. During the initial sync the old data is read-only.
+    // Start the cleanup of removed mounts, which a former secondary must finish too. Not during the initial sync, when the old
+    // data is read-only.
     const departures =
       row.mode === 'bootstrapping' ? undefined : await Departures.start(deps, this.#runner.scope);
     if (departures !== undefined && row.mode !== 'secondary') await dropStaged(deps.barrier);

@@ -107,7 +107,10 @@ export type SecondaryProgress = {
   readonly completeAt?: number | undefined;
   /** On a former primary: its own WAL has no shared write after this. */
   readonly stoppedAt?: WalPoint | undefined;
-  /** This cluster's timeline (`gap.ts`) when its Merkle root last matched; '' after `breakTimeline`. */
+  /**
+   * The WAL epoch and last forced Raft recovery of this cluster (`timelineOf`) when its Merkle root last matched; '' after
+   * `breakTimeline`.
+   */
   readonly timeline?: string | undefined;
   /** The IDs of the other secondaries that its primaries have named. */
   readonly siblings?: readonly string[] | undefined;
@@ -161,7 +164,10 @@ export function storeProgress(tx: Tx, progress: SecondaryProgress | undefined): 
   else putJson(tx, PROGRESS_KEY, progress);
 }
 
-/** Clears the timeline. Until it has followed a primary again, this cluster's report does not prove that no filter was lost. */
+/**
+ * Records that this cluster may have missed changes of paths filters. Until it has followed a primary again, its report of its
+ * filter is not trusted.
+ */
 export async function breakTimeline(tx: Tx): Promise<void> {
   storeProgress(tx, { ...(await loadProgress(tx)), timeline: '' });
 }

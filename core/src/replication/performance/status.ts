@@ -1,4 +1,4 @@
-/** The `data` of sys/replication/performance/status. It changes nothing. */
+/** Builds the `data` of the sys/replication/performance/status response, and the replication fields of sys/health. */
 
 import type { NewerPrimary, PerformancePromotion } from '@holdfast/api/performance-failover';
 import type { PerformancePeer, PerformanceStatus } from '@holdfast/api/performance-status';

@@ -1,9 +1,10 @@
 /**
  * Measures how fresh a secondary's data is, on one connection.
  *
- * A frame may have been in transit for any length of time, so its arrival proves nothing. A response does: the head that it
- * announces is no older than the request. Under constant writes the secondary never holds that head on arrival, so the
- * announcement is queued and counts once the head is durable here.
+ * The primary announces its last WAL index (head) in each heartbeat response, and that head is at least as recent as the request.
+ * Under constant writes the secondary has not reached it on arrival, so announcements are queued. Once a head is durable here,
+ * the data is complete up to the time of its request. The arrival time proves nothing, because a frame may have been in transit
+ * for any length of time.
  */
 
 /** One announcement arrives per heartbeat. When the lag outgrows the queue, it is overstated and never understated. */

@@ -1,11 +1,12 @@
 /**
  * The role of a new secondary during its initial sync. Each attempt fetches the root key, copies the primary's data into a staged
- * ledger, and swaps that in. Each kind of replication defines how it dials, copies and changes its role.
+ * (separate) ledger, and swaps that for the live one. DR and performance replication each define how they dial, copy and change
+ * the role.
  *
  * Invariants
  *   R14  The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
- *   R18  An attempt continues with what earlier ones have staged. After a crash the sync starts again from its role row.
- *   R37  Before the swap, the root key has opened the staged data, and is stored there under this cluster's seal.
+ *   R18  An attempt continues with what earlier ones have staged. After a crash the sync starts again from the stored role.
+ *   R37  Before the swap, the root key has decrypted the staged data, and is stored there under this cluster's seal.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
@@ -30,7 +31,10 @@ import { REPLICATION_TEXT } from './texts.ts';
 /** The steps of the final role change, in order. */
 export type Swap = {
   readonly reason: string;
-  /** Under the command lock. False when an operator's command has stopped this role first. */
+  /**
+   * Takes ownership of the staged ledger; call it under the command lock. Returns false if an operator's command has stopped this
+   * role first.
+   */
   claim(): boolean;
   /** Completes the staged data. `write` adds the rows of the new role. */
   prepare(write: (staged: BarrierControl) => Promise<void>): Promise<void>;

@@ -25,7 +25,7 @@ export type IncomingPeer<F extends AnyFrame> = {
   readonly channel: FrameChannel<F>;
   /** Undefined when it closed the connection without a frame. */
   readonly first: F | undefined;
-  /** The pin of its certificate. */
+  /** The public key fingerprint (pin) of its certificate. */
   readonly pin: string;
   /** False after `hangUp`. */
   readonly isCurrent: () => boolean;

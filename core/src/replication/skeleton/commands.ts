@@ -1,4 +1,4 @@
-/** The steps that the commands of both kinds have in common. Activation tokens are issued and resolved in `link/enroll/`. */
+/** Helpers for the commands of both DR and performance replication. Activation tokens are issued and resolved in `link/enroll/`. */
 
 import type { Signal } from '../../base/env.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -31,7 +31,10 @@ export async function publicKeyResponse({ barrier, env }: SkeletonDeps, key: str
   return { data: { secondary_public_key: await generateKeyPair(barrier, key, env.crypto) } };
 }
 
-/** Returns the activation token of `secondary/enable`. It works once, so this cluster's seal is tested before it is spent. */
+/**
+ * Returns the activation token that was given to `secondary/enable`. It can be used only once, so this cluster's seal is tested
+ * first.
+ */
 export async function tokenToSpend(
   { seal }: SkeletonDeps,
   { token }: ConnectOptions,
@@ -42,6 +45,7 @@ export async function tokenToSpend(
   return token;
 }
 
+/** Rethrows a failure to connect to the primary as a Refusal for the client. */
 export function refuseConnection(error: unknown): never {
   throw connectRefusal(error);
 }

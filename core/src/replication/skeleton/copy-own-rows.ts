@@ -1,4 +1,7 @@
-/** Copies the `own/` rows that a cluster keeps when a primary's data replaces its data. */
+/**
+ * Copies the entries under `own/`, which are never replicated, so that a cluster keeps them when an initial sync replaces its
+ * data.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { type BarrierControl, KEPT_ROOT_KEYS_KEY } from '../../storage/barrier/barrier.ts';

@@ -1,4 +1,4 @@
-/** The node dependencies common to both kinds of replication. */
+/** What DR and performance replication both need from the node. */
 import type { Env } from '../../base/env.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { UnwrapAtPrimary } from '../link/enroll/unwrap.ts';
@@ -30,6 +30,6 @@ export type SkeletonDeps = {
   readonly config: ReplicationConfig;
   /** Absent where replication runs without a node. It then behaves as under a Shamir seal. */
   readonly seal?: OwnSeal;
-  /** Closes the gate and ends the node's jobs, runs `change`, then starts the jobs of the new role and opens the gate. */
+  /** Holds new requests and stops the node's jobs, runs `change`, then starts the jobs of the new role and admits requests again. */
   readonly changeRole: <T>(reason: string, change: () => Promise<T>) => Promise<T>;
 };

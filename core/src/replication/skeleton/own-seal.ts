@@ -4,7 +4,7 @@
  *
  * Invariants
  *   R37  Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
- *   -    A cluster with a Shamir seal never accepts data whose recovery keys are strict: nothing could unseal it.
+ *   -    A cluster with a Shamir seal never accepts data whose recovery keys are strict (unable to decrypt it): nothing could unseal it.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -32,7 +32,10 @@ export function hasAutoSeal(seal: OwnSeal | undefined): boolean {
   return health?.kind === 'auto' && health.type !== 'shamir';
 }
 
-/** Whether this cluster could still be unsealed if its key shares became strict. A stanza alone does not show that. */
+/**
+ * Whether this cluster could still be unsealed if its recovery keys became strict. A configured seal stanza is not enough: the
+ * seal must not be known to fail.
+ */
 export function mayBecomeStrict(seal: OwnSeal | undefined): boolean {
   const health = seal?.health();
   return health?.kind === 'auto' && hasAutoSeal(seal) && (health.strict || health.canUnseal !== false);

@@ -1,6 +1,6 @@
 /**
  * Detects a process pause: the process was stopped, or its machine was suspended or migrated. Another cluster may have been
- * promoted meanwhile, as if this primary had been down (R8).
+ * promoted meanwhile, so a primary must check for a newer epoch before it serves again (R8).
  */
 import type { Clock } from '../../base/env.ts';
 import { PROCESS_PAUSE_MS } from '../../base/limits.ts';
@@ -17,7 +17,7 @@ export class PauseDetector {
     this.#wall = clock.now();
   }
 
-  /** True once for each pause. Call it before acting. */
+  /** Whether a pause has occurred since the last call. */
   detected(): boolean {
     this.sample();
     const paused = this.#paused;

@@ -1,4 +1,4 @@
-/** Writes of several rows at once. */
+/** Helpers that write or delete several storage entries in one transaction. */
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
@@ -12,6 +12,7 @@ export async function deleteAll(tx: Tx, prefix: string): Promise<void> {
   }
 }
 
+/** Commits `entries` directly to the ledger, without the barrier's encryption. */
 export async function putOwn(to: Ledger, entries: readonly Entry[]): Promise<void> {
   const transaction = to.begin();
   for (const { key, value } of entries) transaction.put(key, value);

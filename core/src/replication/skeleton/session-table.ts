@@ -1,9 +1,9 @@
 /**
- * The latest session of each secondary since the primary started.
+ * Tracks, on a primary, the latest session of each secondary since the primary started.
  *
  * Invariants
  *   -    A secondary has at most one connected session, and a revoked one has none.
- *   R8   Two clones of one secondary do not alternate under one identity.
+ *   R8   Two clones of one secondary cannot take turns connecting under the same identity.
  */
 import { AssertionError } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';

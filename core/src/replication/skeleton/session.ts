@@ -119,8 +119,8 @@ export class Session<F extends AnyFrame> {
   }
 
   /**
-   * Enables the bulk lane. Call it before `run`, if the peer does the same. Other frames may then overtake those of `kinds`, and
-   * `take` also receives the `LANE_FRAMES`.
+   * Enables the bulk lane, which sends frames of `kinds` in parts so that other frames can overtake them. Call it before `run`,
+   * if the peer does the same. `take` then also receives the `LANE_FRAMES`.
    */
   interleave(kinds: ReadonlySet<F['kind']>): void {
     // Only a protocol that has the lane's frames interleaves.

@@ -13,8 +13,8 @@ import type { EnrolledSecondary } from '../link/enroll/registry.ts';
 import type { PauseDetector } from './process-pause.ts';
 
 /**
- * How long to wait for a copy that was restored from a snapshot and may be serving. No secondary knows of it, but it calls
- * every ANNOUNCE_MS. Twice that, because connecting takes time too.
+ * How long to wait for a cluster that was restored from a snapshot of this one and may be serving. No secondary knows of it, but
+ * it dials this primary every ANNOUNCE_MS. The wait is twice that, because connecting takes time too.
  */
 const COPY_WAIT_MS: number = 2 * ANNOUNCE_MS;
 /** A frame that arrives sooner after a pause may have waited in a buffer, ms. */
@@ -49,7 +49,7 @@ export class StartupCheck {
 
   /** Returns the promise that requests wait for. It first starts a check if the process was paused. */
   settled(): Promise<void> | undefined {
-    // A role that is stopping leaves the pause to the next one.
+    // A role that is stopping does not consume a detected pause, so that the next role detects it and runs the check.
     if (!this.#scope.signal.aborted && this.#pauses.detected()) {
       this.#resumed = this.#env.clock.monotonic();
       this.holdUntil(this.#repeatCheck().catch((error: unknown) => this.#failed(error)));
@@ -73,7 +73,10 @@ export class StartupCheck {
     this.#pending = pending;
   }
 
-  /** Waits for `secondaries`, and for a copy if there may be one. It replaces a round that is running. */
+  /**
+   * Starts waiting for each of `secondaries` to report its epoch and, with `mayHaveCopy`, for a restored copy of this cluster to
+   * dial. It replaces a wait that is running.
+   */
   beginRound(secondaries: readonly EnrolledSecondary[], mayHaveCopy = false): Promise<void> {
     // A secondary that never used its activation token has no data to be promoted with.
     const ids = secondaries.filter(({ usedBy }) => usedBy !== undefined).map(({ id }) => id);

@@ -1,7 +1,7 @@
 /**
- * The copy by differences: walks a Merkle index against the primary's, fetches the entries that differ, and deletes those that
- * the primary lacks. It needs no snapshot there, so the caller supplies the writes that happen meanwhile: it replays the WAL
- * afterwards (`merkle-sync.ts`), or it keeps streaming and reports each write to `streamed`.
+ * The transfer step of a Merkle sync: walks a Merkle index against the primary's, fetches the entries that differ, and deletes
+ * those that the primary lacks. It needs no snapshot there, so the caller supplies the writes that happen meanwhile: it replays
+ * the WAL afterwards (`merkle-sync.ts`), or it keeps streaming and reports each write to `streamed`.
  *
  * Invariants
  *   -    Every write happens in the connection's reader, so in the order of the frames.

@@ -1,6 +1,7 @@
 /**
- * The secondary's end of the transport of a copy by files. It requests a bounded number of pieces ahead of its disk,
- * so the slowest of disk, network and bandwidth limit sets the pace.
+ * The secondary's side of an initial sync that copies the primary's storage files from a checkpoint, instead of copying entries
+ * one by one ("by rows"). It requests a bounded number of pieces ahead of its disk, so the slowest of disk, network and bandwidth
+ * limit sets the pace.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * The copy by rows between clusters: all entries that the primary offers, in key order, into an empty ledger. There is nothing
- * to compare, and both disks work sequentially.
+ * The logical copy of an initial sync: copies all entries that the primary sends, in key order, into an empty ledger. There is
+ * nothing to compare, and both disks work sequentially.
  *
  * Invariants
  *   -    The cursor is the last key that this side has received, so a copy resumes on any connection.
@@ -16,8 +16,8 @@ import { type CopySource, Throttle } from './source.ts';
 type ScanSource = CopySource<'nodes-request' | 'scan-request'> & { readonly scans?: boolean };
 
 /**
- * Runs the copy. Returns false if the ledger was filled before or the primary is too old, and the copy by differences then has to
- * do the work.
+ * Runs the copy. Returns false if the ledger is not empty or the primary is too old, and the caller must then copy by comparing
+ * Merkle indexes.
  */
 export async function copyByRows(
   { clock, metrics, timers }: Env,

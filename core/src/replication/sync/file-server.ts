@@ -1,7 +1,8 @@
 /**
- * The primary's end of the transport of a copy by files. A connection gets one checkpoint, and one piece is in memory at a time
- * (R20). A checkpoint outlives its connection, so that the secondary can resume. It keeps replaced files on the disk, so a
- * secondary has at most one, and an idle one is released.
+ * The primary's side of an initial sync that copies storage files. It serves a checkpoint (a consistent set of those files) in
+ * pieces. A connection gets one checkpoint, and only one piece is in memory at a time (R20). A checkpoint outlives its
+ * connection, so that the secondary can resume. It keeps replaced files on the disk, so a secondary has at most one, and an idle
+ * one is released.
  */
 import { messageOf } from '@holdfast/api/values';
 import { toHex } from '../../base/bytes.ts';

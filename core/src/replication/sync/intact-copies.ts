@@ -7,7 +7,7 @@ import type { SyncClient } from './client.ts';
 
 export type EntrySource = SyncClient<'fetch-request'>;
 
-/** The peer's reader is busy until it has sent them all. */
+/** Kept small, because the peer handles no other frame until it has sent them all. */
 const KEYS_PER_REQUEST = 64;
 
 /** Repairs damaged entries from `peer`, and returns how many. */

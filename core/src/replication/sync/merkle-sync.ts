@@ -34,8 +34,8 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
     /** Whether the primary serves a scan-request. */
     readonly scans?: boolean;
     /**
-     * Present for live data, whose differences are staged. Absent for the new generation of an initial sync, which is written in
-     * place.
+     * Present when the sync updates live data, whose differences are staged first. Absent for the new ledger of an initial sync,
+     * which is written in place.
      */
     readonly keyEntries?: KeyEntries;
     /** Where the differences must fit. Absent if the primary serves no size-request. */

@@ -1,4 +1,4 @@
-/** The data source of a copy by rows or by differences, and its pacing. */
+/** The types that describe where a sync fetches its entries, and the throttle that limits its bandwidth. */
 
 import type { Signal, Timers } from '../../base/env.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
@@ -29,7 +29,7 @@ export class Throttle {
     for (const { key, value } of entries) this.#rate.progress.bytes += key.length + value.length;
   }
 
-  /** Waits for the bytes since the last call. Throws once the signal is aborted. */
+  /** Sleeps for as long as the bytes counted since the last call take at the rate limit. Throws once the signal is aborted. */
   async wait(): Promise<void> {
     if (this.#signal.aborted) throw this.#signal.reason;
     const { progress, bytesPerSecond } = this.#rate;

@@ -1,6 +1,8 @@
 /**
- * After a Merkle sync, a secondary asks its primary to verify its own data. Each ping names the request by a number, and
- * pongs repeat it once a check that began afterwards has passed. Older versions send neither, so nothing counts as verified.
+ * After a Merkle sync, a secondary asks its primary to verify its own stored data. The secondary's pings carry a request number,
+ * and the primary's pongs repeat it once an integrity check that began after the request has passed. `adoptedAt` is the WAL index
+ * at which the primary last accepted damaged data as lost, or 0. Older versions send neither number, so nothing counts as
+ * verified.
  */
 import type { Integrity, PassedCheck } from '../../storage/ledger/integrity/integrity.ts';
 import type { Field } from '../link/frames/fields.ts';
@@ -16,6 +18,7 @@ export class VerificationRequests {
     this.#integrity = integrity;
   }
 
+  /** Starts an integrity check for a new request number. Returns the result for the pong once that check has passed. */
   answer(request: number | undefined): Verified | undefined {
     if (request === undefined) return undefined;
     if (this.#last?.request !== request) this.#last = { request, passed: this.#integrity.requestCheck() };
@@ -24,6 +27,7 @@ export class VerificationRequests {
   }
 }
 
+/** The wire encoding of the result. */
 export const VERIFIED: Field<Verified | undefined> = {
   write: (to, verified) => (verified ? to.number(verified.request).number(verified.adoptedAt) : to.number(0)),
   read(from) {

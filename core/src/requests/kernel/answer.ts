@@ -1,4 +1,7 @@
-/** The interface between the network edge and the kernel: it takes one request and returns one finished HTTP response. */
+/**
+ * The interface between the HTTP server (the edge) and the request-processing core (the kernel), which takes one request and
+ * returns one finished HTTP response.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Subscription } from '../../model/events/event.ts';

@@ -179,11 +179,11 @@ const FOLLOW = frame(4, 'follow', {
   /** The paths filter that it last received, and those in its shared data. */
   applied: defaulted(optional(FILTER), undefined),
   filters: defaulted(list(FILTERS_MAX, FILTER), []),
-  /** See `mayLackFilter` in `gap.ts`. */
+  /** The secondary may have missed a change of its paths filter. See `mayLackFilter` in `gap.ts`. */
   mayLackFilter: defaulted(flag, false),
   /** The set epoch that it last followed, whereas its hello may name one that it has only learned of. '' if it is not sent. */
   epochId: defaulted(text, ''),
-  /** Absent during a copy by rows. */
+  /** Absent during the full copy that begins an initial sync. */
   rootKeyIds: ROOT_KEY_IDS,
 });
 export type Follow = Of<typeof FOLLOW>;
@@ -192,7 +192,10 @@ export type Follow = Of<typeof FOLLOW>;
 const RESTART = frame(5, 'restart', { keyring: bytes, history: HISTORY });
 export type Restart = Of<typeof RESTART>;
 
-/** From here on the primary sends the mounts that are in both sets. `filter` is the mount set of `stored`. */
+/**
+ * Announces which mounts the primary sends from here on: those that pass the paths filter (`filter`) and that the primary has
+ * itself (`held`). `stored` is the filter entry from which `filter` derives.
+ */
 const MOUNTS = frame(6, 'mounts', {
   filter: MOUNT_SET,
   held: MOUNT_SET,
@@ -235,7 +238,7 @@ const PING = frame(10, 'ping', {
   stagedIndex: defaulted(number, 0),
   /** Features that one of its standby nodes or DR secondaries does not support. */
   readersLack: appended(NAMES, [], (names) => names.length === 0),
-  /** The mounts that it has released (`departures/released.ts`). */
+  /** The disabled mounts of which it has no leases left (`departures/released.ts`). */
   released: appended(UUIDS, [], (uuids) => uuids.length === 0),
 });
 export type Ping = Of<typeof PING>;

@@ -1,4 +1,4 @@
-/** Builds this cluster's description for a hello or a welcome. */
+/** Builds the description of this cluster that a secondary (in `Hello`) or a primary (in `Welcome`) sends in the handshake. */
 import type { PerformanceDeps } from '../deps.ts';
 import type { SetEpoch } from '../rows.ts';
 import { type Greeting, PROTOCOL_VERSION } from './frames.ts';

@@ -1,8 +1,10 @@
 /**
- * Turns the primary's writes, from the stream or from a copy by differences, into ordinary transactions of this cluster. Each also
- * stores the position. The ledger commits them like any other, so Raft members and DR secondaries follow as always.
+ * Commits the primary's writes on a performance secondary, from the stream or from a Merkle sync, as ordinary transactions that
+ * also store the replication position. Raft nodes and DR secondaries replicate them like any other. The "held" mounts are those
+ * whose data is complete here.
  *
- * Writes that do not continue the stored position, or do not fit one commit, are staged until the Merkle roots match:
+ * Writes that do not continue the stored position, or do not fit one commit, are staged (stored aside) until the Merkle roots
+ * match:
  *
  *   in step ── stage ──▶ staging ── commitStaged ──▶ applying ── finishApplying ──▶ in step
  *                           └────── reset ──▶ at the old position; the staged writes stay for the next attempt
@@ -10,7 +12,7 @@
  * Invariants
  *   R43  Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
  *        stored position.
- *   R57  Whole data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
+ *   R57  Consistent data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
  */
 
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
@@ -60,11 +62,15 @@ type CommitHooks = {
   verified?(): void;
 };
 
+/** Throws MalformedFrame if a write is outside the data that performance replication shares. */
 export function mustBeSetEntries(writes: readonly StoredWrite[]): void {
   if (!writes.every(({ key }) => isSetKey(key))) throw new MalformedFrame('an entry is not of the set');
 }
 
-/** Staged writes may be of a mount that a filter has withheld since, so the WAL is purged of them. */
+/**
+ * Deletes the staged writes. If a paths filter is in effect, also requests a WAL purge, because they may belong to a mount that
+ * it now excludes.
+ */
 export async function dropStaged(barrier: BarrierControl, staged = new StagedWrites(barrier)): Promise<void> {
   await staged.drop(async (tx) => {
     if (!sameMounts(await heldMounts(tx), ALL_MOUNTS)) requestPurge(tx, barrier.ledger.head().index);

@@ -1,4 +1,4 @@
-/** The calls that a secondary has made over one connection. None is ever sent twice. */
+/** Remote calls from a performance secondary to its primary, over one connection. A call is never sent twice. */
 import { isObject } from '@holdfast/api/values';
 import type { Env, Signal } from '../../../base/env.ts';
 import { Refusal } from '../../../base/refusal.ts';

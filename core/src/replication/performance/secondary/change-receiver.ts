@@ -126,7 +126,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   readonly #mutex = new Mutex();
   #stage: Stage = { kind: 'waiting' };
   #isRotating = false;
-  /** Dropped by an allow list, perhaps only because the primary has lost their creation. */
+  /** Mounts that an allow list dropped without an operator's change, perhaps only because the primary lost their creation. */
   #unordered = mountSet('only', []);
 
   constructor(contact: Contact, target: Target) {

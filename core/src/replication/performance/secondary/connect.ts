@@ -1,4 +1,4 @@
-/** The secondary's side of the handshake. */
+/** Connects a performance secondary to its primary, and runs the handshake. */
 
 import type { Signal } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -56,6 +56,7 @@ export class PrimaryStopped extends RefusedByPrimary {
   }
 }
 
+/** Reads the newest epoch and position that this secondary has reached or learned of. */
 export function followedIn(barrier: BarrierControl): Promise<FollowedPosition> {
   return barrier.read(async (tx) => {
     const walEpoch = barrier.ledger.head().epoch;
@@ -117,8 +118,9 @@ export function connect(
 }
 
 /**
- * Whether this cluster may accept strict recovery keys. Strict recovery keys come back with a primary that lacks the seal
- * migration which ended them. Nothing could then unseal this cluster, or one of its DR secondaries, if it has a Shamir seal.
+ * Whether this cluster may follow a primary with strict recovery keys, which cannot decrypt the data. They return with a primary
+ * that lacks the seal migration that ended them. Nothing could then unseal this cluster, or one of its DR secondaries, if it has
+ * a Shamir seal.
  */
 async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Promise<boolean> {
   if ((await readSealConfig(barrier.ledger))?.strict) return true;

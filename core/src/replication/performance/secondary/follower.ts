@@ -41,7 +41,10 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
   readonly #log: Log;
   #member: Member;
   #renewer: CredentialRenewer | undefined;
-  /** The only address of the next attempt: the former primary could respond first. */
+  /**
+   * The address of a DR secondary that has replaced the primary. The next attempt dials only it, because the former primary could
+   * respond first.
+   */
   #successor: string | undefined;
 
   constructor(parts: FollowerParts<R>, member: Member) {

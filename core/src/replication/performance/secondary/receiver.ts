@@ -1,4 +1,7 @@
-/** The connection handling of a performance secondary, whether it copies rows or applies changes. */
+/**
+ * The base class for a performance secondary's end of one connection. It handles heartbeats and the frames common to the initial
+ * copy (`RowReceiver`) and to streaming (`ChangeReceiver`).
+ */
 
 import type { Signal } from '../../../base/env.ts';
 import { RefusedByPrimary } from '../../link/dial.ts';
@@ -18,6 +21,7 @@ import { MemberExchange, ownMember } from '../members.ts';
 import { BULK_KINDS, type Frame, type Ping, type Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
 
+/** An established connection to the primary, with what a receiver needs to use it. */
 export type Contact = {
   readonly deps: PerformanceDeps;
   readonly connected: Connected;

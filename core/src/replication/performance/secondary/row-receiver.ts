@@ -1,8 +1,9 @@
 /**
- * One connection of a new performance secondary's copy by rows. To the primary it is an ordinary session, so the filter, a pause and
- * the wait for DR apply as always. The staged ledger takes no commit yet: changes only move the position.
+ * Handles one connection during the first phase of a new performance secondary's initial sync, which copies all entries in key
+ * order into a staged ledger. To the primary it is an ordinary session, so paths filters, pauses and the wait for DR apply as
+ * always. Streamed changes are not applied yet, and only advance the recorded position.
  *
- * Invariant: no copied entry is newer than that position, so the set keyring of that position opens them all.
+ * Invariant: no copied entry is newer than that position, so the keyring at that position decrypts them all.
  */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -20,17 +21,17 @@ import { mustBeSetEntries } from './applier.ts';
 import type { FollowedPosition } from './connect.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
 
-/** The state of the staged entries. It lasts as long as they do, over any number of connections. */
+/** The progress of the copy. It is kept across connections for as long as the copied entries are. */
 export class RowCopyState {
-  /** The UUIDs of their mounts. */
+  /** The UUIDs of the mounts of the copied entries. */
   readonly mounts: Set<string> = new Set();
   progress: SecondaryProgress = { ...NO_PROGRESS, partial: true };
   keyring: Bytes | undefined;
   /** The filter that this cluster last received. */
   filter: PathsFilter | undefined;
-  /** The primary has lost writes among them, and perhaps their keys. */
+  /** The primary has lost some of the copied writes, and perhaps their encryption keys. */
   isLost = false;
-  /** They may be under two root keys. */
+  /** The primary rotated its root key during the copy. */
   isRotated = false;
 
   constructor(filter: PathsFilter | undefined) {
@@ -49,7 +50,10 @@ export class RowCopyState {
   }
 }
 
-/** The initial sync ends only on a later connection, and so after every write of which this one could learn. */
+/**
+ * The maximum `stagedIndex` tells the primary that this sync cannot finish without any given write: it ends only on a later
+ * connection.
+ */
 const PING = { lagMs: undefined, root: undefined, encryptions: 0, stagedIndex: Number.MAX_SAFE_INTEGER };
 
 export class RowReceiver extends PerformanceReceiver {

@@ -1,8 +1,9 @@
 /**
- * The primary's writes that a performance secondary stores beside its shared data until they are complete, as batches in the
- * primary's order (docs/formats/performance-replication.md). They are local entries, so Raft members and DR secondaries have them too.
+ * Stores the primary's writes aside on a performance secondary until a sync is complete and they can be applied, as batches in
+ * the primary's order (docs/formats/performance-replication.md). They are local entries, so Raft nodes and DR secondaries have
+ * them too.
  *
- * Any batches are a valid start for a Merkle sync, which compares the data as it would be after them.
+ * A Merkle sync can resume from any leftover batches, because it compares the data as it would be after them.
  */
 
 import { type Bytes, concat } from '../../../base/bytes.ts';
@@ -79,7 +80,7 @@ export class StagedWrites {
     return [...found.values()];
   }
 
-  /** Deletes every batch without reading it. `dropped` joins the last commit, if there was anything. */
+  /** Deletes every batch without reading it. `dropped` runs in the last transaction, if there was anything to delete. */
   async drop(dropped: (tx: Tx) => Promise<void>): Promise<void> {
     while (this.#next !== 0) {
       const rows = await this.#store.read((tx) => rowsAfter(tx, undefined));

@@ -1,4 +1,7 @@
-/** Removes mounts that a filter withholds from this cluster's stranded and quarantined sets too. */
+/**
+ * Removes the data of mounts that a paths filter excludes from this cluster's stranded sets, and from its quarantined sets (the
+ * old values that a Merkle sync replaced).
+ */
 
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';

@@ -1,4 +1,7 @@
-/** Which writes of the replication set a primary has. Pure. */
+/**
+ * Describes which shared writes a performance primary has, as lists of epochs, and tests whether a given write is among them.
+ * This file does no I/O.
+ */
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { compareEpochs, type SetEpoch, type StoredEpoch, type WalPoint } from '../rows.ts';
 

@@ -151,7 +151,10 @@ export class StrandedWriteSaver {
     await this.#keepOld(writes, mounts(), open, (entries) => saveReplaced(this.#barrier, id, entries));
   }
 
-  /** Like `beforeWrites`, for the writes of a Merkle sync, whose old values go into quarantine. */
+  /**
+   * Like `beforeWrites`, for the writes of a Merkle sync. Their old values are kept in a quarantined set until the primary has
+   * verified its data.
+   */
   async beforeReplacing(writes: readonly StoredWrite[], mounts: MountSet): Promise<void> {
     const { quarantine } = this;
     if (quarantine === undefined || this.#unfinished !== undefined || writes.length === 0) return;

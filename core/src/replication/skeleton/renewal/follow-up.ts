@@ -1,4 +1,7 @@
-/** Work that follows each root key rotation. It compares stored state with the root key, so any active node continues it. */
+/**
+ * Runs a background job after each root key rotation, and retries it until it is done. The job compares stored state with the
+ * current root key, so any active node can continue it.
+ */
 
 import { Backoff } from '../../../base/backoff.ts';
 import type { Signal } from '../../../base/env.ts';

@@ -1,5 +1,7 @@
 /**
- * A primary's part after a root key rotation: it replaces its CA and its key, and the credentials of each secondary that asks.
+ * Renews a primary's replication credentials after a root key rotation: it replaces its CA and server key, and issues new
+ * credentials (an offer) to each secondary that asks. The old ones stay valid until the secondary confirms the offer. A pin is
+ * the public key fingerprint of a certificate.
  *
  * Invariant: whichever credentials a secondary has stored are valid here, also after a DR failover of either cluster.
  */
@@ -35,7 +37,7 @@ import {
 } from './exchange.ts';
 import { followRotations, type RenewalDeps } from './follow-up.ts';
 
-/** A delayed request must not displace the offer that the secondary has stored. */
+/** Several offers are kept, so that a delayed request cannot displace the one that the secondary has stored. */
 const OFFERS_MAX = 4;
 const LATER: RenewalResponse = { kind: 'later' };
 
@@ -44,7 +46,10 @@ export type IssuerParts<Row extends EnrolledSecondary> = {
   /** Undefined once this cluster is fenced or demoted. */
   stored(tx: ReadTx): Promise<Certificates | undefined>;
   store(tx: Tx, certificates: Certificates): Promise<unknown>;
-  /** For credentials that DR secondaries inherit: whether those have all stored data, after a bounded wait. */
+  /**
+   * Whether this cluster's DR secondaries have all its stored data, after a bounded wait. Only for credentials that they would
+   * use after a failover.
+   */
   isInherited?(): Promise<boolean>;
   /**
    * Called when a secondary confirms new credentials. Any other process of it is connected with credentials that are no longer

@@ -1,8 +1,9 @@
 /**
- * A secondary's part after a root key rotation: once it has the new key, it replaces its certificate, its package key and its pin
- * of the primary. The running session continues, because its TLS keys do not derive from any of them.
+ * Renews a secondary's replication credentials after a root key rotation: its certificate, its package key (to which the primary
+ * encrypts secrets) and its pin of the primary's public key. The running session continues, because its TLS keys do not derive
+ * from any of them.
  *
- * Invariant: it confirms credentials only when they are durable, here and on the DR secondaries that inherit them.
+ * Invariant: it confirms new credentials only when they are durable, here and on the DR secondaries that inherit them.
  */
 
 import { text, utf8 } from '../../../base/bytes.ts';
@@ -43,7 +44,7 @@ export type RenewerParts = {
   store(change: Partial<PrimaryLink>): Promise<void>;
   /** Where the follower is connected, if it is. A replaced primary may answer at another address. */
   address(): string | undefined;
-  /** As in `IssuerParts`. */
+  /** Whether this cluster's DR secondaries have all its stored data, after a bounded wait. */
   isInherited?(): Promise<boolean>;
 };
 
@@ -70,8 +71,8 @@ export class CredentialRenewer {
   }
 
   /**
-   * Call it when the primary does not know this link. If it was restored from a backup with the current root key, it knows a
-   * retired one.
+   * Call it when the primary does not recognize these credentials. The renewal then tries the previous ones, which a primary that
+   * was restored from a backup may still know.
    */
   forgotten(): void {
     this.#isForgotten = true;

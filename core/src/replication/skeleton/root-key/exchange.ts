@@ -1,5 +1,5 @@
 /**
- * How a root key gets from a primary to an admitted secondary: in two sealed boxes, one inside the other.
+ * How a root key gets from a primary to an admitted secondary: encrypted twice to X25519 public keys (two nested sealed boxes).
  *
  * The inner box is to the secondary's enrolled package key, so a stolen certificate yields nothing. That key is stored under the
  * retired root key, so the outer box is to a key that exists only in memory, for one request: recorded frames cannot be decrypted

@@ -1,9 +1,10 @@
 /**
- * A Merkle sync deletes and replaces entries without a WAL entry that says why. Their old values stay in a quarantined set until
- * the primary has verified its own data. The set is then dropped, or becomes a stranded set if the primary has adopted damage.
+ * Keeps the old values that a Merkle sync deletes or replaces, in case the primary lost them to storage damage. They stay in a
+ * quarantined set until the primary has verified its own data. The set is then dropped, or becomes a stranded set if the primary
+ * has "adopted damage": rebuilt its Merkle index over damaged data, and so accepted the loss.
  *
- * It has the rows of a stranded set, and every command takes its ID. No list of lost writes includes it, because it usually
- * holds only outdated values.
+ * A quarantined set is stored like a stranded set, and every command takes its ID. No list of lost writes includes it, because it
+ * usually holds only outdated values.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -80,6 +81,7 @@ export class Quarantine {
     this.#awaited = sets.length === 0 ? undefined : { request: this.#requests, sets };
   }
 
+  /** Handles the primary's report that it has verified its data: drops the waiting sets, or turns them into stranded sets. */
   verified({ request, adoptedAt }: Verified, signal: Signal): Promise<void> {
     return this.#mutex.run(async () => {
       if (this.#awaited?.request !== request) return;

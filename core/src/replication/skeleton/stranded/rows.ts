@@ -20,7 +20,10 @@ import {
   strandedKindOf,
 } from './set.ts';
 
-/** Serves a `StrandedRequest`. Throws Fault when the cluster that keeps the sets cannot respond. */
+/**
+ * Reads one page of the stored rows of stranded sets: those below `prefix` and after the key `after`. Throws Fault when the
+ * cluster that keeps the sets cannot respond.
+ */
 export type StrandedRows = (prefix: string, after: string) => Promise<readonly Entry[]>;
 
 const WHOLE_ID = /^\d{1,16}-[0-9a-f]{16}$/;
@@ -46,6 +49,7 @@ export function strandedRowsToSend(barrier: BarrierControl, only?: ReplicationKi
     );
 }
 
+/** Like `ownStrandedRows`, within the transaction `tx`. */
 export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {
   const view = viewOf(tx, STRANDED_PREFIX);
   const isShown = async (key: string) => {
@@ -66,6 +70,7 @@ export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {
   };
 }
 
+/** Lists the descriptions of all stranded sets, and of the quarantined set `quarantinedId` if there is one. */
 export async function setsIn(rows: StrandedRows, quarantinedId = ''): Promise<readonly StrandedSet[]> {
   const sets: StrandedSet[] = [];
   for await (const { value } of eachRow(rows, '')) sets.push(JSON.parse(text(value)));
@@ -75,6 +80,7 @@ export async function setsIn(rows: StrandedRows, quarantinedId = ''): Promise<re
   return sets;
 }
 
+/** Returns the keyring that decrypts a set's values. */
 export async function keyringIn(rows: StrandedRows, set: StrandedSet): Promise<Bytes | undefined> {
   return (await rows(`${set.id}/keyring`, ''))[0]?.value;
 }

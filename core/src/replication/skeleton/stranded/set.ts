@@ -1,6 +1,7 @@
 /**
- * A stranded set holds the writes of this cluster that its primary lacks, in either kind of replication (R14). It is stored under
- * `own/`, with the keyring that opens it, so it is as secret as the data was. Its rows, below `STRANDED_PREFIX`:
+ * A stranded set holds the writes of this cluster that its primary lacks, in DR or performance replication, so that a sync never
+ * destroys them (R14). It is stored under `own/`, with the keyring that opens it, so it is as secret as the data was. Its rows,
+ * below `STRANDED_PREFIX`:
  *
  *   <id>/set                 its description
  *   <id>/quarantine          in its place, while the set is quarantined
