@@ -27,7 +27,10 @@ const PAGE_KEYS = 500;
 /** The maximum total length of the names and details in one response. */
 const CHARACTERS_MAX = 16 * 1024 * 1024;
 
-/** Refusal 400 for a result over the limits: a truncated one would look complete. */
+/**
+ * Lists the secrets below a path recursively. Throws Refusal 400 for a result over the limits, because a truncated one would look
+ * complete.
+ */
 export async function scanSecrets(
   { env, instance, fields }: Call,
   { areas, inspect, isDetailed }: Scan,

@@ -11,7 +11,7 @@ import type { Context } from '../../../model/logical/context.ts';
 import { parseTemplate, renderTemplate } from '../../../model/policy/template.ts';
 import type { Role } from './role.ts';
 
-/** Its conversion of international names (UTS 46) is pure. */
+/** The platform's URL parser, used only to convert international names (UTS 46). It does no I/O. */
 declare const URL: { parse(url: string): { readonly hostname: string } | null };
 
 const HOST_LENGTH_MAX = 253;

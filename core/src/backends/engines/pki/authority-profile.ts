@@ -22,6 +22,10 @@ import { NO_URLS, urlProfile } from './urls.ts';
 
 type AuthorityCall = Call<typeof pkiGenerateRoot | typeof pkiSignIntermediate>;
 
+/**
+ * Returns the role under which a CA certificate is issued: it allows any name, and has the request's subject and signature
+ * settings.
+ */
 export function authorityRole(call: AuthorityCall | Call<typeof pkiGenerateIntermediate>): Role {
   checkFormat(call.fields);
   checkSignatureBits(call.fields.signature_bits);
@@ -75,6 +79,7 @@ function isDomain(value: string): boolean {
   return /^\.?[\w-]+(?:\.[\w-]+)*$/.test(value);
 }
 
+/** Returns the request's permitted or excluded name constraints. Throws Refusal 400 for an invalid one. */
 function subtreesOf(fields: AuthorityCall['fields'], side: 'permitted' | 'excluded'): Subtrees {
   const checked = (
     kind: 'dns_domains' | 'ip_ranges' | 'email_addresses' | 'uri_domains',

@@ -1,4 +1,4 @@
-/** An issuer that is ready to sign. */
+/** Loads an issuer with its key and chain for signing. The result is an `Authority`. */
 
 import type { SIGNATURE_FIELDS } from '@holdfast/api/endpoints/pki-fields';
 import { badRequest } from '../../../base/refusal.ts';
@@ -69,6 +69,7 @@ export async function authorityFor(
   };
 }
 
+/** Returns a signer for the issuer with the requested hash size and padding. */
 export function signingWith(authority: Authority, wanted: Settings<typeof SIGNATURE_FIELDS>): Signer {
   return { ...authority, algorithm: algorithmFor(authority.key, wanted.signature_bits, wanted.use_pss) };
 }

@@ -1,4 +1,7 @@
-/** Adds and removes issuers and keys. A mount holds each certificate and each key once. */
+/**
+ * Adds and removes issuers and keys in the catalog, the storage entry that lists them all. A mount holds each certificate and
+ * each key once.
+ */
 
 import { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
 import { concat, equalConstantTime, toHex } from '../../../base/bytes.ts';
@@ -28,6 +31,10 @@ import { checkCount, defaultsOf } from './settings.ts';
 
 export type Added<T> = { readonly entry: T; readonly isNew: boolean };
 
+/**
+ * Stores a key pair, unless the mount has it already. If the catalog lists the key without its private half, the pair takes over
+ * that ID and name.
+ */
 export async function addKey(
   storage: PkiStorage,
   pair: KeyPair,
@@ -69,6 +76,7 @@ export function subjectKeyIdOf(env: Env, { publicKey }: KeyPair): string {
   return withColons(toHex(keyIdOf(env, publicKey)));
 }
 
+/** Stores a CA certificate as an issuer, unless the mount has it already, and links it to its parents and children. */
 export async function addIssuer(
   storage: PkiStorage,
   certificate: Certificate,
@@ -111,6 +119,7 @@ export async function addIssuer(
   return { entry, isNew: true };
 }
 
+/** Returns the issuer usages that the certificate permits. */
 export function possibleUsages({ signsLists }: Certificate): readonly string[] {
   return ISSUER_USAGES.filter((usage) => signsLists || usage !== 'crl-signing');
 }

@@ -1,6 +1,6 @@
 /**
- * The issuers and keys of a mount. One entry names them all, so a reference costs one cached read. Certificates and private
- * keys never change, and have entries of their own.
+ * The catalog: one storage entry that lists all issuers and keys of a PKI mount, so that resolving a reference costs one cached
+ * read. Certificates and private keys never change, and have entries of their own.
  */
 
 import type { ISSUER_SETTINGS } from '@holdfast/api/endpoints/pki-issuers';
@@ -127,6 +127,7 @@ export function requireKey(catalog: Catalog, reference = 'default', before?: str
   return findKey(catalog, reference) ?? missing('key', reference, before);
 }
 
+/** Whether the mount has the key's private half. */
 export function isHeld(key: ListedKey): key is NamedKey {
   return 'keyHash' in key;
 }
@@ -135,6 +136,7 @@ export function keyOfIssuer({ keys }: Catalog, issuer: Issuer): NamedKey | undef
   return keys.find((key): key is NamedKey => isHeld(key) && key.keyHash === issuer.keyHash);
 }
 
+/** Returns the identifier of an issuer's CA, which issuers with the same subject and key share. */
 export function authorityOf({ subjectHash, keyHash }: Issuer): string {
   return `${subjectHash}-${keyHash}`;
 }
@@ -182,10 +184,12 @@ function parseKey(bytes: Bytes): KeyPair {
 
 const parsePair = Object.assign(parseKey, { keysIn: () => 2 });
 
+/** Loads the key pair. */
 export async function pairOf(view: ReadTx, { id }: NamedKey): Promise<KeyPair> {
   return (await view.parsed(`key/${id}`, parsePair)) ?? throwIssuersChanged();
 }
 
+/** Returns a function that signs with the key. */
 export async function signOf({ view, env }: PkiReadStorage, key: NamedKey): Promise<Sign> {
   const { privateKey } = await pairOf(view, key);
   return (scheme, message) => env.crypto.keys.sign(privateKey, scheme, message);
@@ -200,6 +204,7 @@ export function chainOf(catalog: Catalog, issuer: Issuer): readonly Issuer[] {
   return [...chain.values()];
 }
 
+/** Loads the certificates of a chain, in DER. */
 export function chainDers(view: ReadTx, chain: readonly Issuer[]): Promise<readonly Bytes[]> {
   return Promise.all(chain.map(async (issuer) => (await issuerCertificate(view, issuer)).der));
 }

@@ -1,6 +1,6 @@
 /**
- * Counts certificates by scanning keys, because a stored counter would make all issuances of a mount conflict. A million keys
- * take seconds, so readers share one scan, and a large count is cached for a while.
+ * Counts certificates by scanning their storage keys, because a stored counter would make all issuances of a mount conflict. A
+ * million keys take seconds, so readers share one scan, and a large count is cached for a while.
  */
 
 import type { Slot } from '../../../base/memory.ts';

@@ -42,6 +42,10 @@ export type CrlStorage = PkiStorage & Pick<ExternalContext, 'epochs'>;
 export const LIST_KINDS = ['complete', 'delta', 'unified-complete', 'unified-delta'] as const;
 export type ListKind = (typeof LIST_KINDS)[number];
 
+/**
+ * The metadata of a stored CRL ("list"): its number and times, the stamp (a random version marker) that it was built from, and
+ * how many parts it is stored in.
+ */
 export type ListHead = Pick<CrlTemplate, 'number' | 'baseNumber' | 'thisUpdate' | 'nextUpdate'> & {
   readonly stamp: string;
   readonly parts: number;
@@ -71,6 +75,7 @@ export function outdateListsEverywhere(storage: PkiStorage): void {
   if (isSplit(storage.view)) storage.view.put(SET_STAMP, storage.env.entropy.bytes(STAMP_BYTES));
 }
 
+/** Marks the unified CRLs as out of date, on this cluster or on all. */
 export function outdateUnified({ view, env }: PkiStorage, where: keyof typeof UNIFIED_STAMPS): void {
   view.put(UNIFIED_STAMPS[where], env.entropy.bytes(STAMP_BYTES));
 }
@@ -94,6 +99,7 @@ export function isUnified(kind: ListKind): boolean {
   return kind.startsWith('unified');
 }
 
+/** Returns the kind of complete CRL that a delta CRL is based on. */
 export function baseOf(kind: ListKind): ListKind {
   return isUnified(kind) ? 'unified-complete' : 'complete';
 }

@@ -105,7 +105,7 @@ async function respond(call: ListCall, path: string, list: SignedList | undefine
     : rawResponse('application/pkix-crl', list?.der ?? EMPTY);
 }
 
-/** 1,024 whole lines. */
+/** The DER bytes that are encoded in one step: 1,024 whole lines of PEM. */
 const PEM_STEP_BYTES: number = 48 * 1024;
 
 /** Like `pemOf`, but paced for many megabytes. */

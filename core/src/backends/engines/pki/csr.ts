@@ -27,6 +27,7 @@ export function requestIn(given = ''): Bytes {
   return der;
 }
 
+/** Parses a CSR. Throws Refusal 400 unless its signature is valid and the role allows its key. */
 export async function checkedRequest(env: Env, der: Bytes, role: Role): Promise<CheckedRequest> {
   const csr = readSigningRequest(der);
   if (csr === undefined) throw badRequest('certificate request could not be parsed');

@@ -117,6 +117,7 @@ export function checkFormat({ format }: Formats): void {
     throw badRequest('the "format" path parameter must be "pem", "der", or "pem_bundle"');
 }
 
+/** Encodes DER in the requested format: base64 for "der", and otherwise PEM. */
 export function inFormat({ format }: Formats, der: Bytes, label?: string): string {
   return format === 'der' ? toBase64(der) : pemOf(der, label);
 }
@@ -129,7 +130,7 @@ export function shownPrivateKey(formats: Formats, { privateKey }: KeyPair, { typ
   return { private_key: inFormat(formats, der, label), private_key_type: type };
 }
 
-/** Returns the document; for pem_bundle, between its key and its chain. */
+/** Returns the document. For the format pem_bundle it is preceded by its key, and followed by its chain. */
 export function inBundle(
   { format }: Formats,
   document: string,
@@ -152,7 +153,10 @@ export function rawResponse(contentType: string, content: Bytes | string): Respo
   };
 }
 
-/** 304 for a client that has the document. As in Vault, the mount must be tuned to pass the header. */
+/**
+ * Returns a 304 response if the client's If-Modified-Since is after `changeTime`. As in Vault, the mount must be tuned to pass
+ * the header.
+ */
 export function notModified(
   { request, mount }: Pick<Context, 'request' | 'mount'>,
   changeTime: number,

@@ -1,4 +1,7 @@
-/** The events of revocations, and of the catalog, which each step of a CA rotation changes. */
+/**
+ * The events of a PKI mount: one for each revocation, and one for each write of the catalog of issuers and keys, which every step
+ * of a CA rotation changes.
+ */
 import { type EventSource, eventFamily } from '../../../model/logical/mount-events.ts';
 import { CATALOG } from './catalog.ts';
 import { withColons } from './encoding.ts';

@@ -19,7 +19,7 @@ import { type Issuer, isRoot, issuerCertificate, type PkiStorage } from './catal
 
 const POLICY_CONSTRAINTS = '2.5.29.36';
 
-/** Issuers of older versions lack these settings. */
+/** Returns the path checks that the issuer's settings disable. Issuers of older versions lack these settings. */
 function skippedChecks({ settings }: Issuer): readonly PathCheck[] {
   return [
     ...(settings.disable_critical_extension_checks ? (['critical-extension'] as const) : []),
@@ -92,7 +92,10 @@ function lengthLeftIn(path: Chain): number {
   return left;
 }
 
-/** RFC 5280 lets a leaf have any extended key usage. Go, OpenSSL and browsers allow only those of its CA. */
+/**
+ * Returns a warning if a leaf has extended key usages that its CA lacks. RFC 5280 allows that, but Go, OpenSSL and browsers do
+ * not.
+ */
 export function usageWarning({ certificate }: Authority, usages: readonly string[] = []): string | false {
   const allowed = certificate.extendedKeyUsages;
   if (allowed === undefined || allowed.includes(EXTENDED_KEY_USAGES.any)) return false;

@@ -124,7 +124,7 @@ async function importKey(call: Call<typeof pkiImportKey>): Promise<Response> {
   if (block === undefined || more.length > 0)
     throw badRequest('only a single key can be present within the pem_bundle for importing');
   const { entry, isNew } = await addKey(call, await importedPair(call.env, block, 0), call.fields.key_name);
-  // An awaited key may come under its own name.
+  // A key that was listed without its private half may be imported under the name that it already has.
   freeName(catalog, 'key', call.fields.key_name, isNew ? entry.id : '');
   return {
     data: shown(entry),

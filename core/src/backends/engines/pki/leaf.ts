@@ -21,6 +21,7 @@ import { urlProfile } from './urls.ts';
 export type LeafRequest = {
   readonly role: Role;
   readonly authority: Authority;
+  /** The names and lifetime that the client requested. */
   readonly wish: CertificateFields;
   readonly key: PublicKeyInfo;
   readonly csr?: SigningRequest;

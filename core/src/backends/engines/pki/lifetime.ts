@@ -30,6 +30,7 @@ export function checkEndBound({ not_after_bound: bound }: Role): void {
   parseMoment('not_after_bound', bound);
 }
 
+/** Returns the validity period for a request. Throws Refusal 400 if it exceeds the role's not_after_bound. */
 export function lifetimeOf(mount: MountTimes, role: Role, requested: CertificateFields): Lifetime {
   const lifetime = requestedLifetime(mount, role, requested);
   const latest = latestEnd(mount, role, requested);
@@ -39,7 +40,10 @@ export function lifetimeOf(mount: MountTimes, role: Role, requested: Certificate
   );
 }
 
-/** A named bound concerns only a not_after that the request chooses. */
+/**
+ * Returns the latest expiry that not_after_bound allows. The values "forbid" and "ttl-limited" restrict only a not_after that the
+ * request chooses.
+ */
 function latestEnd(mount: MountTimes, role: Role, requested: CertificateFields): number {
   const bound = role.not_after_bound;
   if (!NAMED_BOUNDS.includes(bound)) return parseMoment('not_after_bound', bound);

@@ -1,4 +1,7 @@
-/** Looks up an issuer's revocations for the CRLs and the OCSP responder. */
+/**
+ * Looks up an issuer's revocations for the CRLs and the OCSP responder. Each revocation has an index key,
+ * `listed/<CA>/<serial>/<seconds>`.
+ */
 
 import type { CrlEntry } from '../../../base/x509/write-crl.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';

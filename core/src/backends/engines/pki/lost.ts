@@ -31,8 +31,8 @@ type Call = Omit<Context, 'fields'>;
 const GENERATED_SERIAL = /^[0-9a-f]{32,40}$/;
 
 /**
- * The limit for each of the 256 lists. An entry stays on every CRL until the issuers expire, and anyone who may revoke can invent
- * one.
+ * Revocations of unknown certificates are counted in 256 groups, by serial number, and this is the limit for each. An entry stays
+ * on every CRL until the issuers expire, and anyone who may revoke can invent one.
  */
 const UNKNOWN_MAX = 64;
 
@@ -75,6 +75,7 @@ async function isOfOtherMount(call: Call, serial: string): Promise<boolean> {
   return false;
 }
 
+/** Records the revocation of a serial number without its certificate, on the CRL of every issuer. */
 export async function recordUnknown(storage: PkiStorage, serial: string, maxTtlMs = 0): Promise<Revocation> {
   const { view, env } = storage;
   const { issuers } = await getCatalog(view);

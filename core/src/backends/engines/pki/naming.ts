@@ -31,6 +31,7 @@ export type Naming = Pick<CertificateSubject, 'subject' | 'names'> & { readonly 
 /** The maximum total length of all names in one request. */
 const NAMES_LENGTH_MAX: number = 64 * 1024;
 
+/** Builds the subject and alternative names of a certificate. Throws Refusal 400 for a name that the role does not allow. */
 export async function namingOf(
   env: Env,
   role: Role,

@@ -37,7 +37,7 @@ export function noManagedKeys(): Refusal {
   return badRequest('this server has no managed keys; use the type "internal", or import a key');
 }
 
-/** A request that has passed its checks. */
+/** A validated request that needs a key pair: the key's type, and `finish`, which completes the request with the pair. */
 export type KeyPlan = {
   readonly key: PublicKeyInfo;
   /** An existing key to use instead of generating one. */

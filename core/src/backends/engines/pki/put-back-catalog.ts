@@ -1,4 +1,8 @@
-/** Put-back of lost issuers, keys and defaults. Each keeps its ID, alongside those that this cluster has added since. */
+/**
+ * Put-back of the PKI catalog, the one storage entry that lists a mount's issuers, keys and defaults. Each item that a failover
+ * lost is put back separately and keeps its ID, alongside those that this cluster has added since. `lost` is an item as the
+ * former primary left it, and `here` is this cluster's.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -33,7 +37,10 @@ const DELETED_REASON =
 
 const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(stored);
 
-/** Issuers and keys each have a row at `<kind>/<id>`, which is created and deleted with them. */
+/**
+ * Builds the part of the rule that issuers and keys share. Each also has a row at `<kind>/<id>`, which is created and deleted
+ * with it.
+ */
 function listed<T extends Issuer | ListedKey>(
   kind: 'issuer' | 'key',
   of: (catalog: Catalog) => readonly T[],
@@ -106,8 +113,13 @@ const DEFAULTS: Collection<Default> = {
   }),
 };
 
+/** The put-back rules for keys, issuers and the default settings. */
 export const CATALOG_RULES: readonly LostRule[] = [KEYS, ISSUERS, DEFAULTS];
 
+/**
+ * Adds a lost key to the catalog, or applies its new name. Throws Refusal 400 if this cluster has the same key under another ID,
+ * or has deleted it.
+ */
 export async function storeKey(
   at: PutBackContext,
   lost: ListedKey,
@@ -136,6 +148,7 @@ async function deleteKey(at: PutBackContext, key: ListedKey): Promise<void> {
   await removeKeys(at, [key]);
 }
 
+/** Adds a lost issuer to the catalog, or applies its lost settings and revocation. */
 export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer | undefined): Promise<void> {
   const before = await getCatalog(at.view);
   freeName(before, 'issuer', lost.name, lost.id);
@@ -150,7 +163,7 @@ export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer
     parents: stored.parents,
     ...(revocationTime !== undefined && { revocationTime }),
   });
-  // The default is a write of its own.
+  // Keep the default issuer: a lost change of the default is put back separately.
   const catalog = await changeCatalog(at, { defaultIssuer: before.defaultIssuer });
   if (revocationTime !== here?.revocationTime) {
     const parent = catalog.issuers.find(({ id }) => id !== lost.id && stored.parents.includes(id));

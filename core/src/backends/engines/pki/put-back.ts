@@ -1,4 +1,7 @@
-/** Put-back of lost writes to a PKI mount. put-back-catalog.ts handles its issuers and keys. */
+/**
+ * Put-back for the PKI secrets engine: reapplies the revocations, issued certificates, CRL settings and ACME accounts that a
+ * failover lost. put-back-catalog.ts handles issuers and keys.
+ */
 
 import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
@@ -22,6 +25,7 @@ import { pkiRevived } from './revived.ts';
 import { settledRevocation } from './revocation.ts';
 import { CERTIFICATE_PREFIX, REVOKED_PREFIX } from './stored.ts';
 
+/** Records a lost revocation again, unless the certificate has expired or is already revoked. */
 export const revocationPutBack: PutBack = {
   ...namedRows('revocation', REVOKED_PREFIX, REVOKED_PREFIX),
   withMount: true,
@@ -31,16 +35,21 @@ export const revocationPutBack: PutBack = {
     'A tidy operation removed these revocations of expired certificates. The next tidy does the same here.',
 };
 
-/** A certificate and its metadata are one write. */
+/**
+ * Returns the rule for certificates, or for their metadata; both are put back as one write. A revocation that was recorded
+ * without the certificate then gets its issuer and expiry.
+ */
 export function certificatePutBack(prefix: string): PutBack {
   return { ...namedRows('certificate', prefix, 'cert/'), plan: planCertificate };
 }
 
+/** Copies config/crl, and marks all CRLs as out of date. */
 export const crlConfigPutBack: PutBack = {
   ...settingRow('config/crl', 'config/crl', unlessDeleted),
   plan: planCrlConfig,
 };
 
+/** Stores a lost ACME account, unless its key has since been registered as another account. */
 export const accountPutBack: PutBack = {
   ...grantingRows('acme-account', ACCOUNT_PREFIX, 'acme/account/'),
   withMount: true,

@@ -1,7 +1,8 @@
 /**
- * Recovery of roles, issuers and mounts from a snapshot. Every later revocation is preserved. Where some may be unknown, the
- * issuers sign no CRL and no OCSP response, which would vouch for a revoked certificate, until an operator gives them that usage
- * again.
+ * Recovery of a PKI mount's roles, issuers and keys, or of the whole mount, from a snapshot. `past` is the snapshot, `later`
+ * holds the writes since, and the catalog is the entry that lists issuers and keys. Every later revocation is preserved. If some
+ * may be unknown, the issuers lose the usages for signing CRLs and OCSP responses, which would vouch for a revoked certificate,
+ * until an operator restores them.
  */
 
 import { sameJson } from '../../../base/json.ts';
@@ -109,18 +110,23 @@ const KEY: Recoverable = {
   },
 };
 
+/** Recovers the catalog, with later issuers and keys added and unsafe usages removed. */
 export const recoverCatalog: RecoverKey = async (at, key) => {
   const catalog = await withNewer(at);
   const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
+/** Recovers an issuer's certificate or a key pair, if the recovered catalog lists it. */
 export const recoverListed: RecoverKey = async (at, key, value) => {
   const [kind, id] = key.split('/');
   if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
 };
 
-/** Recovers a revocation. One recorded elsewhere counts if an issuer of this mount signed the certificate. */
+/**
+ * Recovers a revocation. One that was recorded `elsewhere`, in a copy of the mount or in stranded writes, counts if an issuer of
+ * this mount signed the certificate.
+ */
 export const recoverRevocation: RecoverKey = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
@@ -132,7 +138,10 @@ export const recoverRevocation: RecoverKey = async (at, key, value) => {
   return asLastStored(at, key, isOurs ? theirs : undefined);
 };
 
-/** A copy gets no ACME account and no external account key, because a deactivation would reach only one of the two mounts. */
+/**
+ * Recovers ACME accounts and external account keys. A copy of a mount gets none, because a deactivation would reach only one of
+ * the two mounts.
+ */
 export const recoverAcme: RecoverKey = ifKnown((at, key, value) =>
   at.isCopy ? undefined : asLastWritten(at, key, value),
 );

@@ -1,4 +1,7 @@
-/** Certificates that a former primary revoked, also those that it issued in the loss window: they go on the CRL again. */
+/**
+ * Finds certificates that are valid again because a failover lost their revocation, including those whose issuance was lost too.
+ * `revoke` puts them on the CRL again.
+ */
 
 import type { FindRevived } from '../../../model/logical/lost-writes.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';

@@ -1,4 +1,7 @@
-/** Records revocations. Each costs three small entries, however long the CRL is: its next reader has it rebuilt. */
+/**
+ * Records revocations. Each writes three small entries, however long the CRL is; the CRL is rebuilt when it is next read. A
+ * revocation's `list` identifies the CA on whose CRL it appears. `otherLists` is set while only its serial number is known.
+ */
 
 import { displayTime, withTimeTexts } from '../../../base/as-migrated.ts';
 import { EMPTY, equalConstantTime } from '../../../base/bytes.ts';
@@ -114,6 +117,7 @@ export function isOnList({ list, otherLists = [] }: Revocation, wanted: string):
   return list === wanted || otherLists.includes(wanted);
 }
 
+/** Builds the revocation record of a certificate, for the CRL of the issuer that signed it. */
 export async function revocationOf(
   storage: PkiStorage,
   certificate: Certificate,
@@ -132,6 +136,7 @@ export function putRevocation(view: PkiStorage['view'], serial: string, revocati
   for (const key of listedKeys(serial, revocation)) view.put(key, EMPTY);
 }
 
+/** Stores a revocation, marks the CRLs as out of date where needed, and queues a report for the unified CRL. */
 export async function recordRevocation(
   storage: PkiStorage,
   serial: string,
@@ -145,7 +150,10 @@ export async function recordRevocation(
   outdateUnified(storage, 'here');
 }
 
-/** An imported issuer may have the serial number of another certificate here, which stays as it is. */
+/**
+ * Records the revocation of an issuer on its parent's CRL. An imported issuer may have the serial number of another certificate
+ * of this mount, which is not revoked.
+ */
 export async function recordIssuerRevocation(
   storage: PkiStorage,
   certificate: Certificate,

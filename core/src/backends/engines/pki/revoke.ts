@@ -77,7 +77,7 @@ async function revoke(call: Call<typeof pkiRevoke>): Promise<Response> {
   return absent ?? revokeCertificate(call, await named(call));
 }
 
-/** Wakes the job, so that it sends the outbox as soon as the request has committed. */
+/** Wakes the background job, so that it reports the revocation to the other clusters as soon as the request has committed. */
 async function reportPromptly({
   view,
   mount,

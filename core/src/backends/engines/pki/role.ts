@@ -115,6 +115,7 @@ export function checkUsageIds({ ext_key_usage_oids }: Role): void {
     throw badRequest(`${JSON.stringify(wrong)} could not be parsed as a valid oid for an extended key usage`);
 }
 
+/** Returns the key usages, policies and basic constraints of a role's certificates. */
 export function roleProfile(role: Role, key: PublicKeyInfo): Profile {
   const flags: Json = {
     serverauth: role.server_flag,

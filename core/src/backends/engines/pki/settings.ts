@@ -20,6 +20,7 @@ export type Settings<D extends Declared> = {
   readonly [name in keyof Values<D>]: NonNullable<Values<D>[name]>;
 };
 
+/** Builds settings by computing a value for each declared field. */
 function mapped<D extends Declared>(
   declared: D,
   value: (name: string, field: Field) => unknown,
@@ -58,6 +59,7 @@ export function withGiven<D extends Declared>(
 /** Ten times the number of names that public CAs put into a certificate. */
 const ITEMS_MAX = 1000;
 
+/** Returns `items`. Throws Refusal 400 if there are more than ITEMS_MAX. */
 export function checkCount<T>(name: string, items: readonly T[]): readonly T[] {
   if (items.length > ITEMS_MAX)
     throw badRequest(`${name} has ${items.length} entries; the limit is ${ITEMS_MAX}`);

@@ -61,6 +61,7 @@ export function unknownList(serial: string): string {
   return `unknown-${serial.slice(-2)}`;
 }
 
+/** Returns all index keys of a revocation, one for each list that has it. */
 export function listedKeys(serial: string, revocation: Revocation): readonly string[] {
   const { otherLists } = revocation;
   return [revocation.list, ...(otherLists ? [...otherLists, unknownList(serial)] : [])]
@@ -68,11 +69,13 @@ export function listedKeys(serial: string, revocation: Revocation): readonly str
     .map((list) => listedKey(serial, { ...revocation, list }));
 }
 
+/** Parses an index key into a CRL entry. */
 export function listedEntry(key: string): CrlEntry {
   const [serial, seconds] = key.split('/').slice(-2);
   return { serial: BigInt(`0x${serial}`), time: 1000 * Number(seconds) };
 }
 
+/** Returns the `<list>` values whose revocations belong on an issuer's CRL. */
 export function listsOf(issuer: Issuer): readonly string[] {
   return [authorityOf(issuer), issuer.subjectHash];
 }

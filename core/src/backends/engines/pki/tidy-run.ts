@@ -62,12 +62,14 @@ export type TidyRun = {
   readonly counts: Readonly<typeof NO_COUNTS>;
 };
 
+/** The context of one step of a tidy run. */
 export type Sweep = PkiStorage & {
   readonly settings: TidySettings;
   readonly now: number;
   readonly counts: typeof NO_COUNTS;
 };
 
+/** One kind of entry to tidy: its storage prefix, the settings that enable it, and the function that handles each entry. */
 type Phase = {
   readonly prefix: string;
   readonly switches: readonly (keyof TidySettings)[];
@@ -121,6 +123,7 @@ export function beginRun({ view, env }: PkiStorage, settings: TidySettings): Tid
   });
 }
 
+/** Tidies the next page of entries and stores the new position, or finishes the run. */
 export async function advanceRun(
   { view, env }: PkiStorage,
   run: TidyRun,

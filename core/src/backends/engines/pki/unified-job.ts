@@ -1,4 +1,8 @@
-/** Keeps a cluster's revocations in step with its performance replication set: serves the queue, and sends the outbox. */
+/**
+ * The job that synchronizes a cluster's revocations with its performance replication set. It serves the queue (other clusters'
+ * requests to revoke a certificate), compares the local revocations with the unified ones, and sends the outbox (this cluster's
+ * reports) to the primary.
+ */
 
 import { intervalAfter } from '../../../base/budget.ts';
 import type { Slot } from '../../../base/memory.ts';

@@ -40,6 +40,7 @@ export function outboxKey({ kind, serial }: Pick<Report, 'kind' | 'serial'>): st
   return `${OUTBOX_PREFIX}${kind}/${serial}`;
 }
 
+/** Adds a report to the outbox. */
 export function report(view: Tx, item: Report): void {
   putJson(view, outboxKey(item), item);
 }

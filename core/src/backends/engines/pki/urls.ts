@@ -26,7 +26,7 @@ export const urlRoutes: readonly Route[] = [
 export const NO_URLS =
   "This mount hasn't configured any authority information access (AIA) fields; this may make it harder for systems to find missing certificates in the chain or to validate revocation status of certificates. Consider updating /config/urls or the newly generated issuer with this information.";
 
-/** An entry may be older than a kind. */
+/** The configured URLs by kind. A stored entry may predate a kind, and lack it. */
 type Urls = Partial<Settings<typeof URL_FIELDS>>;
 
 const KINDS = [
@@ -89,6 +89,7 @@ export async function urlProfile(view: ReadTx, issuer: Issuer | undefined): Prom
   };
 }
 
+/** Returns a warning if the URL templates cannot be filled for the issuer. */
 export async function templateWarning(view: ReadTx, issuer: Issuer | undefined): Promise<string | false> {
   try {
     if (issuer !== undefined) await urlProfile(view, issuer);

@@ -1,4 +1,7 @@
-/** One entry holds all CAs and names the default, so one event covers each step of a CA rotation. */
+/**
+ * The events of an SSH mount. One storage entry holds all CAs and names the default, so one event type covers every step of a CA
+ * rotation.
+ */
 import { type EventSource, eventFamily } from '../../../model/logical/mount-events.ts';
 import { KEY } from './issuer.ts';
 

@@ -89,7 +89,7 @@ export function revokePassword(internal: Json, external: ExternalContext): Promi
   return external.write(async (view) => view.delete(String(internal['entry'])));
 }
 
-/** A password that the former primary spent or revoked, in a write that the failover lost. */
+/** Finds a password that works again because a failover lost the write in which the former primary used or revoked it. */
 export const revivedPassword: FindRevived = async ({ view, mount }, key, lost) => {
   const password =
     lost === undefined && key.startsWith(PASSWORDS) ? await getJson<Password>(view, key) : undefined;
@@ -103,6 +103,7 @@ export const revivedPassword: FindRevived = async ({ view, mount }, key, lost) =
   );
 };
 
+/** Returns the storage key of a password. */
 export function entryOf(env: Env, password: string): string {
   return PASSWORDS + toHex(env.crypto.sha256(utf8(password)));
 }

@@ -1,4 +1,8 @@
-/** Put-back of lost issuers and one-time passwords. */
+/**
+ * Put-back for the SSH secrets engine: reapplies the changes to issuers (CA keys) and to the default issuer that a failover lost.
+ * All issuers share one storage entry, and each is put back separately. `lost` is an item as the former primary left it, and
+ * `here` is this cluster's. One-time passwords are only reported, not put back.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -20,13 +24,14 @@ const ENTRY = { path: 'issuers', collectionOf: (key: string) => (key === KEY ? k
 
 const parsed = (stored: Bytes | undefined) => (stored ? parseJsonEntry<Issuers>(stored) : NO_ISSUERS);
 
+/** The put-back rule for issuers. */
 export const ISSUERS: Collection<Issuer> = {
   ...ENTRY,
   kind: 'issuer',
   items: (stored) => new Map(parsed(stored).all.map((issuer) => [issuer.id, issuer])),
   find: async ({ view }, id) => (await getIssuers(view)).all.find((issuer) => issuer.id === id),
   itemPath: (id) => `issuer/${id}`,
-  // A new or changed issuer is last in the list.
+  // A new or changed issuer is stored last in the list, so only that one, or a deleted one, can be the lost change.
   mayBeLost: ({ lost, isLast }) => lost === undefined || isLast,
   change: ({ view }, { id, lost, here }) => ({
     name: (lost ?? here)?.name,
@@ -43,6 +48,7 @@ export const ISSUERS: Collection<Issuer> = {
   restricts: ({ lost }) => lost === undefined,
 };
 
+/** The put-back rule for the choice of the default issuer. */
 export const DEFAULT_ISSUER: Collection<string> = {
   ...ENTRY,
   kind: 'config',

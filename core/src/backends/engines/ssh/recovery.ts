@@ -1,4 +1,7 @@
-/** Recovery of roles, issuers and mounts from a snapshot. A CA that was replaced never becomes the default again. */
+/**
+ * Recovery of an SSH mount's roles and issuers (CA keys), or of the whole mount, from a snapshot. `past` is the snapshot, and
+ * `later` holds the writes since. A CA that was replaced never becomes the default again.
+ */
 
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -95,6 +98,7 @@ export const sshRecovery: Recovery = {
       : 'It lacks the issuers that were created after the snapshot, and has those that were replaced since.',
 };
 
+/** Returns the last default issuer that was written after the snapshot, or else the snapshot's. */
 async function lastDefaultOf({ later, env }: RecoveryContext, then: Issuers): Promise<Issuer | undefined> {
   const pace = paceOf(env);
   for (const { value } of (later.writes.get(KEY) ?? []).toReversed()) {

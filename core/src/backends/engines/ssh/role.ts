@@ -25,7 +25,7 @@ type Given = Fields<typeof sshRole>;
 export const ROLES = 'role/';
 export const ZERO_ADDRESS = 'zero-address';
 
-/** Each request for a password compares its address with all of them. */
+/** The maximum number of CIDR ranges in a list. Each request for a password compares its address with all of them. */
 const RANGES_MAX = 2000;
 const OPTIONS_MAX = 256;
 

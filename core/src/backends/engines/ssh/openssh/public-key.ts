@@ -4,16 +4,20 @@ import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../../../bas
 import type { Jwk } from '../../../../base/keys.ts';
 import { mpint, readName, strings, unsigned } from './wire.ts';
 
-/** A key as roles allow it. Ed25519 has one size, which they call 0. */
+/** The type and size of a key, which roles restrict. Ed25519 has only one size, which roles write as 0. */
 export type KeyShape = {
   readonly algorithm: string;
   readonly family: 'rsa' | 'dsa' | 'ecdsa' | 'ed25519';
   readonly bits: number;
 };
 
+/** A public key. `parts` are the fields of its wire encoding that follow the algorithm name. */
 export type PublicKey = KeyShape & { readonly parts: readonly Bytes[] };
 
-/** `sizedBy` is the part that is the modulus or the point; a point has `pointBytes`. */
+/**
+ * The wire layout of a key type. `count` is the number of fields, `sizedBy` the index of the modulus or the curve point, and
+ * `pointBytes` the length of that point.
+ */
 type Layout = {
   readonly family: KeyShape['family'];
   readonly count: number;
@@ -50,6 +54,7 @@ export function publicKeyOf(jwk: Jwk): PublicKey {
   return fromBlob(strings([`ecdsa-sha2-${curve}`, curve, concat(Uint8Array.of(4), part('x'), part('y'))]));
 }
 
+/** Returns the wire encoding of a key. */
 export function blobOf({ algorithm, parts }: PublicKey): Bytes {
   return strings([algorithm, ...parts]);
 }
