@@ -1,5 +1,6 @@
 /**
- * The states of a node and the transitions between them. Each state holds what exists only in it.
+ * The states of a node and the transitions between them. Each state holds the objects that exist only in that state. A role is
+ * the set of components that a node runs for the replication state of its cluster (role.ts).
  *
  *   uninitialized → sealed → unsealing → (standby →) starting → serving → sealing → sealed or retired
  *   serving → changing-role → resuming → serving
@@ -64,7 +65,10 @@ export const assertTransition = legalTransitions<StateKind>('node', {
   retired: [],
 });
 
-/** The state that clients see while the node's seal is a stand-in. The node cannot be active, because it has no storage. */
+/**
+ * Returns the state that clients see while a stand-in answers for the seal, because the node has no storage open. Such a node is
+ * never active.
+ */
 export function standInState(standIn: SealStandIn | undefined): NodeState | undefined {
   return standIn && (standIn.status().sealed ? 'sealed' : 'standby');
 }

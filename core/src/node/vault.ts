@@ -1,4 +1,7 @@
-/** Wires the parts of one node. It holds no state and decides nothing: the life cycle is in `node/node.ts`. */
+/**
+ * Builds a `Vault`: all components of one server node, wired over one ledger (its storage and WAL). This file holds no state and
+ * decides nothing: the life cycle is in `node/node.ts`.
+ */
 
 import { createLockout } from '../backends/auth/lockout/lockout.ts';
 import { Backups } from '../backup/backups.ts';
@@ -72,7 +75,7 @@ export interface NodeVault extends Vault {
   readonly pluginBinaries: PluginBinaries;
   /** Bypasses the rate limits, which are meant for clients. */
   readonly handleUnlimited: Vault['handle'];
-  /** What this node does with the request while it is a standby. */
+  /** Returns whether this node, as a standby, serves the request or forwards it. */
   routeHead(head: RequestHead): HeadRouting;
   /** See `Node.reopen`. */
   reopen(rootKey: Bytes): Promise<void>;

@@ -1,8 +1,8 @@
 /**
- * Handles unused activation tokens when the root key changes. The former keys decrypt the certificate inside a wrapped token from
- * a snapshot or the WAL, so that certificate is never admitted again. The token itself is stored only as an HMAC, so whoever
- * presents it after a rekey gets a new certificate instead. A token for a `secondary_public_key` is not stored at all, and stays
- * as it is.
+ * Handles unused activation tokens when the root key changes. A wrapped token contains a client certificate, which the old root
+ * key can still decrypt from a snapshot or the WAL. So that certificate is never admitted again. The token itself is stored only
+ * as an HMAC, so whoever presents it after a rekey gets a new certificate instead. A token for a `secondary_public_key` is not
+ * stored at all, and stays as it is.
  *
  * `sys/rotate/root` is the response to a leak. It invalidates all unused tokens, and lists them.
  */

@@ -85,7 +85,7 @@ export interface ReplicationControl {
   settled(): Promise<void> | undefined;
   /** The `data` of dr/status. */
   status(): Promise<DrStatus>;
-  /** Both also work on a sealed node. */
+  /** This and `whoServes` also work on a sealed node. */
   readiness(): Promise<Readiness>;
   whoServes(): Promise<WhoServes>;
   /** These two contact no other cluster, and work while this node is sealed. */

@@ -1,6 +1,7 @@
 /**
- * Records where a forced reindex last accepted damaged data. Such a reindex changes the Merkle root without a WAL entry, so no
- * state from before it leads to one after it. The entry is replicated.
+ * Records the WAL index at which damage was last "adopted": a forced reindex accepted damaged or missing data as the cluster's
+ * state. Such a reindex changes the Merkle root without a WAL entry, so replaying the WAL from an earlier state cannot reproduce
+ * a later one. The record is replicated.
  */
 import { ADOPTION_KEY, type BarrierControl, PENDING_ADOPTION_KEY } from '../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -14,7 +15,10 @@ export async function adoptedAt(tx: ReadTx): Promise<number> {
   return (await getJson<{ readonly index: number }>(tx, ADOPTION_KEY))?.index ?? 0;
 }
 
-/** Records that damage was adopted at the current head. On a frozen ledger the record stays pending until a promotion. */
+/**
+ * Records that damage was adopted at the newest WAL entry. If the ledger accepts no replicated writes, as on a secondary, the
+ * record stays pending until a promotion.
+ */
 export async function noteAdoption(barrier: BarrierControl): Promise<void> {
   const { ledger } = barrier;
   await barrier.transact(async (tx) =>
@@ -23,8 +27,8 @@ export async function noteAdoption(barrier: BarrierControl): Promise<void> {
 }
 
 /**
- * Records a pending adoption in the commit of the promotion after `index`. A partial sync counts as one, because its data may
- * lack entries too.
+ * Completes a pending adoption, in the commit of a promotion that follows the WAL entry `index`. A promotion during an unfinished
+ * Merkle sync counts as an adoption, because that data may lack entries too.
  */
 export async function recordAdoptionAtPromotion(
   tx: Tx,

@@ -1,4 +1,7 @@
-/** The wrapped root key in a snapshot or backup, with which the same key service opens it on another server. */
+/**
+ * With an auto seal, a snapshot or backup contains the root key as the key service wrapped it. This file stores that key, and
+ * unwraps it at a restore, so that the same key service can open the data on another server.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';

@@ -15,13 +15,13 @@ export type DrRequest = {
   readonly token: string | undefined;
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
-  /** By default `update` on `path`. */
+  /** The request that the token's policies must allow. By default `update` on `path`. */
   readonly question?: AccessRequest;
   readonly sudo?: boolean;
   readonly remoteAddress?: string;
 };
 
-/** `isFollowing`: whether this secondary is connected to its primary. */
+/** Authorizes a DR operation, and returns its caller. `isFollowing` says whether this secondary is connected to its primary. */
 export async function authorizeDrRequest(
   { deps, state }: DrContext,
   { token, path, body, question, sudo = false, remoteAddress = '' }: DrRequest,
@@ -31,7 +31,8 @@ export async function authorizeDrRequest(
   const fenced = state.role() === 'fenced';
   // This is the only DR operation of a cluster that is not yet a secondary. Its own tokens authorize it.
   const own = mode === 'disabled' && path === GENERATE_PUBLIC_KEY;
-  // When a workflow has changed the role already, the same request only waits and gets the report.
+  // A workflow (failover, switchover, follow) may be repeated after it has changed the role. The repeated request only waits and
+  // gets the report.
   const repeats = state.role() === 'primary' ? WORKFLOW_GRANTS.has(path) : path === FOLLOW && isFollowing();
   if (mode !== 'secondary' && mode !== 'bootstrapping' && !own && !fenced && !repeats)
     throw badRequest(TEXT.notSecondary);
@@ -40,7 +41,8 @@ export async function authorizeDrRequest(
   const field = body['dr_operation_token'];
   // A fenced primary accepts its own tokens for leaving that role.
   const leaves = fenced && (path.startsWith(PRIMARY_PATHS) || path === FOLLOW);
-  // A policy that this secondary has acknowledged is in force for the batch token that promotes it.
+  // Apply all received WAL entries first, so that a policy that this secondary has acknowledged is in force for the batch token
+  // that promotes it.
   await deps.barrier.ledger.inbox?.drain();
   return authorizeDrOperation(deps.barrier, deps.env, {
     token: typeof field === 'string' && field !== '' ? pastedText(field) : token,

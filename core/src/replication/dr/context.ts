@@ -29,15 +29,18 @@ export interface DrObserver {
   started(signal: Signal): Promise<void>;
   /** A role is about to start, after a change or a restart. */
   roleStarting(): void;
-  /** A secondary has proved its lineage. It is welcomed when this resolves. */
+  /** A secondary has proved that it has this cluster's keys. The handshake continues when this resolves. */
   secondaryGreeted(hello: Hello): Promise<void>;
   secondaryConnected(): void;
   secondaryRevoked(clusterId: string): void;
   /** Records an event in the replication history. Never throws. */
   event(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
-  /** On the designated secondary: why it is not ready to promote itself. */
+  /** On the secondary that is designated for automatic failover: why it is not ready to promote itself. */
   failoverObstacle(): string | undefined;
-  /** Whether a claim must wait for a running test. This is not reported as an obstacle, which would restart the delay. */
+  /**
+   * Whether a claim (this secondary's bid at the witness to become primary) must wait for a running self-test. This is not
+   * reported as an obstacle, which would restart the failover delay.
+   */
   isTestingForFailover(): boolean;
   /** Promotes this cluster under `claim`. A rejection abandons the claim. */
   failOver(claim: Claim): Promise<void>;

@@ -33,9 +33,12 @@ export interface Relay {
 
 export type ReplicationDeps = SkeletonDeps & {
   readonly config: { readonly safety?: SafetySettings };
-  /** Absent where replication runs without a kernel. */
+  /**
+   * Runs requests that a peer sends over the cluster port. Absent where replication runs without the request pipeline (the
+   * kernel).
+   */
   readonly relay?: Relay;
-  /** For their declarations of key material. Absent where replication runs without a kernel. */
+  /** The backends, which declare which of their entries are key material. Absent without a kernel. */
   readonly backends?: () => readonly Backend[];
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
@@ -64,7 +67,7 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly otherAddresses?: () => readonly string[];
   /** The last heartbeats of those nodes. */
   readonly otherNodes?: () => readonly Member[];
-  /** Why this node is unfit. */
+  /** The causes for which this node's self-tests find it unfit to be active. */
   readonly unfitCauses?: () => readonly Cause[];
   /** True from the first failed commit, before the failures make the node unfit. */
   readonly commitsFail?: () => boolean;
@@ -78,6 +81,6 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;
-  /** Absent without a kernel. */
+  /** Runs a stop after requests and external calls have drained. Absent without a kernel. */
   readonly drain?: Drained;
 };

@@ -1,6 +1,7 @@
 /**
  * Keeps clients served across a switchover. The successor holds their requests until it is promoted. The former primary holds
- * them until it follows the successor, and forwards them for a while.
+ * them until it follows the successor, and forwards them for a while. During the overlap, the former primary also keeps passing
+ * health checks, so that a load balancer finds the successor first.
  *
  * Invariants
  *   -    Only a request that has not begun to run is held or forwarded.

@@ -1,4 +1,8 @@
-/** Periodic work in every role: reviews the write guard, deletes spent key notes, trims and purges the WAL, and stores the last quorum and versions. */
+/**
+ * Periodic work in every DR role: re-evaluates the write lease and synchronous mode, deletes the notes of key material that
+ * secondaries have confirmed, trims and purges the WAL, and stores when a quorum of key shares was last used and which versions
+ * are running.
+ */
 
 import { Jobs } from '../../base/jobs.ts';
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';

@@ -5,7 +5,7 @@ import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/regist
 export const SECONDARIES_PREFIX = 'own/replication/dr/secondaries/';
 
 export type KnownSecondary = EnrolledSecondary & {
-  /** It has sent a valid lineage proof once, and must send one on every connection from then on. */
+  /** It has once proved that it has the replication set's keys (a lineage proof), and must do so on every connection from then on. */
   readonly proves?: boolean;
   /** A former secondary from before a root key rotation. It cannot be revoked, so it fences only with the present root key. */
   readonly isRetired?: true;
@@ -17,8 +17,8 @@ export type KnownSecondary = EnrolledSecondary & {
    */
   readonly inherited?: { readonly packageKeys: readonly string[]; readonly activation?: string } | undefined;
   /**
-   * For an inherited enrolment, even after it follows: its first pin, and the cluster IDs of the former primaries that may revoke
-   * it.
+   * For an inherited secondary, even after it follows: the fingerprint of its first certificate, and the cluster IDs of the
+   * former primaries that may revoke it.
    */
   readonly origin?: { readonly pin: string; readonly primaries: readonly string[] };
   /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */

@@ -1,4 +1,7 @@
-/** Forwards to the layer above, which is built from `dr/` and so can be attached only afterwards. */
+/**
+ * A `DrObserver` that forwards each call to the real one. That one is built on top of the DR layer, so it can be attached only
+ * after the layer exists.
+ */
 import { assert } from '../../base/assert.ts';
 import type { DrObserver } from './context.ts';
 

@@ -31,7 +31,10 @@ const FOR_ALL_TOKENS: ReadonlySet<string> = new Set(['sys/replication/dr/seconda
 const PROMOTE = 'sys/replication/dr/secondary/promote';
 const UPDATE_PRIMARY = 'sys/replication/dr/secondary/update-primary';
 
-/** A batch token that was prepared for Vault's paths authorises the workflow that does the same, unless a rule names it. */
+/**
+ * The paths of Vault that correspond to each of our workflows. A batch token that grants all of them also authorizes the
+ * workflow, unless one of its rules names the workflow itself.
+ */
 export const WORKFLOW_GRANTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['sys/replication/dr/failover', [PROMOTE]],
   ['sys/replication/dr/switchover', [PROMOTE]],

@@ -1,9 +1,9 @@
 /**
- * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow
- * therefore needs no network route or CA that replication does not already need.
+ * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow therefore needs no network route
+ * or CA that replication does not already need.
  *
- * Each message is encrypted under a key from the lineage MAC, so a stolen certificate can neither read nor forge one.
- * A response is bound to its request's salt.
+ * Each message is encrypted under a key from the lineage MAC, which only clusters with the replication set's keys can compute, so
+ * a stolen certificate can neither read nor forge one. A response is bound to its request's salt.
  */
 
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';

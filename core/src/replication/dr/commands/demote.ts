@@ -24,7 +24,10 @@ import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '.
 import { TEXT } from '../texts.ts';
 import { withRivals } from '../witness/settings.ts';
 
-/** Options of a demotion that follows `link` in the same commit. Without a `target` the cluster must be fenced. */
+/**
+ * Options for a demotion that also starts following the primary at `link`, in the same commit. Without a `target` the cluster
+ * must be fenced.
+ */
 export type FollowAfterDemotion = {
   readonly link: Link;
   /** The switchover target. Unless it confirms the last WAL entry, this cluster remains the primary. */
@@ -93,8 +96,8 @@ function rowOfPrimary(dr: Dr): PrimaryRow {
 }
 
 /**
- * Returns a check for whether a secondary may have been promoted. A demotion may be meant to stop a former primary, and only
- * secondaries that still follow it rule that out.
+ * Returns a function that checks whether a secondary may have been promoted already. The operator may be demoting this cluster
+ * for that very reason. It is ruled out only while every activated secondary is still connected.
  */
 function mayBeReplaced(
   { clock }: Env,

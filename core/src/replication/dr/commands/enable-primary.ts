@@ -33,6 +33,7 @@ export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: st
   });
 }
 
+/** Returns the stored role of a new primary. */
 export function primaryRow(
   setId: string,
   primaryClusterAddr: string,

@@ -80,13 +80,13 @@ export async function beginBootstrap(
   );
 }
 
-/** Fetches the bootstrap package. Refuses if following this primary would undo a rekey (R35). */
+/** Fetches the primary's root key and history. Refuses if following this primary would undo a rekey (R35). */
 async function fetchChecked(dr: DrContext, { token, setId, link }: Activated) {
   const { env, network, barrier } = dr.deps;
   const { ledger } = barrier;
   const identity = dr.self.identity(setId);
   const fetched = await fetchPackage(env, network, identity, link, ledger, dr.state.signal());
-  // A cluster of another lineage always gives up its key shares here, and the response says so.
+  // A cluster that shares no history with the primary always gives up its key shares here, and the response says so.
   if (compareHistories({ epochs: ledger.epochs(), head: ledger.head() }, fetched.history).shared === 0)
     return fetched;
   try {

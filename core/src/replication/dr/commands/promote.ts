@@ -1,4 +1,7 @@
-/** promote: the only way from secondary to primary, on an operator's command or under a claim at the witness (R12). */
+/**
+ * The `promote` command: the only way from secondary to primary (R12). An operator runs it, or an automatic failover does after
+ * it has won a claim at the witness.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';

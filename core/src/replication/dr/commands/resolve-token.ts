@@ -1,4 +1,4 @@
-/** Resolves a DR activation token to a link. */
+/** Resolves a DR activation token to a link: the addresses and credentials with which a secondary connects to its primary. */
 import { isJwt } from '../../link/enroll/activation.ts';
 import { isRejoinToken } from '../../link/enroll/rejoin-token.ts';
 import { type Enrolment, resolveActivation } from '../../link/enroll/resolve.ts';
@@ -9,7 +9,10 @@ import { type Link, PUBLIC_KEY_KEY } from '../rows.ts';
 
 export const ENROLMENT: Enrolment = { mode: 'dr', mac: 'lineageMac', keyPairKey: PUBLIC_KEY_KEY };
 
-/** As `resolveActivation`. Only a command that stopped at a lost rekey may present a JWT again. */
+/**
+ * Returns the link and the replication set ID of an activation token. A JWT can be unwrapped only once. If an earlier command
+ * unwrapped it and then stopped because the primary lacks a rekey, the stored result is returned instead.
+ */
 export async function resolveToken(
   dr: DrContext,
   options: ConnectOptions & { readonly token: string },

@@ -1,12 +1,12 @@
 /**
  * Restores a snapshot. Its data is staged and verified beside the current data, then one commit swaps them.
  *
- * A snapshot of this lineage does not rewind the history, because secondaries have seen it. The old data becomes the newest
- * state, at a WAL index that no peer has seen. Secondaries find no entry that continues their WAL and run a Merkle sync, and none
- * can mistake the restored cluster for one that lost entries. It opens no epoch: only key holders make a new primary, so a
- * cluster that was promoted meanwhile outranks this one however often it is restored. Writes that the snapshot lacks are kept as
- * a stranded set. The root key is never rolled back: the restored data is put under the current one, whichever key shares then
- * unseal it.
+ * A lineage is a cluster together with all that were replicated or restored from it. A snapshot of this lineage does not rewind
+ * the history, because secondaries have seen it. The old data becomes the newest state, at a WAL index that no peer has seen.
+ * Secondaries find no entry that continues their WAL and run a Merkle sync, and none can mistake the restored cluster for one
+ * that lost entries. It opens no epoch: only key holders make a new primary, so a cluster that was promoted meanwhile outranks
+ * this one however often it is restored. Writes that the snapshot lacks are kept as a stranded set. The root key is never rolled
+ * back: the restored data is put under the current one, whichever key shares then unseal it.
  *
  * A snapshot of another lineage, or under an unknown root key, turns this server into a copy of the cluster that it was taken
  * from, as if an old disk of that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check
@@ -172,6 +172,7 @@ export class Restorer {
   }
 }
 
+/** Refusal 400 if both `force` and `keep_keys` are set. */
 export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
   if (force && keepsKeys) {
     throw badRequest(
@@ -423,7 +424,7 @@ async function copyOwnEntries(from: Ledger, to: Ledger): Promise<void> {
   });
 }
 
-/** This server becomes the cluster of the snapshot, with the key shares of that one. */
+/** Turns this server into a copy of the cluster that the snapshot was taken from, with that cluster's key shares. */
 async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): Promise<void> {
   const { head, own, entries } = staged.read;
   // If the original still runs, two clusters with one ID in a replication set could not be told apart.

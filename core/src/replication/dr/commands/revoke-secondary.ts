@@ -46,7 +46,10 @@ function isAbsentPrimary({ state }: Dr, clusterId: string | undefined): boolean 
   return settings?.mode === 'on' && clusterId !== undefined && clusterId === settings.absentPrimary;
 }
 
-/** Whether the designated secondary may still take over with a roster that lists `clusterId`. */
+/**
+ * Whether the revocation of `clusterId` could be lost: the designated secondary may still fail over automatically with a list of
+ * secondaries that includes it.
+ */
 function couldBeInherited({ state, guard, deps }: Dr, clusterId: string | undefined): boolean {
   const settings = failoverIn(state.row());
   if (settings?.mode !== 'on' || clusterId === undefined || clusterId === settings.secondaryClusterId)
@@ -54,7 +57,10 @@ function couldBeInherited({ state, guard, deps }: Dr, clusterId: string | undefi
   return !guard.isWithinLoss(deps.barrier.ledger.head().index);
 }
 
-/** Until the witness knows of the revocation, that cluster can be promoted. So the write lease still needs its grant. */
+/**
+ * Keeps `clusterIds` as grantors of the write lease. Until the witness knows of the revocation, the revoked cluster can be
+ * promoted, so the lease still needs its grant.
+ */
 function keepGrantors(
   { autoFailover, ...row }: PrimaryRow,
   clusterIds: readonly string[],

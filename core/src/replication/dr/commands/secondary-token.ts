@@ -1,4 +1,4 @@
-/** The activation token of a DR secondary. */
+/** Issues an activation token for a new DR secondary, and adds that secondary to this primary's registry. */
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';

@@ -1,4 +1,7 @@
-/** The commands of a warm standby: enable, change the settings, take key shares, and the check before it serves. */
+/**
+ * The commands of a warm standby: enable it, change its settings, accept key shares, and check that it may start serving. Its
+ * source is the Vault or OpenBao cluster whose snapshots it applies.
+ */
 import type { SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -46,7 +49,7 @@ export function enableSource(dr: Dr, options: SourceOptions): Promise<Response> 
   });
 }
 
-/** The interval and the exclusions can also be changed while the source is down. */
+/** Changes the settings of a warm standby. The interval and the exclusions can also be changed while the source is down. */
 export async function configureSource(dr: Dr, options: SourceOptions): Promise<void> {
   const { intervalMs: _interval, exclude: _exclude, ...ofConnection } = options;
   // Outside the command lock: a promotion must not wait for a source that hangs.
@@ -82,7 +85,10 @@ export async function mustHaveStoppedSource(dr: Dr): Promise<void> {
     throw badRequest(`${SOURCE_TEXT.mayServe(seen.reason)}. ${SOURCE_TEXT.orForce}`);
 }
 
-/** Refusal 400 if a warm standby would serve without a restriction. Call it once the role has stopped, and applies no more snapshots. */
+/**
+ * Refusal 400 if the source has access restrictions that this cluster would not enforce. Call it once the role has stopped and
+ * applies no more snapshots.
+ */
 export function mustEnforceRestrictions(dr: Dr): void {
   const count = dr.source.applied()?.unenforced;
   if (count)

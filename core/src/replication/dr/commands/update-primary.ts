@@ -1,4 +1,7 @@
-/** update-primary: another primary or another address of the same one, without a wipe. */
+/**
+ * The `update-primary` command: points a secondary at another primary, or at another address of the same one, without a wipe. A
+ * link holds the addresses and credentials with which a secondary connects to its primary.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { badRequest } from '../../../base/refusal.ts';

@@ -16,6 +16,7 @@ export function refusalDetailFor(facts: ServingFacts & { readonly role: Role }, 
     : describePrimary(serving);
 }
 
+/** Like `refusalDetailFor`, for the current state of this cluster. */
 export function refusalDetailOf(dr: DrContext, command: Command): string {
   return refusalDetailFor({ ...servingFacts(dr), role: dr.state.role() }, command);
 }

@@ -24,7 +24,7 @@ export type Outlook = {
   readonly tookOver: number | undefined;
   /** The primary was demoted, and everything it wrote is here. */
   readonly losesNothing: boolean;
-  /** The data comes from the snapshots of a source, which no promotion stops. */
+  /** This is a warm standby. Its data comes from snapshots of a Vault or OpenBao cluster, which a promotion does not stop. */
   readonly isWarmStandby?: true;
 };
 
@@ -75,7 +75,7 @@ export function missingRecords({ role, ledger, view }: Pick<OutlookFacts, 'role'
   const announced = announcedHead(view);
   if (announced === undefined) return undefined;
   const missing = announced.index - durableIndex(ledger);
-  // Without the WAL entry that opened a later epoch, its index may count another branch.
+  // Until this cluster has the WAL entry that opened the primary's later epoch, its own index may belong to a diverged history.
   const lacksEpoch = announced.epoch.counter > ledger.head().epoch.counter && !unappliedRecords({ ledger });
   return lacksEpoch && (missing <= 0 || view.state !== 'stream-wals') ? undefined : Math.max(0, missing);
 }
@@ -139,6 +139,7 @@ function stopsText(stops: ServingCluster | undefined): string {
     : `${who} ${heard}. If it is still serving clients, it stops only when the promotion reaches it, and never if it has left the replication set or revoked this cluster.`;
 }
 
+/** Describes the writes that the promotion would lose. */
 export function lossText(
   { tookOver, missingRecords: records, missingMs: ms, losesNothing, unknownSince, isWarmStandby }: Outlook,
   primary = 'the primary',

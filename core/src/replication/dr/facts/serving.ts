@@ -38,6 +38,7 @@ export const SILENT_MS_MAX: number = 3 * HEARTBEAT_MS;
 /** A successor keeps calling the primary that it fenced. After this long without a call, it may be down. */
 const SUCCESSOR_SILENT_MS_MAX: number = 3 * RECONNECT_REFUSED_MS;
 
+/** Collects the inputs of `servingClusterOf` from the current DR state. */
 export function servingFacts(dr: DrContext): ServingFacts {
   const { barrier, env } = dr.deps;
   return {
@@ -76,7 +77,7 @@ export function servingClusterOf(facts: ServingFacts): ServingCluster | undefine
   }
 }
 
-/** Returns the promotion of another secondary, until this one has its epoch. */
+/** Returns the promotion of another secondary that this one has learned of. Undefined once this cluster has reached that epoch. */
 export function successionOf({ row, ledger }: Pick<ServingFacts, 'row' | 'ledger'>): Succession | undefined {
   const succession = row.mode === 'secondary' ? row.succession : undefined;
   return succession === undefined || hasReachedEpoch(ledger.epochs(), succession.epoch)

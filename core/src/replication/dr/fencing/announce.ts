@@ -1,4 +1,7 @@
-/** Announces a promoted DR cluster's epoch to its former primary (R8), which fences itself before it responds. */
+/**
+ * Announces a promoted DR cluster's epoch to its former primary, which fences itself before it responds (R8). The response may
+ * instead show a threat: evidence that this cluster is the outdated one, and must fence itself.
+ */
 
 import type { Env, Signal } from '../../../base/env.ts';
 import { ANNOUNCE_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';

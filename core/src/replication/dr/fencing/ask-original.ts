@@ -1,8 +1,8 @@
 /**
- * A primary that was restored from a snapshot on another server first asks whether its original still runs. Both are in the
- * same epoch, and the secondaries stay with the original, so neither the WAL nor a secondary would reveal it. Only a running
- * primary answers on the cluster port with the primary's key. The copy has that key too, so it asks before it opens its own
- * port: otherwise it could reach itself.
+ * A primary that was restored from a snapshot on another server (the copy) first checks whether the cluster that the snapshot
+ * came from (the original) still runs. Both are in the same epoch, and the secondaries stay with the original, so neither the WAL
+ * nor a secondary would reveal it. Only a running primary answers on the cluster port with the primary's TLS key. The copy has
+ * that key too, so it checks before it opens its own port: otherwise it could reach itself.
  */
 
 import type { Env, Signal } from '../../../base/env.ts';

@@ -20,6 +20,7 @@ import type { Threat } from './threat.ts';
 /** The secondary id that a copy presents. No real one can contain a space. */
 const COPY_ID = 'a copy';
 
+/** Returns the addresses and credentials with which a copy connects to its original. */
 export function linkToOriginal(
   crypto: Pick<Crypto, 'spkiFingerprint'>,
   row: PrimaryRow,
@@ -46,12 +47,18 @@ export function linkToOriginal(
   };
 }
 
-/** Returns the registry row under which a primary admits a copy: it may only report an epoch, with a lineage proof. */
+/**
+ * Returns the registry row under which a primary admits a copy. The copy may only report an epoch, and must prove that it has the
+ * cluster's keys.
+ */
 export function rowOfCopy(pin: string, hello: Hello): KnownSecondary {
   return { id: COPY_ID, pin, created: 0, expires: 0, usedBy: hello.clusterId, proves: true };
 }
 
-/** Returns the threat that any response of the original implies for a copy that has not yet opened an epoch. */
+/**
+ * Returns the reason to fence (the threat) that any response of the original gives a copy that has not yet opened an epoch.
+ * Undefined for any other cluster.
+ */
 export function threatOfOriginal({ deps, store }: DrParts): Threat | undefined {
   const row = store.row();
   return row.mode === 'primary' && row.copyOf !== undefined

@@ -1,4 +1,7 @@
-/** The state of a fenced primary, and its messages to clients. Pure; fencer.ts raises the fence. */
+/**
+ * The state of a fenced primary, and its messages to clients. A threat is the evidence of another writer that caused the fence,
+ * and the successor is the cluster that replaced this one. Pure; fencer.ts applies the fence.
+ */
 import { Refusal } from '../../../base/refusal.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import type { FencedState, Peer, Successor } from '../rows.ts';
@@ -18,7 +21,10 @@ export function fenceOf(threat: Threat, from: Peer, now: number): FencedState {
   };
 }
 
-/** The fence after a call from the cluster that opened `epoch`. Undefined for another caller, or when a later epoch is known. */
+/**
+ * Returns `fence` with `from` as its successor, after a call from that cluster. Undefined if the caller did not open `epoch`, or
+ * a later epoch is known.
+ */
 export function withSuccessor(
   fence: FencedState,
   from: Peer,

@@ -57,7 +57,10 @@ export class ClusterFencer {
     else if (!this.isFenced()) ledger.resume();
   }
 
-  /** Resolves, for every caller, when no commit is under way and the fence is durable. */
+  /**
+   * Fences this cluster because of `threat`, the evidence of another writer that `from` reported. Resolves, for every caller,
+   * when no commit is in progress and the fence is durable.
+   */
   fence(threat: Threat, from: Peer): Promise<void> {
     const { deps, store } = this.#parts;
     // A demoted primary keeps its connections for a moment.

@@ -1,6 +1,7 @@
 /**
- * A promoted or restored primary's duties toward its former peers (R8). It announces its epoch to its former primary until that
- * one follows it. It answers that primary's other secondaries, and asks them whether one of them was promoted too.
+ * Prevents split brain after a promotion or restore (R8). The new primary announces its epoch to its former primary until that
+ * one follows it. It also answers the calls of that primary's other secondaries (its siblings), and asks them whether one of them
+ * was promoted too. For a cluster that was restored on a new server, the original is the cluster that the snapshot came from.
  */
 
 import type { Signal } from '../../../base/env.ts';

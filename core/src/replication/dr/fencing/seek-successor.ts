@@ -1,7 +1,7 @@
 /**
- * Looks for a successor at this cluster's own addresses. A load balancer in front of the cluster port leads to the current
- * primary, so a former primary that calls its own address reaches its successor, even one that has no route back. Without a
- * successor nobody answers.
+ * Looks for a successor, a cluster that was promoted in this primary's place, at this cluster's own addresses. A load balancer in
+ * front of the cluster port leads to the current primary, so a former primary that calls its own address reaches its successor,
+ * even one that has no route back. Without a successor nobody answers.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, RECONNECT_MS_MAX } from '../../../base/limits.ts';

@@ -78,7 +78,7 @@ async function callSibling(deps: SiblingDeps, address: string, signal: Signal): 
   }
 }
 
-/** Answers a sibling's call with `welcome`, if it proves its lineage. */
+/** Answers a sibling's call with `welcome`, if the sibling proves that it has this replication set's keys. */
 export async function handleSiblingCall(
   { env, barrier, identity }: SiblingDeps,
   connection: Connection,
@@ -108,7 +108,7 @@ export function promotionOf(mine: History, sibling: Welcome): Epoch | undefined 
   return shared > 0 && onlyTheirs !== undefined && last?.clusterId === sibling.clusterId ? last : undefined;
 }
 
-/** Returns the threat that follows from the welcome of a sibling that is also a primary. */
+/** Returns the reason to fence this primary, if the sibling was promoted too and its epoch outranks ours. */
 export function threatOfSibling(mine: History, sibling: Welcome): Threat | undefined {
   const epoch = promotionOf(mine, sibling);
   const own = currentEpoch(mine);

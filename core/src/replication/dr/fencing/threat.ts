@@ -17,7 +17,8 @@ export type Threat =
   | { readonly kind: 'original'; readonly epoch: Epoch | undefined };
 
 /**
- * What a primary with history `mine` must conclude from a peer's history (R8); undefined when it may keep writing.
+ * Compares a primary's history (`mine`) with a peer's, and returns the evidence of another writer (R8). Undefined when the
+ * primary may keep writing.
  *
  * A peer that wants to follow, and opened its extra epochs itself, was demoted by its operator and is abandoning that history, so
  * it proves no other writer. Any other peer with an unknown epoch has it from a promoted cluster.

@@ -1,6 +1,7 @@
 /**
- * Transfers a lost rekey to the new primary. The primary receives the public key of the shares and seals a fresh root key to it,
- * so the rekey retires the old root key a second time. Neither a share nor the lost root key is sent.
+ * Transfers a lost rekey, which the former primary made but a failover lost, to the new primary. The primary receives the public
+ * key of the shares and seals a fresh root key to it, so the rekey retires the old root key a second time. Neither a share nor
+ * the lost root key is sent.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -41,7 +42,7 @@ import { SHARES_ID } from './notes.ts';
 import type { ShareConflict } from './share-conflict.ts';
 import { KEY_TEXT } from './texts.ts';
 
-/** Release 0.2.0 has one root key, and sends neither its ID nor a public key. */
+/** The transferred rekey. Release 0.2.0 has one root key, and sends neither its ID nor a public key. */
 type Rekey = {
   readonly config: SealConfig;
   readonly sealedRootKey: string;
@@ -115,8 +116,8 @@ export async function noteLostRekey(
 }
 
 /**
- * Computes the MAC of `rekey`, and wipes `rotated`, the primary's root key. A retired key yields the lineage key, so that alone
- * must not suffice to install shares.
+ * Computes the MAC of `rekey`, and wipes `rotated`, the primary's root key. The MAC also depends on `rotated`, because a retired
+ * root key is enough to derive the key of `lineageMac`, and must not be enough to install shares.
  */
 function proofOf({ deps: { barrier, env } }: DrParts, rekey: string, rotated: Bytes | undefined): Bytes {
   const mac = barrier.lineageMac(utf8(LABEL + rekey));

@@ -1,6 +1,8 @@
 /**
  * Tracks key material on a DR primary from its commit until the secondaries have it. Every commit of the barrier passes through
- * here, whether from a request, a job or a key ceremony.
+ * here, whether from a request, a job or a key ceremony. A commit of key material also stores a note that lists the unconfirmed
+ * keys; the note is "spent" once they are confirmed. A demand is the durability that a mount requires. The loss gate holds a
+ * response while an automatic failover could lose more than `max_loss`.
  *
  * Invariants
  *   R34  A key counts as unconfirmed from before its commit, so any reader of the key finds it here. In synchronous mode
@@ -69,7 +71,7 @@ type Unconfirmed = {
 type Noted = Pick<Unconfirmed, 'note'>;
 
 export type Coverage = {
-  /** The request passes the loss gate separately. */
+  /** The request waits at the loss gate itself, so the store need not. */
   readonly isCovered?: boolean | undefined;
   /** An external system may have been changed already, so no write is refused for a lack of secondaries. */
   readonly hasActed?: () => boolean;

@@ -1,6 +1,6 @@
 /**
- * Stores when a quorum last used the current key shares, because a cluster with an auto seal restarts without one. The row is
- * the cluster's own and in no WAL entry, so a returning primary writes no history by storing it.
+ * Stores when a quorum of key holders last used the current key shares, because a cluster with an auto seal restarts without one.
+ * The row is not replicated and is in no WAL entry, so storing it does not make a returning primary's history diverge.
  */
 import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';

@@ -27,6 +27,7 @@ import { lostRekeyText } from './texts.ts';
 
 const LOST_REKEY_KEY = 'own/replication/dr/lost-rekey';
 
+/** Identifies an activation token by its hash, so that a repeated command can be recognized. */
 export function activationOf(dr: DrContext, setId: string, token: string): Activation {
   return { setId, sha256: toHex(dr.deps.env.crypto.sha256(utf8(token.trim()))) };
 }
@@ -91,7 +92,10 @@ export async function checkSharesAt(
   });
 }
 
-/** Like `checkSharesAt`, for a secondary whose own primary has lost WAL entries, before it repairs its data. */
+/**
+ * Like `checkSharesAt`, over the connection of a Merkle sync. A secondary whose own primary has lost WAL entries calls it before
+ * it repairs its data.
+ */
 export function checkSharesOver(dr: DrContext, link: Link, syncClient: SyncClient): Promise<void> {
   return check(dr, link, undefined, async (keys) => {
     return (await syncClient.request({ kind: 'fetch-request', class: 'shared', keys })).entries;

@@ -44,6 +44,7 @@ export function mayBeKeyMaterial(backends: readonly Backend[], key: string): boo
   return backends.some((backend) => pathIn(backend, rest) !== undefined);
 }
 
+/** Describes the entry at the storage key `key`. Undefined unless it is key material. */
 export async function keyMaterialAt(
   tx: ReadTx,
   backends: readonly Backend[],
@@ -68,7 +69,10 @@ export async function keyMaterialAt(
   return { key, name: path + below, demand: { path, secondaries } };
 }
 
-/** Identity is the only built-in backend with key material, and its table has whole keys. */
+/**
+ * Returns the API path of the key material at `rest` within a mount of this backend. Identity, the only singleton backend with
+ * key material, declares whole storage keys.
+ */
 function pathIn({ keys, once }: Backend, rest: string): string | undefined {
   return keyMaterialPath(keys, once ? IDENTITY + rest : rest);
 }

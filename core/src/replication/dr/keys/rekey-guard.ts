@@ -1,6 +1,6 @@
 /**
- * Checks the other clusters before and after a rekey or root key rotation. Each keeps the old keys until it has received the
- * change.
+ * Checks the other clusters before (`admit`) and after (`confirm`) a rekey or root key rotation. Each keeps the old keys until it
+ * has received the change. `only` is set for a rotation of the root key alone, which keeps the key shares.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';
@@ -17,7 +17,10 @@ import { KEY_TEXT } from './texts.ts';
 /** A link that drops packets looks connected for ten seconds. One that works carries a heartbeat within this time. */
 const PROBE_MS: number = 2.5 * HEARTBEAT_MS;
 const POLL_MS = 25;
-/** Such a secondary would stop before a new root key, and confirm no later write. */
+/**
+ * Seal conditions under which a secondary cannot wrap a new root key. It would stop replicating there, and confirm no later
+ * write.
+ */
 const CANNOT_WRAP: readonly SealCondition[] = [
   'recovery-keys',
   'misconfigured',
@@ -43,7 +46,10 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
     );
   }
 
-  /** Waits until the designated secondary is reachable or can no longer promote itself, or the write lease has lapsed. */
+  /**
+   * Waits until the secondary that is designated for automatic failover is reachable or can no longer promote itself, or the
+   * write lease has lapsed.
+   */
   async function awaitDesignated(): Promise<void> {
     const isDesignated = ({ clusterId }: Member) =>
       clusterId === failoverIn(dr.state.row())?.secondaryClusterId;

@@ -1,6 +1,7 @@
 /**
- * The two ways to resolve a lost rekey. Each has its own authorization: a carry-over needs a sudo token of the primary, and a
- * confirmation needs a quorum of the primary's key shares.
+ * Resolves a lost rekey: one that this cluster has and its new primary lacks. A carry-over installs this cluster's key shares on
+ * the primary, and needs a sudo token of the primary. A confirmation gives them up, and needs a quorum of the primary's key
+ * shares.
  */
 import type { LostRekey } from '@holdfast/api/lost-rekey';
 import { type Bytes, wipe } from '../../../base/bytes.ts';

@@ -1,4 +1,4 @@
-/** The stored state of a lost rekey. */
+/** The stored state of a lost rekey: one that this cluster has and its new primary lacks. */
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { Link } from '../rows.ts';
 

@@ -66,6 +66,7 @@ export function primaryNameOf({ link }: ShareConflict): string {
   return link.primaryClusterName || 'the primary';
 }
 
+/** Explains a rekey that this cluster has and its new primary lacks, and how to resolve that. */
 export function lostRekeyText(conflict: ShareConflict, canCarryOver: boolean) {
   const primary = primaryNameOf(conflict);
   const { mine, theirs } = conflict;

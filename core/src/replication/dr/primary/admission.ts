@@ -1,4 +1,7 @@
-/** Decides whether a primary admits the sender of a hello. Pure, so that every refusal is tested. */
+/**
+ * Decides whether a primary admits a peer, from its hello (the first frame of a connection). A lineage proof shows that the peer
+ * has the replication set's keys, and a threat is evidence of another primary. Pure, so that every refusal is tested.
+ */
 
 import { type Features, unsupported } from '../../../storage/ledger/features.ts';
 import { isExpired } from '../../link/enroll/registry.ts';
@@ -37,7 +40,7 @@ export type AdmissionFacts = {
    * fence it.
    */
   readonly outdated?: boolean;
-  /** `rotationOf` now. */
+  /** The ID of the current root key rotation. */
   readonly rotation?: string | undefined;
   /** Another process of the same secondary was active on another connection a moment ago. */
   readonly elsewhere: boolean;
@@ -75,7 +78,7 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
     announces: hello.purpose === 'announce',
   };
   const threat = threatOf(facts.history, facts.clusterId, peer, facts.mineAtTheirHead);
-  // A copy that has opened no epoch yields to its original, whichever of the two was rolled back.
+  // A restored copy that has opened no epoch must give way to this cluster, its original, whichever of the two was rolled back.
   const yields = threat?.kind === 'log' && facts.copy;
   // A bootstrapping cluster still holds its old data, which is unrelated to this set or about to be discarded.
   if (threat !== undefined && !yields && hello.purpose !== 'bootstrap') {

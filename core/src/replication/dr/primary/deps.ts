@@ -1,4 +1,7 @@
-/** The dependencies that the primary role provides to its side of the protocol. */
+/**
+ * The dependencies of the primary's side of the replication protocol. A hello is the first frame of a connection, and a welcome
+ * is the reply. A lineage proof shows that a peer has the replication set's keys.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -22,6 +25,7 @@ export type PrimaryDeps = {
   readonly row: () => PrimaryRow;
   readonly store: Pick<RoleStore, 'amendIn'>;
   readonly guard: Pick<WriteGuard, 'recount' | 'wake'>;
+  /** Returns what the next heartbeat reply requests of a secondary, such as a grant of the write lease. */
   readonly ask: PrimarySide['pongRequest'];
   readonly keys: Pick<KeyGuard, 'wake'>;
   readonly keyProofs?: KeyProofs | undefined;

@@ -1,6 +1,7 @@
 /**
- * Enrolment of secondaries. What a primary stores about a secondary on first use of its activation token, and who may get the
- * root key.
+ * Enrolment of secondaries: what a primary stores about a secondary on first use of its activation token, and who may get the
+ * root key. The root key is sent encrypted to the secondary's X25519 public key, its package key. A lineage proof shows that a
+ * peer already has the replication set's keys.
  */
 
 import { type Bytes, toBase64, wipe } from '../../../base/bytes.ts';
@@ -41,7 +42,7 @@ export function claimActivation(store: Store, { secondary, hello, proven }: Admi
   const { clusterId } = hello;
   // Only the hello of a running follower has the package key. Any other hello is sent before the secondary has stored the link.
   if (secondary.inherited && hello.packageKey === undefined) return Promise.resolve(true);
-  // Bound now, before the keys that prove the lineage can become those of a revoked cluster.
+  // Bind the package key now. Later, a revoked cluster may have the keys for a lineage proof too.
   const binds = proven && secondary.packageKey === undefined && hello.packageKey !== undefined;
   if (
     secondary.usedBy === clusterId &&

@@ -1,4 +1,7 @@
-/** The primary's side of one handshake: gathers the facts for `decideAdmission` and acts on the result. */
+/**
+ * A peer opens a connection with a hello, and gets a welcome or a refusal. Its lineage proof shows that it has the replication
+ * set's keys. The primary's side of one handshake: gathers the facts for `decideAdmission` and acts on the result.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Log, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';

@@ -25,7 +25,7 @@ export class LeaseRequests {
     return this.#granted;
   }
 
-  /** Records that the pong with this sequence number requests the lease. */
+  /** Records that the pong (heartbeat reply) with this sequence number requests the lease. */
   requested(sequence: number, asked: PongRequest): void {
     this.#recent.push({ ...asked, sequence, sent: momentOf(this.#clock) });
     if (this.#recent.length > REQUESTS_MAX) this.#recent.shift();

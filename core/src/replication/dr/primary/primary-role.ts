@@ -83,7 +83,7 @@ export class DrPrimaryRole {
     await guard.recount();
     await this.#fencer.applyToLedger();
     this.#witness.start();
-    // The first health check should find the first renewal.
+    // Wait briefly for the write lease, so that the first health check finds it renewed.
     if (guard.isRegaining()) this.#hold(guard.until(() => !guard.isRegaining(), HEARTBEAT_MS));
     maintainRoster(this.#parts, this.#scope);
     this.#formerPeers.start();

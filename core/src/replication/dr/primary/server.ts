@@ -22,7 +22,7 @@ import { Handshake } from './handshake.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
 
-/** Two addresses: a load balancer, and the node behind it. */
+/** Addresses that secondaries are told for each other: a load balancer, and the node behind it. */
 const ADDRESSES_PER_SIBLING = 2;
 
 export class DrServer {
@@ -106,7 +106,7 @@ export class DrServer {
     );
   }
 
-  /** Only a cluster that has used its activation token holds data that can be promoted. */
+  /** Whether a secondary could have been promoted. Only one that has used its activation token has the data for that. */
   async #couldBeReplaced(): Promise<boolean> {
     const secondaries = [...(await this.#knownSecondaries()), ...(this.#deps.row().formerSecondaries ?? [])];
     return secondaries.some(({ usedBy }) => usedBy !== undefined);
