@@ -1,10 +1,6 @@
 /** Finds the line of a policy that a server error refers to. Pure. */
 
-/**
- * @param text of the policy as it was sent
- * @param errors of the server's refusal
- * @returns a line from 1, or undefined when the words name none
- */
+/** Returns the line (from 1) of the policy `text` that the server's `errors` refer to, or undefined if they name none. */
 export function policyErrorLine(text: string, errors: readonly string[]): number | undefined {
   const lines = text.split('\n');
   for (const error of errors) {
@@ -23,7 +19,10 @@ export function ruleLine(text: string, path: string): number | undefined {
   return at < 0 ? undefined : at + 1;
 }
 
-/** `path "secret/*": invalid capability "raed"`: the word in the block of that path, else where the block begins. */
+/**
+ * For an error such as `path "secret/*": invalid capability "raed"`, returns the line of the quoted word in that path's block, or
+ * else the block's first line.
+ */
 function lineOfPath(lines: readonly string[], error: string): number | undefined {
   const found = /\bpath "(.*?)": (.*)$/s.exec(error);
   const path = found?.[1];
@@ -34,7 +33,7 @@ function lineOfPath(lines: readonly string[], error: string): number | undefined
   if (word === undefined) return begin + 1;
   const next = lines.findIndex((line, at) => at > begin && /^\s*"?path\b/.test(line));
   const block = lines.slice(begin, next < 0 ? undefined : next);
-  // The path itself may hold the word: whatever follows it counts.
+  // The path itself may contain the word, so it is removed before the search.
   const first = (block[0] ?? '').replace(`"${path}"`, '');
   const at = [first, ...block.slice(1)].findIndex((line) => mentions(line, word));
   return begin + 1 + Math.max(0, at);

@@ -76,7 +76,7 @@ export function PolicyForm({
   );
 }
 
-/** A write resets the settings that it omits. */
+/** Returns the stored settings that must be sent again, because a write resets those that it omits. */
 function keptSettings(stored: Readonly<Record<string, unknown>>) {
   return {
     ...(typeof stored['expiration'] === 'string' && { expiration: stored['expiration'] }),

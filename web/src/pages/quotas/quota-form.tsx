@@ -23,7 +23,8 @@ export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
     operation: 'update',
     fields: kind.fields,
     required,
-    // An empty path is inheritable by default, so a path that is typed later does not keep the mark.
+    // A quota with an empty path is inheritable by default. Its checkbox starts cleared, so that a path that is typed later does
+    // not become inheritable by accident.
     initial: {
       ...stored,
       secondary_rate: stored['secondary_rate'] || '',

@@ -1,4 +1,7 @@
-/** The voters that the quorum needs, those that may fail, and those that have. */
+/**
+ * Draws the nodes of a Raft cluster in groups: the voters that the quorum needs, those that may fail, those that have failed, and
+ * the non-voters.
+ */
 import './raft.css';
 import { RAFT_PROBLEMS, type RaftServerState } from '@holdfast/api/raft-state';
 import type { Quorum } from './quorum.ts';

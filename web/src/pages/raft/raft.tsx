@@ -1,4 +1,4 @@
-/** Raft storage, for a token. */
+/** The Raft storage page for a logged-in user: the nodes, step-down and snapshots. */
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Empty, PageHeader } from '../../components/page.tsx';

@@ -144,7 +144,10 @@ export function Plan({
   );
 }
 
-/** A run shows only while `request` is the one that started it, so nobody confirms the plan of another path. */
+/**
+ * Starts a dry run or a recovery, and polls its status. The run is returned only while `request` equals the one that started it,
+ * so that nobody confirms the plan of another path.
+ */
 function useRun(request: Json) {
   const asked = JSON.stringify(request);
   const [started, setStarted] = useState<{ readonly asked: string; readonly run: Recovery }>();

@@ -1,4 +1,7 @@
-/** The ways to a loaded snapshot: a typed time, a recent deletion, or one that is loaded already. */
+/**
+ * Chooses the snapshot to recover from: the backup at a typed time, the backup just before a recent deletion, or a snapshot that
+ * is already loaded.
+ */
 import '../../components/daily.css';
 import { sysBackupLoad } from '@holdfast/api/endpoints/sys-backup';
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';

@@ -102,7 +102,10 @@ export default function Recover() {
   );
 }
 
-/** The page stops its list of changes, but the server may still be working on the last request of it. */
+/**
+ * Unloads the snapshot, with retries. The page has stopped listing changes, but the server may still be working on its last
+ * request.
+ */
 async function unloadWhenIdle(snapshot_id: string, force: boolean): Promise<unknown> {
   for (let tries = 1; ; tries++) {
     try {

@@ -76,7 +76,7 @@ function Command({
   const [caFile, setCaFile] = useState('');
   const [address, setAddress] = useState('');
   const path = `sys/replication/${type}/secondary/enable`;
-  // Only the terminal's environment knows the address of the other cluster.
+  // The commands use `VAULT_ADDR`, because this page does not know the address of the other cluster.
   const calls = (secret: string) => {
     const body = {
       token: secret,

@@ -9,10 +9,7 @@ const TITLES = [
   'Wait for the initial sync',
 ] as const;
 
-/**
- * @param current the number of the step to do now.
- * @param content by the number of its step.
- */
+/** Shows the numbered steps. `current` is the number of the step to do now, and `content` holds each step's content by its number. */
 export function AddSteps({
   current,
   content,

@@ -1,4 +1,4 @@
-/** Which pages of the Replication area a cluster has now, and which of them an address shows. Pure. */
+/** Selects the pages of the Replication section for a cluster's state, and finds the page for a URL. Pure. */
 import { reaches } from '../../api/reach.ts';
 import type { Screen } from '../../cluster/screen.ts';
 import { ENTRY_GROUPS, REPLICATION_PAGES, type ReplicationPage } from '../../replication-pages.ts';
@@ -12,7 +12,7 @@ type ClusterState = {
   readonly warmStandby?: boolean;
 };
 
-/** Addresses that show the page of another. */
+/** Maps a URL that is an alias to the URL of the page that it shows. */
 function canonical(path: string, type: Type): string {
   if (path === '/replication') return `/replication/${type}`;
   return path === '/replication/dr/stranded' ? '/replication/dr/recovery' : path;

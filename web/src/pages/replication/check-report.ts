@@ -3,7 +3,7 @@
 import type { Json } from '../../api/call.ts';
 import { list, object, text } from '../../cluster/json-fields.ts';
 
-/** The first byte of a key's hash: the index of one kind of data has this many pages. */
+/** The number of pages in the Merkle index of one kind of data. A key's page is the first byte of its hash. */
 export const PAGES = 256;
 
 export type CheckedTree = {
@@ -11,7 +11,7 @@ export type CheckedTree = {
   /** Hexadecimal, as the status shows roots; empty when the server gives none. */
   readonly root: string;
   readonly damaged: boolean;
-  /** Numbers of the pages that differ from the data, ascending, with how many of their parts do. */
+  /** The pages that differ from the data, in ascending order. `parts` is the number of their subpages that differ. */
   readonly pages: readonly { readonly page: number; readonly parts: number }[];
 };
 

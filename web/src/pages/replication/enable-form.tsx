@@ -32,7 +32,7 @@ export function useChosenType(): ReplicationType | undefined {
   return REPLICATION_TYPES.find((type) => type === search.get('type'));
 }
 
-/** @param type undefined: only the choice of a type shows. */
+/** The form that enables replication. While `type` is undefined, it shows only the choice of a type. */
 export function EnableForm({ type }: { readonly type: ReplicationType | undefined }) {
   const cluster = useCluster();
   const [search, setSearch] = useSearchParams();
@@ -76,7 +76,7 @@ function useWhyNotEnable(type: ReplicationType, mode: 'primary' | 'secondary'): 
   return may(path) ? undefined : `The token you are using is not authorized to enable ${mode} replication.`;
 }
 
-/** @param next the page that follows; without it, this one stays. */
+/** The form that makes this cluster a primary. It then navigates to `next`, if given. */
 export function EnablePrimary({ type, next }: RoleProps & { readonly next?: string }) {
   const go = useGo();
   const done = (): void => {
@@ -122,7 +122,7 @@ function AsSecondary({ type }: RoleProps) {
       TYPES[type].hasJoined,
       answer,
     );
-    // There the progress shows.
+    // That page shows the progress.
     go(`/replication/${type}`);
   };
   return (

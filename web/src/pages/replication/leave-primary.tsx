@@ -57,15 +57,15 @@ export function DemoteAction({
         confirm={label}
         blocked={blocked}
         act={async () => {
-          // The rejoin needs it too, and the role may change before the response arrives.
+          // Keep the token for the rejoin. It is stored first, because the role may change before the response arrives.
           if (askToken && isBatchToken(token)) keepSecret('operation-token', token);
-          // A load balancer may lead this address to another cluster by now: that one refuses the name.
+          // A load balancer may route this address to another cluster by now. That cluster would reject the name in the request.
           const body = { cluster: seal?.clusterName };
           const answer = await call(sysReplicationDrPrimaryDemote, 'update', body, options);
           awaitChange(
             'This cluster is being demoted to a secondary.',
             ({ dr }) => dr?.mode === 'secondary',
-            // Its warning against promoting a secondary comes too late in a split brain.
+            // In a split brain the response's warning against promoting a secondary is dropped, because one is already promoted.
             successor && dr.role === 'primary' ? undefined : answer,
           );
         }}

@@ -1,3 +1,4 @@
+/** The Manage page of DR replication: role changes and repairs. */
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
 import { Card } from '../../components/page.tsx';

@@ -31,8 +31,8 @@ const STATES: Readonly<Record<Joining['state'], StateLabel>> = {
 };
 
 /**
- * @param rows what else was chosen for the secondary.
- * @param children what else there is to say about its activation.
+ * Shows the new activation token, and then the secondary's progress. `rows` lists further choices made for the secondary, and
+ * `children` adds notes on its activation.
  */
 export function NewToken({
   type,

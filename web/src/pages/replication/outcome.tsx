@@ -8,7 +8,10 @@ export type Outcome = { readonly title: string; readonly failures: readonly stri
 
 type List = { readonly complete: boolean; readonly reason: string };
 
-/** Calls `again` to reload `list` whenever this page has put back or revoked something. */
+/**
+ * Holds the selected rows and the outcome of a bulk operation. `settle` runs the operation and shows its outcome. `again` is
+ * called to reload `list` whenever this page has put back or revoked something.
+ */
 export function useBulkAction(list: List | undefined, again: () => void) {
   useEffect(() => recoveryChangesStore.subscribe(again), [again]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());

@@ -26,7 +26,7 @@ export function OwnSets({ type }: { readonly type: ReplicationType }) {
   );
 }
 
-/** @param listing of sys/mounts or sys/auth. */
+/** Returns pairs of mount UUID and path from the data of sys/mounts or sys/auth. `before` is a prefix for each path. */
 function pathsByUuid(listing: Json, before: string): readonly (readonly [string, string])[] {
   return Object.entries(listing).flatMap(([path, entry]) => {
     const uuid = typeof entry === 'object' && entry !== null && 'uuid' in entry ? entry.uuid : undefined;

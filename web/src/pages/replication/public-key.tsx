@@ -1,4 +1,7 @@
-/** For a primary whose API cannot be reached from here: a key pair, so that the token needs no call back. */
+/**
+ * Generates a key pair on a secondary that cannot reach the primary's API. An activation token that is encrypted for the public
+ * key needs no call to that API.
+ */
 
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
@@ -10,7 +13,7 @@ import { ErrorNotice } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { type ReplicationType, TYPES } from './types.ts';
 
-/** @param operationToken on a DR secondary; elsewhere the session's token is sent. */
+/** `operationToken` is given on a DR secondary. Elsewhere the session's token is sent. */
 export function PublicKey({
   type,
   operationToken,

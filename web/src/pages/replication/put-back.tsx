@@ -1,4 +1,7 @@
-/** Stranded writes, put back by choice. The server fetches them from the cluster that keeps them; values never come here. */
+/**
+ * Lists stranded writes, and puts back those that the user selects. The server fetches them from the cluster that stores them.
+ * Their values never reach the browser.
+ */
 
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
@@ -104,7 +107,7 @@ function OneSet({
   );
   const conflicts = chosen.filter(({ state }) => state !== 'ready').length;
   const putBack = async (): Promise<Outcome> => {
-    // Of several writes at one path, only one that overwrites something needs the cas.
+    // A path has one check-and-set value. If it has several writes, one that overwrites something provides it.
     const last = chosen.toSorted(
       (one, other) => Number(one.state !== 'ready') - Number(other.state !== 'ready'),
     );
@@ -217,7 +220,10 @@ function NotPutBack({ left }: { readonly left: readonly Left[] }) {
   );
 }
 
-/** The server puts back by path. Secret IDs and revocations share one, and their names tell them apart. */
+/**
+ * Builds one row for all writes to a path, because the server puts back by path. Secret IDs and revocations can share a path, and
+ * their names tell them apart.
+ */
 function rowOf(path: string, writes: readonly Write[]): PickRow {
   const names = writes.map(({ name }) => name).filter((name) => name !== '');
   const time = writes

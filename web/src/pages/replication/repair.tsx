@@ -1,4 +1,7 @@
-/** Restart, reindex and check, in every role. The restart keeps Vault's labels, which are released. */
+/**
+ * The repair actions of every role: restart replication, reindex, and check the Merkle index. The restart keeps Vault's label,
+ * "Recover".
+ */
 import type { Endpoint } from '@holdfast/api';
 import { sysReplicationMerkleCheck, sysReplicationRecover } from '@holdfast/api/endpoints/sys-replication';
 import { type ApiResponse, call } from '../../api/call.ts';

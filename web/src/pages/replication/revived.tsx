@@ -18,7 +18,7 @@ type Credential = {
   readonly action: string;
   readonly revoked_time: string | null;
   readonly changed_since: boolean;
-  /** Only a choice by its id applies it again; `reason` says why. */
+  /** It is reapplied only if it is selected by its ID. `reason` says why. */
   readonly needs_id: boolean;
   readonly reason: string;
 };

@@ -45,6 +45,7 @@ export function Lines({ lines }: { readonly lines: readonly string[] }): ReactNo
   );
 }
 
+/** Shows a progress message on every page until DR replication is disabled. */
 export function awaitDisabled(answer: ApiResponse): void {
   awaitChange('Replication is being disabled on this cluster.', ({ dr }) => dr?.mode === 'disabled', answer);
 }

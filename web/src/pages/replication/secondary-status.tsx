@@ -15,7 +15,7 @@ import { Figures } from './figures.tsx';
 import type { Chart } from './lag-chart.tsx';
 import { Running, StatusRows } from './status-rows.tsx';
 
-/** This is the first page of a secondary, and the chart would take it over the budget of the first load. */
+/** Loaded lazily. This is a secondary's first page, and the chart would exceed the size budget of the first load. */
 const LagCharts = lazyPage<{ readonly charts: readonly Chart[] }>(() =>
   import('./lag-chart.tsx').then((module) => ({ default: module.LagCharts })),
 );

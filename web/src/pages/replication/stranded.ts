@@ -32,7 +32,7 @@ export type StrandedChange = {
   readonly deleted: boolean;
 };
 
-/** @param data of replication/dr/stranded. */
+/** Parses the data of sys/replication/dr/stranded. */
 export function parseSets(data: Json): readonly StrandedSet[] {
   return rows(data['sets']).map((row) => ({
     id: text(row['id']),
@@ -48,7 +48,7 @@ export function parseSets(data: Json): readonly StrandedSet[] {
   }));
 }
 
-/** @param data of replication/dr/stranded/{id}. `next` is where the following changes begin. */
+/** Parses the data of sys/replication/dr/stranded/{id}. `next` is the index at which the following changes begin. */
 export function parseChanges(data: Json): {
   readonly changes: readonly StrandedChange[];
   readonly next: number | undefined;

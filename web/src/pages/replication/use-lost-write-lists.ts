@@ -2,7 +2,10 @@ import { lostWritesAreas, sudoArea } from '../../replication-pages.ts';
 import { useOffered } from '../../shell/use-offered.ts';
 import type { ReplicationType } from './types.ts';
 
-/** Which lists of the Lost writes page show. A token that may read none came by the address, and is told why by their refusals. */
+/**
+ * Returns whether a list of the Lost writes page is shown. Each list is shown to tokens that may read it. A token that may read
+ * none gets all of them, so that their errors explain what it lacks.
+ */
 export function useLostWriteLists(
   type: ReplicationType,
 ): (list: 'put-back' | 'revived' | 'stranded' | 'grace') => boolean {

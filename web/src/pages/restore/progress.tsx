@@ -1,3 +1,4 @@
+/** Shows the progress of restoring a Vault or OpenBao snapshot. */
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { Progress } from '../../components/page.tsx';
 
@@ -7,6 +8,7 @@ export function ConversionProgress({ progress: { state, percent } }: { readonly 
   return <Progress label="Converting the snapshot" done={percent} total={100} text={`${percent} %`} />;
 }
 
+/** Formats the server's progress message as a sentence. */
 export function sentenceOf({ message }: RestoreProgress): string {
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}.`;
 }

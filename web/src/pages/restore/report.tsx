@@ -1,4 +1,7 @@
-/** Shows a conversion report: blockers first, then the mounts and the differences. */
+/**
+ * Shows the report on converting a Vault or OpenBao snapshot: first the blockers (data that cannot be converted), then the mounts
+ * and the differences.
+ */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
 import { Button } from '../../components/button.tsx';
 import { Rows, Table } from '../../components/page.tsx';
@@ -90,7 +93,7 @@ export function FindingTable({
   );
 }
 
-/** One on each line: a path may contain a comma. */
+/** Splits the text into paths, one per line, because a path may contain a comma. */
 export function pathsIn(text: string): readonly string[] {
   return text
     .split('\n')

@@ -38,7 +38,7 @@ const KEYS_LOST = { title: 'Leave without the new keys?', text: 'They are shown 
 type Outcome = {
   readonly keys: readonly string[];
   readonly isActive: boolean;
-  /** A rekey that was started elsewhere may activate its keys without that. */
+  /** Whether the new keys were verified. A rekey that was started elsewhere may activate its keys without verification. */
   readonly isVerified: boolean;
   readonly warnings: readonly string[];
 };

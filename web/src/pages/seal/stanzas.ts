@@ -37,7 +37,7 @@ export const SEAL_TYPES: Readonly<Record<string, SealType>> = {
   [SHAMIR]: { label: 'Shamir (unseal keys)', example: {} },
 };
 
-/** A Shamir seal has no stanza. */
+/** Returns the seal stanzas for a migration between two seal types. A Shamir seal has no stanza. */
 export function migrationStanzas(from: string, to: string): string {
   const example = Object.entries(SEAL_TYPES[to]?.example ?? {});
   const width = Math.max(...example.map(([name]) => name.length));

@@ -1,16 +1,19 @@
 /** This browser's secrets from an attempt to generate an operation token. None may be mistaken for those of the next attempt. */
 import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 
+/** Stores the token that the attempt generated, and makes it the current operation token. */
 export function keepAttemptToken(token: string): void {
   keepSecret('attempt-token', token);
   keepSecret('operation-token', token);
 }
 
+/** Whether the current operation token is the one that the attempt generated. */
 export function usesAttemptToken(): boolean {
   const { 'attempt-token': made, 'operation-token': used } = secretsStore.get();
   return made !== undefined && made === used;
 }
 
+/** Discards all secrets of the attempt, including its token. */
 export function dropAttempt(): void {
   if (usesAttemptToken()) dropSecrets('operation-token');
   dropSecrets('otp', 'otp-nonce', 'pgp-fingerprint', 'encoded-token', 'seen-nonce', 'attempt-token');

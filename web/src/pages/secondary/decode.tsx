@@ -1,4 +1,7 @@
-/** Reading an encoded operation token: here in the browser or with the copied command, or else where its PGP key is. */
+/**
+ * Turns an encoded operation token into the token: by decoding it with the one-time password, in the browser or the CLI, or by
+ * decrypting it where its PGP key is.
+ */
 import { useState } from 'react';
 import { decodeToken } from '../../api/operation-token.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';

@@ -1,4 +1,7 @@
-/** The rest of what an operation token authorises. */
+/**
+ * The Manage page of a DR secondary: disable replication, repair it, and delete the operation token. Each action needs a DR
+ * operation token.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import {

@@ -30,7 +30,7 @@ import { Decode, Decrypt } from './decode.tsx';
 import { tokenUses } from './token-uses.ts';
 import { useShare } from './use-share.ts';
 
-/** Every browser sees the share of another within this time. */
+/** The polling interval. Every browser sees the progress of the others within this time. */
 const POLL_MS = 1_000;
 
 export default function OperationToken() {
@@ -59,7 +59,7 @@ export default function OperationToken() {
       </>
     );
   }
-  // Its response is newer than the last poll.
+  // The response that started the attempt is newer than the last poll, so it is used until the next poll.
   const attempt =
     begun !== undefined && begun.over === reading.answer ? begun.attempt : parseAttempt(reading.answer.data);
   const started = (its: Attempt): void => {
@@ -287,7 +287,7 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
   );
 }
 
-/** The result on this page stays until it is cleared, because it may be the only copy. */
+/** Warns that the token on this page is from an earlier attempt. It stays until it is cleared, because it may be the only copy. */
 function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: Attempt }) {
   const seen = useSecret('seen-nonce');
   const newest = started ? nonce : last?.outcome === 'completed' ? last.nonce : seen;
@@ -301,7 +301,10 @@ function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: A
   );
 }
 
-/** Without `encoded`, this browser started, and the last key was entered in another one, which got the response. */
+/**
+ * Shows the result. Without `encoded`, this browser started the attempt, but the last key was entered in another one, which
+ * received the encoded token.
+ */
 function Finished({ encoded }: { readonly encoded: string | undefined }) {
   const mine = useSecret('otp-nonce') !== undefined;
   const otp = useSecret('otp') ?? '';

@@ -1,3 +1,4 @@
+/** The low-level promotion of a DR secondary, as in Vault's procedure. The guided failover is a separate page. */
 import { sysReplicationDrSecondaryPromote } from '@holdfast/api/endpoints/sys-replication';
 import { sysReplicationDrFailover } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Plan } from '@holdfast/api/failover';

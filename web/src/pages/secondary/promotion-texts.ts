@@ -108,7 +108,7 @@ function lossLines(dr: DrStatus, contact: Contact, there: string): readonly stri
   return [known, ...laterLines(facts?.missingSeconds, contact, there)];
 }
 
-/** Another secondary may be out of reach from here. */
+/** Advises checking the other secondaries, which may be unreachable from here. */
 function siblingLines({ lastWal }: DrStatus): readonly string[] {
   if (lastWal === undefined) return [];
   return [

@@ -1,4 +1,4 @@
-/** Raft storage on a DR secondary, for a DR operation token. */
+/** The Raft storage page of a DR secondary. It needs a DR operation token. */
 import { Card } from '../../components/page.tsx';
 import { useSecret } from '../../session/use-store.ts';
 import { Authorise } from '../dr/authorise.tsx';

@@ -1,3 +1,4 @@
+/** The page that connects a DR secondary to another primary, or disconnects it. */
 import { sysReplicationDrSecondaryUpdatePrimary } from '@holdfast/api/endpoints/sys-replication';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
@@ -127,7 +128,7 @@ export default function UpdatePrimary() {
   );
 }
 
-/** An empty token: leave the primary and stay idle. */
+/** The button that disconnects this secondary and leaves it idle, by sending an empty activation token. */
 function ForgetPrimary({
   operationToken,
   onWarnings,

@@ -7,7 +7,10 @@ import { useSending } from '../../components/use-sending.ts';
 import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 import { type Attempt, parseAttempt } from './attempt.ts';
 
-/** @param deliver only where the holder knows who started the attempt: that browser then fetches the token by itself. */
+/**
+ * With `deliver`, the browser that started the attempt fetches the encoded token by itself. Set it only where the key holder
+ * knows who started the attempt.
+ */
 export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
   const [key, setKey] = useState('');
   const field = useRef<HTMLInputElement>(null);
@@ -31,7 +34,7 @@ export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
       setTaken(true);
       const now = parseAttempt(answer.data);
       if (now.complete && deliver === undefined) {
-        // Those of an earlier attempt would decode this token into nonsense.
+        // The secrets of an earlier attempt would decode this token incorrectly.
         if (secretsStore.get()['otp-nonce'] !== attempt.nonce)
           dropSecrets('otp', 'otp-nonce', 'attempt-token');
         keepSecret('pgp-fingerprint', now.pgpFingerprint);
@@ -39,7 +42,7 @@ export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
       }
     });
     again();
-    // For the next holder, who may have come by keyboard alone.
+    // Return the focus to the field for the next key holder, who may use only the keyboard.
     field.current?.focus();
   };
   return { key, setKey, field, busy, error, taken, submit };

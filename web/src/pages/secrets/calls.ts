@@ -17,7 +17,7 @@ export type Calls = { readonly cli: string; readonly api: string };
 
 const CURL = 'curl -H "X-Vault-Token: $VAULT_TOKEN"';
 
-/** @param version 0 for the current one. */
+/** Returns the commands that read a secret. `version` is 0 for the current one. */
 export function readCalls(secret: SecretAddress, version: number): Calls {
   const isPinned = version > 0 && secret.mount.version === 2;
   return {
@@ -26,7 +26,10 @@ export function readCalls(secret: SecretAddress, version: number): Calls {
   };
 }
 
-/** The values go through standard input, where no list of processes shows them. No line of JSON can end the input. */
+/**
+ * Returns the commands that write a secret. The values go through standard input, so the process list does not show them. No line
+ * of JSON can equal the END marker.
+ */
 export function writeCalls(secret: SecretAddress, json: string): Calls {
   const input = (body: string): string => `<<'END'\n${body}\nEND`;
   return {

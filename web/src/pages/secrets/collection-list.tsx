@@ -1,4 +1,4 @@
-/** The names of a collection: from its LIST, or from the rules of a token that may not list it. */
+/** Lists the roles, keys or users of a mount. The names come from a LIST, or from the ACL rules of a token that may not list them. */
 import type { ComponentProps, ReactNode } from 'react';
 import { isDenied } from '../../api/denied.ts';
 import { grantedNames, isPattern, patternText, usesOf, viewing } from '../../api/granted-names.ts';

@@ -25,13 +25,14 @@ import {
 } from '../../route-paths.ts';
 import { type Mount, settingsArea } from './mounts.ts';
 
+/** One kind of named item in a mount, such as roles or keys. `one` is its singular name. */
 export type Collection = {
   readonly one: string;
-  /** What the overview calls one, unless that is the type of its mount and `one`. */
+  /** The label of an item on the overview page. The default is the mount's type followed by `one`. */
   readonly kind?: string;
   /** The API path that lists it, with its slash. */
   readonly path: string;
-  /** Apart from reading the settings. */
+  /** The operations on an item, other than reading its settings. */
   readonly uses: readonly Use[];
   readonly isNested?: boolean;
   readonly listRoute: string;
@@ -52,7 +53,7 @@ const TRANSIT_USES = {
 /** What may follow the name of the key in the paths of sign, hmac and verify. The server's default comes first. */
 export const PATH_ALGORITHMS: readonly string[] = [...new Set(['sha2-256', ...HASHES, 'sha1', 'none'])];
 
-/** The path of an auth method begins with `auth/`. */
+/** Returns the collections of a mount. The path of an auth method begins with `auth/`. */
 export function collectionsOf(
   { path: mount, type }: Pick<Mount, 'path' | 'type'>,
   acl: Json = {},
@@ -119,7 +120,7 @@ export function collectionsOf(
   }
 }
 
-/** @param mount below auth/, with its slash. */
+/** Returns the collections of an auth method. `mount` is below auth/, with its trailing slash. */
 function methodCollectionsOf(mount: string, type: string): readonly Collection[] {
   const entries = (one: string, tab: string, ...parts: readonly Omit<Use, 'path'>[]): Collection => {
     const path = `auth/${mount}${tab}/`;

@@ -101,7 +101,7 @@ function Differences({
   );
 }
 
-/** Old lines with a minus, new ones with a plus, so that colour alone says nothing. */
+/** Shows a line diff. Old lines get a minus and new ones a plus, so that it does not rely on colour. */
 function Values({ difference }: { readonly difference: Difference }) {
   const lines =
     difference.before === undefined

@@ -7,6 +7,10 @@ import { Segments } from '../../components/segments.tsx';
 import { useNamespace } from '../../session/use-store.ts';
 import { readCalls, type SecretAddress, writeCalls } from './calls.ts';
 
+/**
+ * A dialog with the CLI command and the API call that read or write a secret. It shows `masked`, and copies the real values in
+ * `json`.
+ */
 export function CopyAsCall({
   secret,
   version,

@@ -45,7 +45,7 @@ export function checkStorable(document: Json): void {
     );
 }
 
-/** Undefined when a key is empty or has a line break, which an input of one line would lose. */
+/** Converts a document to editor rows. Undefined when a key is empty or has a line break, which a single-line input would lose. */
 export function rowsOf(document: Json): readonly Pair[] | undefined {
   const fields = Object.entries(document);
   if (fields.length === 0) return pairsOf({});
@@ -58,7 +58,7 @@ export function rowsOf(document: Json): readonly Pair[] | undefined {
   }));
 }
 
-/** The document lacks the rows that have an error. Keys are checked by `checkPairs`. */
+/** Converts editor rows to a document, which omits the rows that have an error. Keys are checked by `checkPairs`. */
 export function readRows(pairs: readonly Pair[]): { readonly document: Json; readonly errors: PairErrors } {
   const fields: (readonly [string, unknown])[] = [];
   const errors: Record<number, string> = {};

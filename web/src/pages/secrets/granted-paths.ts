@@ -37,7 +37,10 @@ export function kvPrefixes({ path, version }: Kv): { readonly data: string; read
     : { data: path, metadata: path };
 }
 
-/** At or below `folder`, sorted. A folder of which only names or metadata show is left out when it merely leads to the others. */
+/**
+ * Returns the paths that the rules grant at or below `folder`, sorted. A folder with only list or metadata access is omitted if
+ * it merely leads to other granted paths.
+ */
 export function grantedPaths(acl: Json, mount: Kv, folder = ''): readonly GrantedPath[] {
   const { data, metadata } = kvPrefixes(mount);
   const found = new Map<string, GrantedPath['access']>();
@@ -72,7 +75,10 @@ export function grantedAt(acl: Json, mount: Kv, path: string): GrantedPath | und
   return isDescribed ? { path, access: 'Read metadata' } : undefined;
 }
 
-/** Skips a folder that cannot be listed when the token's rules lead on to one place only. */
+/**
+ * Returns where a link to `path` should lead. It skips a folder that cannot be listed if the token's rules name only one path
+ * below it.
+ */
 export function destinationOf(acl: Json, mount: Kv, path: string): string {
   if (!isFolder(path) || reaches(acl, { path: kvPrefixes(mount).metadata + path, can: 'list' })) return path;
   const [only, other] = new Set(grantedPaths(acl, mount, path).map((granted) => literalPart(granted.path)));

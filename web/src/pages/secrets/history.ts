@@ -20,7 +20,7 @@ export type History = {
   readonly custom: Readonly<Record<string, string>>;
 };
 
-/** @param data of the response to a read of metadata/. */
+/** Parses the response data of a read of metadata/. */
 export function parseHistory(data: Json): History {
   const versions = Object.entries(objectOf(data['versions'])).map(([number, facts]): Version => {
     const version = objectOf(facts);
@@ -41,7 +41,7 @@ export function parseHistory(data: Json): History {
   };
 }
 
-/** @param now ms since 1970 */
+/** Returns the state of a version at `now`, in ms since 1970. */
 export function versionState(version: Version, history: History, now: number): VersionState {
   if (version.destroyed) return 'destroyed';
   if (version.deletion !== '' && Date.parse(version.deletion) <= now) return 'deleted';

@@ -21,7 +21,7 @@ export type Mount = {
 export const LOCAL_HELP =
   'Keeps it on this cluster and its DR secondaries: performance replication neither copies nor removes it. This cannot be changed later.';
 
-/** @param listing `secret` or `auth` of sys/internal/ui/mounts; sorted by path. */
+/** Parses the `secret` or `auth` field of sys/internal/ui/mounts into mounts, sorted by path. */
 export function parseMounts(listing: unknown): readonly Mount[] {
   return Object.entries(objectOf(listing))
     .map(([path, facts]) => parseMount(path, objectOf(facts)))
@@ -37,7 +37,7 @@ export function parseMount(path: string, facts: Json): Mount {
   };
   return {
     path,
-    // The pages of a built-in type need not fit a plugin of the same name. Those of KV do.
+    // The pages of a built-in type may not work for a plugin of the same name, except for KV.
     type: plugin && name !== 'kv' ? 'plugin' : currentType(name),
     ...(plugin && { plugin }),
     description: String(facts['description'] ?? ''),
@@ -71,7 +71,10 @@ export function settingsArea(mount: string): Area {
     : { path: `sys/mounts/${mount}tune`, can: 'read' };
 }
 
-/** Everybody sees the auth methods of the login page, but their pages need a rule. */
+/**
+ * Whether the token may open an auth method's pages. Every token sees the methods of the login page, but opening one needs a rule
+ * for it.
+ */
 export function mayOpenMethod(acl: Json, { path, type }: Mount): boolean {
   return !isBuiltIn(type) && reaches(acl, { path: `auth/${path}` });
 }

@@ -152,7 +152,10 @@ export function SecretForm({
   );
 }
 
-/** With its error and its buttons, which the focus alone would leave behind Save. */
+/**
+ * Focuses an input, and scrolls its error and buttons into view too. Focusing alone would leave them hidden behind the pinned
+ * Save bar.
+ */
 function bringIntoView(input: HTMLElement | null | undefined): void {
   input?.focus();
   (input?.closest('.paste-box') ?? input?.closest('.field'))?.scrollIntoView({ block: 'nearest' });

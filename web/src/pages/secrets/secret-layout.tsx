@@ -21,7 +21,7 @@ export function SecretLayout({
   const { mount: mountPath, path } = useRouteParams();
   const { mount, error } = useMount(mountPath);
   const may = useRights(mountPath, path, mount?.version);
-  // For a token that may not ask for its capabilities, which `may` takes to have them all.
+  // The tabs check the ACL too, because `may` allows everything for a token that cannot query its capabilities.
   const needs = [{ path: `${mountPath}metadata/${path}`, can: 'read' }] as const;
   const tabs = [
     {

@@ -4,7 +4,10 @@ import { ButtonLink } from '../../components/button.tsx';
 import { mountRoute } from '../../route-paths.ts';
 import { settingsArea } from './mounts.ts';
 
-/** `config` is a path in the engine that the settings page shows too. */
+/**
+ * A link to a mount's settings page, shown if the token may read the mount's tuning or `config`, a path in the engine that the
+ * page shows too.
+ */
 export function SettingsLink({
   mount,
   config,

@@ -38,7 +38,8 @@ export default function ShowSecret() {
   const version = Number(search.get('version') ?? 0) || 0;
   return (
     <SecretLayout
-      // Whether a version chosen by its number has data to begin with is known only once it is read.
+      // The button is shown only for the current version. Whether a numbered version has data to edit is known only once it is
+      // read.
       actions={(mount, path, may) =>
         version === 0 &&
         may('data', 'update', 'patch') && (

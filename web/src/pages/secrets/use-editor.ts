@@ -16,7 +16,10 @@ type Typing = {
   readonly text: string;
   /** The text of the paste box, while that is open. */
   readonly pasted: string | undefined;
-  /** Kept with a draft, which must not replace a version that came while the user was logged out. */
+  /**
+   * The version that the edit began with. It is stored with the draft, so that the draft cannot replace a version that was
+   * written while the user was logged out.
+   */
   readonly base: number | undefined;
 };
 

@@ -30,7 +30,7 @@ export type Secret = {
   readonly again: () => void;
 };
 
-/** @param version 0 for the current one. */
+/** Reads a secret and its history. `version` is 0 for the current one. */
 export function useSecret(mount: Mount, path: string, version: number, may: May): Secret {
   const two = mount.version === 2;
   const isPinned = two && version > 0;
@@ -40,7 +40,8 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
     { mount: mount.path },
   );
   const metadata = useRead(kvV2Metadata, { path }, { mount: mount.path, when: may('metadata', 'read') });
-  // It stands in for the history, and a patch is made against it.
+  // The current version is read too if the history cannot be read, or if the token can only patch, because a patch applies to
+  // that version.
   const needsLatest = !may('metadata', 'read') || (may('data', 'patch') && !may('data', 'update'));
   const latest = useRead(kvV2Data, { path }, { mount: mount.path, when: isPinned && needsLatest });
   const answer = data.error === undefined ? data.answer : undefined;

@@ -23,7 +23,7 @@ export async function storedV1(mount: Mount, path: string): Promise<Json | undef
   }
 }
 
-/** @param cas the version that it replaces, 0 for none. KV version 1 ignores it. */
+/** Writes a secret. `cas` is the version that it replaces, or 0 for a new secret. KV version 1 ignores it. */
 export async function writeSecret(
   mount: Mount,
   path: string,

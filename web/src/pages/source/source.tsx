@@ -1,4 +1,7 @@
-/** The source of a warm standby: key shares, blockers and settings. The page stays while the initial sync changes the role. */
+/**
+ * The page about the Vault or OpenBao cluster (the source) that a warm standby copies: its key shares, the data that cannot be
+ * converted (blockers), and the settings. The page stays open while the initial sync changes the role.
+ */
 import { sysReplicationDrSource } from '@holdfast/api/endpoints/sys-replication-source';
 import type { SourceDetails, SourceFinding } from '@holdfast/api/warm-standby';
 import { useEffect, useState } from 'react';
@@ -143,7 +146,10 @@ function SettingsForm({
   );
 }
 
-/** The server tries every connection setting that it is sent, which fails while the source is down. */
+/**
+ * Returns only the changed values. The server tests every connection setting that it receives, which fails while the source is
+ * down.
+ */
 function changedIn(values: Json, stored: Json): Json {
   return Object.fromEntries(
     Object.entries(values).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(stored[name])),
