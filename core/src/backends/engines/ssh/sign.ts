@@ -16,6 +16,7 @@ import { givenKey } from './openssh/wire.ts';
 import { getRole, type Role } from './role.ts';
 import { checkKey, keyIdOf, type SigningInput, termsOf, warningsOf } from './terms.ts';
 
+/** A request that its role allows, with everything needed to sign it. `key` is the public key, or the type of key to generate. */
 type Approval<Key> = {
   readonly key: Key;
   readonly application: SigningInput;

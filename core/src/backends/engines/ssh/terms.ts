@@ -30,9 +30,9 @@ export type SigningInput = {
   readonly maxLeaseTtlMs: number;
 };
 
-/** OpenSSH reads no certificate with more. */
+/** OpenSSH rejects a certificate with more principals. */
 const PRINCIPALS_MAX = 256;
-/** An OpenSSH packet holds no more. */
+/** The maximum size of an OpenSSH packet. */
 const REQUEST_LENGTH_MAX = 256 * 1024;
 
 /** Returns all fields but the key ID, which may depend on a key that is yet to be generated. */
@@ -63,6 +63,7 @@ export function termsOf(input: SigningInput): Omit<Terms, 'keyId'> {
   };
 }
 
+/** Returns the certificate's key ID: the requested one, or else one from the role's format. */
 export function keyIdOf({ role, fields, displayName }: SigningInput, keyHash: string): string {
   const values = new Map([
     ['token_display_name', displayName],
@@ -81,6 +82,7 @@ export function warningsOf(input: SigningInput): readonly string[] {
   );
 }
 
+/** Throws Refusal 400 unless the role allows the key's type and size. */
 export function checkKey({ allowed_user_key_lengths: allowed }: CaRole, key: KeyShape): void {
   if (Object.keys(allowed).length === 0) return;
   const failed = 'public_key failed to meet the key requirements';
@@ -168,7 +170,7 @@ function extensionsOf({ role, identity }: SigningInput, requested: Options): Opt
 /** The options of OpenSSH's PROTOCOL.certkeys that have no value. With one, OpenSSH calls the certificate corrupt. */
 const FLAG = /^(?:permit-(?:pty|user-rc|(?:X11|agent|port)-forwarding)|(?:no-touch|verify)-required)$/;
 
-/** YAML and Terraform users write a flag as true or false. */
+/** Normalizes flags: true becomes an empty value, and false removes the flag. YAML and Terraform users write them as booleans. */
 export function withFlags(options: Options): Options {
   const entries = Object.entries(options).flatMap(([name, value]) => {
     if (!FLAG.test(name) || value === '') return [[name, value]];
@@ -183,7 +185,10 @@ function beyond(options: Options, allowed: readonly string[]): readonly string[]
   return Object.keys(options).filter((name) => !allowed.includes(name));
 }
 
-/** A list of names, in which each value of the entity stays one name unless the role says otherwise. */
+/**
+ * Renders a template for a comma-separated list of names. A value from the entity must not split into several names, unless the
+ * role allows commas.
+ */
 function renderedNames(role: CaRole, text: string, identity: TemplateIdentity | undefined): string {
   const { path, values } = rendered(text, identity);
   if (role.allow_commas_in_identity_templates) return path;

@@ -1,4 +1,4 @@
-/** The codes of RFC 6238, for the TOTP engine and for login MFA. */
+/** Computes the codes of RFC 6238, for the TOTP engine and for login MFA. A period is the number of a time step since 1970. */
 import { assert } from '../../../base/assert.ts';
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import { equalConstantTime, fromBase64, utf8 } from '../../../base/bytes.ts';
@@ -14,8 +14,8 @@ export function currentPeriod({ clock }: Env, { periodSeconds }: Generator): num
 }
 
 /**
- * The periods within the skew whose code was typed. Apps show "123 456". Callers spend the period, not the text, so no spelling
- * makes a code valid twice.
+ * Returns the periods within the skew whose code matches `code`. Spaces are ignored, because apps show "123 456". Callers record
+ * the period as used, not the text, so no other spelling makes a code valid twice.
  */
 export async function matchingPeriods(env: Env, key: Generator, code: string): Promise<readonly number[]> {
   const typed = utf8(code.slice(0, TYPED_LENGTH_MAX).replace(/\s/g, ''));
@@ -27,7 +27,7 @@ export async function matchingPeriods(env: Env, key: Generator, code: string): P
   return matching;
 }
 
-/** RFC 4226, section 5.3: the last four bits of the HMAC say where 31 bits of it are read. */
+/** Computes the code of a period. The last four bits of the HMAC select where 31 bits of it are read (RFC 4226, section 5.3). */
 export async function codeOf(
   env: Env,
   { secret, algorithm, digits }: Generator,

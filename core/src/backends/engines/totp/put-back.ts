@@ -1,4 +1,7 @@
-/** Put-back of lost keys, and of codes that the former primary had accepted. */
+/**
+ * Put-back for the TOTP secrets engine: reapplies the writes that a failover lost, to keys and to their lists of "spent" periods,
+ * whose codes have been used and must not be accepted again.
+ */
 
 import {
   copyRows,
@@ -11,6 +14,7 @@ import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { getKey, KEYS } from './key.ts';
 import { getSpent, putSpent, SPENT } from './spent.ts';
 
+/** Copies a lost key together with its spent periods. */
 export const keyPutBack: PutBack = {
   ...grantingRows('key', KEYS, 'keys/'),
   needs: [SPENT],
@@ -21,6 +25,10 @@ export const keyPutBack: PutBack = {
   },
 };
 
+/**
+ * Adds the lost spent periods whose codes are still valid to this cluster's. That always takes access away, so `restrictions`
+ * reports the whole write (`{}`).
+ */
 export const spentPutBack: PutBack = {
   ...namedRows('code', SPENT, 'code/'),
   async plan({ view, env }, rows) {

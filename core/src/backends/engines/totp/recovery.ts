@@ -1,4 +1,7 @@
-/** Recovery of keys and mounts from a snapshot. A replaced key stays replaced, and an accepted code stays spent. */
+/**
+ * Recovery of TOTP keys, or of a whole mount, from a snapshot. `later` holds the writes since the snapshot. A key that was
+ * replaced later stays replaced, and a code that was accepted stays "spent", so that it cannot be used again.
+ */
 
 import { badRequest } from '../../../base/refusal.ts';
 import {
@@ -53,11 +56,13 @@ const KEY: Recoverable = {
   },
 };
 
+/** Recovers the spent periods of a key. */
 export const recoverSpent: RecoverKey = async (at, key) => {
   const spent = await spentAt(at, key);
   if (spent.length > 0) putJson(at.view, key, spent);
 };
 
+/** Recovers a key with its latest secret. If the later writes are unknown, the codes that are valid now are marked as spent. */
 export const recoverKey: RecoverKey = async (at, key, value) => {
   await asLastReplaced(at, key, value);
   if (!at.later.isKnown) await recoverSpent(at, SPENT + key.slice(KEYS.length), undefined);
@@ -68,6 +73,10 @@ export const totpRecovery: Recovery = {
   caveat: ({ later }) => (later.isKnown ? undefined : `${REPLACEMENTS_UNKNOWN} ${CODES_UNKNOWN}`),
 };
 
+/**
+ * Returns the periods to treat as spent: the last stored ones, those recorded elsewhere, and, if the later writes are unknown,
+ * all that are valid now.
+ */
 async function spentAt({ later, past, env }: RecoveryContext, row: string): Promise<readonly number[]> {
   const key = await getKey(past.view, row.slice(SPENT.length));
   const theirs = key ? (later.elsewhere.get(row) ?? []).map(({ value }) => value) : [];

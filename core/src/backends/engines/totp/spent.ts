@@ -20,10 +20,14 @@ import { KEYS, type Key } from './key.ts';
 export const SPENT = 'spent/';
 export const SPENT_FOR = 'spent-for/';
 
-/** Three codes are valid at a time. The others stay spent when the clock goes back, as it may at a promotion. */
+/**
+ * The number of spent periods that are remembered. Only three codes are valid at a time, but older ones must stay spent if the
+ * clock goes back, as it may at a promotion.
+ */
 export const SPENT_MAX = 16;
 const NAMES_PER_STEP_MAX = 128;
 
+/** The names whose key was absent in the cleanup's previous pass. */
 const MISSED: Slot<{ names: ReadonlySet<string> }> = { create: () => ({ names: new Set() }) };
 
 type MountStorage = Pick<Context, 'view' | 'env'>;

@@ -17,6 +17,7 @@ import { hasRecovered } from './recovered.ts';
 import { fromVault, migratedEvent, toVault } from './vault-policy.ts';
 
 const TOO_LONG = `This backup is longer than the ${JSON_FREE_FORM_STRING_MAX} characters that restore accepts; trim the key, or save a snapshot.`;
+/** The warning for a key with recovered keys: material that a former primary generated under the same version numbers. */
 const WITHOUT_RECOVERED =
   "This backup lacks the key's recovered keys, which Vault's format cannot hold. Rewrap their ciphertexts first, or save a snapshot.";
 

@@ -1,4 +1,7 @@
-/** <mount>/cache-config: a number that clients set and read back. Entries are cached below the engines anyway. */
+/**
+ * <mount>/cache-config: a size that clients can set and read back, for compatibility. It has no effect, because the storage layer
+ * caches entries itself.
+ */
 import { transitCacheConfig } from '@holdfast/api/endpoints/transit-keys';
 import { route } from '../../../model/logical/context.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';

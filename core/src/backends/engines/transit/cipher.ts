@@ -1,7 +1,7 @@
 /**
- * Encryption and decryption with a key: `vault:v<version>:` and the base64 of nonce || ciphertext || tag. Nonces are random;
- * those of convergent keys follow from key, context and plaintext, so that equal plaintexts look equal and different ones
- * never share a nonce.
+ * Encryption and decryption with a transit key. A ciphertext is `vault:v<version>:` and the base64 of nonce || ciphertext || tag.
+ * Nonces are random. Those of convergent keys are derived from key, context and plaintext, so that equal plaintexts give equal
+ * ciphertexts and different ones never share a nonce.
  */
 import { type Bytes, concat, EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import { type Cipher, type CipherTask, NONCE_BYTES } from '../../../base/ciphers.ts';
@@ -91,6 +91,10 @@ function firstBytes(bytes: Bytes, length: number): Bytes {
   return bytes.length === length ? bytes : bytes.slice(0, length);
 }
 
+/**
+ * Returns the convergent scheme of a key version: 0 for none, 1 for nonces that the caller supplies, and 2 or 3 for derived
+ * nonces.
+ */
 function convergentVersion(key: Key, version: KeyVersion): number {
   return key.convergent ? (version.convergentVersion ?? key.convergentVersion) : 0;
 }
@@ -117,6 +121,7 @@ type Plain = {
 
 type Sealing = { readonly number: number; readonly task: CipherTask; readonly head: Bytes };
 
+/** Prepares the symmetric encryption of one item: derives its key and chooses its nonce. */
 function sealing(
   env: Env,
   ring: Ring,
@@ -284,6 +289,7 @@ type Opening = {
   readonly task: CipherTask | undefined;
 };
 
+/** Parses and checks one item's ciphertext, and prepares its decryption. */
 function opening(env: Env, ring: Ring, item: Item, index: number, secrets: Secrets): Opening {
   const { key } = ring;
   const { cipher, keyBytes = 0, encrypts } = KEY_TYPES[key.type];

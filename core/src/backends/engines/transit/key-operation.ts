@@ -1,7 +1,7 @@
 /**
- * Handlers that use keys: they read what they need in one transaction, and do slow work outside any. An RSA key or a large batch
- * may take seconds, which no seal or promotion waits for. Most work takes microseconds, and is done within the transaction that
- * read the key.
+ * Builds the handlers that use a key. They read what they need in one transaction, and do slow work outside it: an RSA key or a
+ * large batch may take seconds, and a seal or promotion must not wait for that. Most work takes microseconds, and is done within
+ * the transaction that read the key.
  */
 import type { Endpoint } from '@holdfast/api';
 import type { Env, Signal } from '../../../base/env.ts';

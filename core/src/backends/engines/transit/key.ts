@@ -33,9 +33,9 @@ export type Key = {
   /** Older versions are deleted; 0 until the key is trimmed. */
   readonly minAvailableVersion: number;
   readonly minDecryptionVersion: number;
-  /** 0 allows the latest only. */
+  /** 0 sets no minimum. */
   readonly minEncryptionVersion: number;
-  /** 0 is never. */
+  /** 0 disables automatic rotation. */
   readonly autoRotatePeriodMs: number;
   /** The size of an `hmac` key, bytes. */
   readonly keySize?: number;
@@ -46,7 +46,7 @@ export type Key = {
   readonly restoreInfo?: Event;
 };
 
-/** Milliseconds since 1970, and the latest version at that time. */
+/** A backup or restore of a key: its time in ms since 1970, and the latest version at that time. */
 export type Event = Migrated & { readonly time: number; readonly version: number };
 
 export type KeyVersion = Migrated & {

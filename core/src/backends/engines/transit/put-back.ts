@@ -1,7 +1,9 @@
 /**
- * Put-back of lost keys and rotations. Without them, what clients encrypted in the loss window stays unreadable. An encryption
- * writes nothing, so even an untouched key may be in use here. Put-back therefore adds lost key material first, and takes
- * material away only in a second step that needs `cas`.
+ * Put-back for the transit secrets engine: reapplies the keys, rotations and settings that a failover lost. Without the lost key
+ * versions, what clients encrypted with them stays unreadable. `lost` is a key as the former primary left it, and `here` is this
+ * cluster's. An encryption writes nothing, so even a key that this cluster has not changed may be in use. Put-back therefore adds
+ * lost key material first, and takes material away only in a second step, which the operator must confirm with `cas`. If both
+ * clusters generated the same version number, the lost material is stored in this cluster's version as a "recovered key".
  */
 
 import { badRequest } from '../../../base/refusal.ts';
@@ -71,7 +73,10 @@ export const transitPutBack: PutBack = {
   restrictions,
 };
 
-/** Applies the lost restrictions in ways that an operator can undo: a deletion as a soft delete, a trim as a minimum version. */
+/**
+ * Lists the access that the lost writes took away. Each is applied in a way that an operator can undo: a deletion as a soft
+ * delete, a trim as a minimum version.
+ */
 async function restrictions(
   { view, isNew }: PutBackContext,
   rows: LostRows,
@@ -90,7 +95,7 @@ async function restrictions(
   if (!isStricter) return [];
   const latestAtFailover = Math.min(lost.latestVersion + 1, ...versions.keys()) - 1;
   const apply = async () => {
-    // The minimum may be a lost version.
+    // The lost minimum may name a lost version, so add the lost material first.
     if (plan.state === 'ready') await plan.apply();
     const key = (await getKey(view, name)) ?? here;
     const limit = (...minimums: number[]) => Math.min(key.latestVersion, Math.max(...minimums));
@@ -194,8 +199,8 @@ export async function addition(
     isPartial: true,
     apply() {
       const { recovered: _ofLatest, ...latest } = stored.get(here.latestVersion) as KeyVersion;
-      // A number that the former primary has used is never generated again. Where its material does not fit the key of
-      // this cluster, the latest material here also takes that number.
+      // A version number that the former primary has used must never be generated again. Where the lost material cannot serve as
+      // this key's, a copy of this cluster's latest material takes that number.
       for (let number = here.latestVersion + 1; number < latestVersion; number++)
         putVersion(view, here.name, number, latest);
       for (const number of numbers) {
@@ -282,6 +287,7 @@ function recreate(view: Tx, { name, key, versions }: Lost): PutBackPlan | undefi
   };
 }
 
+/** Returns a conflict that cannot be applied. */
 function refused(action: PutBackPlan['action'], danger: string): PutBackPlan {
   return {
     action,

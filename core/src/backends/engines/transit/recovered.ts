@@ -11,8 +11,8 @@ const AMBIGUOUS =
   'This key version has a recovered key, and pkcs1v15 padding cannot show which key a ciphertext belongs to. Send recovered_key=1 for a ciphertext from the former primary.';
 
 /**
- * Runs `work` with the ring, then with each recovered key for the items that `succeeded` rejects and whose field `name` has
- * its version. An item that no key fits keeps its first result.
+ * Runs `work` with the key's own versions. Items whose result fails `succeeded` are retried with each recovered key of the
+ * version that their field `name` refers to. An item that no key fits keeps its first result.
  */
 export async function withRecovered<T>(
   ring: Ring,
@@ -42,12 +42,13 @@ export async function withRecovered<T>(
   return results;
 }
 
+/** Whether any of the loaded versions has a recovered key. */
 export function hasRecovered({ versions }: Ring): boolean {
   for (const { recovered } of versions.values()) if (recovered !== undefined) return true;
   return false;
 }
 
-/** The ring with the `choice`th recovered key in place of its one version; the ring itself for 0. */
+/** Selects the `choice`th recovered key in place of the one loaded version. A choice of 0 changes nothing. */
 export function chosenRing(ring: Ring, choice: number): Ring {
   if (choice === 0) return ring;
   const [[number, named] = [], ...more] = ring.versions;

@@ -1,6 +1,8 @@
 /**
- * Recovery of keys from a snapshot. A key is recovered in the last state that continues the snapshot's, with its newer versions
- * and its minimum versions. A different key of that name stays, and gets the material as a put-back would add it.
+ * Recovery of transit keys from a snapshot. The writes since the snapshot (`later`) may have rotated a key, or replaced it with
+ * another of the same name. A state "continues" an earlier one if it has that one's latest key material. A key is recovered in
+ * the last state that continues the snapshot's, with its newer versions and its minimum versions. A different key of that name
+ * stays, and gets the old material added, as by a put-back.
  */
 
 import { sameJson } from '../../../base/json.ts';
@@ -81,7 +83,10 @@ function continues(next: State, { key, versions }: State): boolean {
   );
 }
 
-/** The last state of the snapshot's key, and the last one that later writes left under its name. */
+/**
+ * Returns the last state that continues the snapshot's key (`continued`), and the last state that later writes left under its
+ * name (`last`).
+ */
 async function statesOf(at: RecoveryContext, name: string, live: State | undefined) {
   const first = await stateIn(at.past.view, name);
   const pace = paceOf(at.env);
@@ -109,7 +114,7 @@ async function statesOf(at: RecoveryContext, name: string, live: State | undefin
     };
   }
   if (continued.key.minAvailableVersion > Math.max(1, first.key.minAvailableVersion)) at.note(TRIMMED);
-  // What prepared or carried out the deletion is undone with it.
+  // Restore the snapshot's deletion_allowed and soft-delete state: later changes of them only served the deletion.
   const { softDeleted: _later, ...key } = continued.key;
   const { deletionAllowed, softDeleted } = first.key;
   return {
@@ -143,7 +148,7 @@ async function planOf(view: Tx, name: string, state: State): Promise<RecoveryPla
     };
     return { here, isSame: false, apply };
   }
-  // The other key's minimum version would not restrict these.
+  // Add only the versions that may still decrypt: the live key's minimum version would not exclude the others.
   const usable = new Map([...state.versions].filter(([number]) => number >= key.minDecryptionVersion));
   const missing = await missingMaterial(view, key, usable);
   const { softDeleted, ...restored } = here;
