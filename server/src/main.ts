@@ -297,7 +297,7 @@ function waitForEnd(): {
   };
   process.on('SIGINT', stop);
   process.on('SIGTERM', stop);
-  // Vault prints stacks on it; by default it would end the process.
+  // Ignore SIGUSR2. Vault prints stacks on it, and by default it would end the process.
   process.on('SIGUSR2', () => undefined);
   const reloads = new Mutex();
   let reloadHandler: (() => Promise<void>) | undefined;

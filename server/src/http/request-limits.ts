@@ -8,7 +8,7 @@ import type { RequestLimits } from '../config/listener-stanza.ts';
 /** Values that are checked in one step. */
 const STEP_VALUES = 2000;
 
-/** Throws Refusal 413 that names the setting, or 431 for the token. */
+/** Checks a request's body and token against `limits`. Throws Refusal 413 that names the setting, or 431 for the token. */
 export function* checkLimits({ body, token }: Request, limits: RequestLimits): Steps<void> {
   const check = (name: keyof RequestLimits, count: number, status = 413): void => {
     const max = limits[name];

@@ -13,6 +13,10 @@ const OPERATORS: Reserve = { requests: 256, bodyBytes: 1024 * 1024 };
  */
 const PROBES: Reserve = { requests: 512, bodyBytes: 0 };
 
+/**
+ * Returns how far a request may exceed the limits on requests in flight and on body bytes. It is decided by path and namespace,
+ * before authentication.
+ */
 export function reserveFor(
   { method, url = '', headers }: Pick<HttpRequest, 'method' | 'url' | 'headers'>,
   chroot: string | undefined,

@@ -51,7 +51,8 @@ export async function runRequest(options: {
       if (answer.misdirected === undefined) return answer;
       if (!declined) {
         declined = true;
-        // A standby node may have waited for its storage all this time, and the search begins only now.
+        // Restart the deadline. A standby node may have spent it waiting for its storage, and the search for the active node
+        // begins only now.
         until = performance.now() + lookMsMax;
         continue;
       }
@@ -88,7 +89,10 @@ function isSame(now: ForwardTarget | undefined, before: ForwardTarget): boolean 
   );
 }
 
-/** 307 keeps method and body. */
+/**
+ * Builds a redirect to the same URL at `apiAddress`, with status 307, which keeps the method and body. Throws Refusal 503 if no
+ * redirect is possible.
+ */
 export function redirect(apiAddress: string, url: string | undefined): HttpResult {
   if (url === undefined)
     throw new Refusal(

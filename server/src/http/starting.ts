@@ -40,7 +40,10 @@ export function startingRefusal(): Refusal {
   return new Refusal(503, 'server is starting, try again');
 }
 
-/** A liveness probe accepts a sealed node, so it does not end the conversion. */
+/**
+ * The `sys/health` response during a storage conversion. It reports the node as sealed, which a liveness probe accepts, so that
+ * the probe does not kill the conversion.
+ */
 function sealedHealth(code: string): HttpResult {
   const health = {
     initialized: true,

@@ -1,4 +1,4 @@
-/** `tls_auto_reload`. It compares the contents of the files, because Kubernetes replaces them through a symbolic link. */
+/** Implements `tls_auto_reload`. It polls the contents of the TLS files, because Kubernetes replaces them through a symbolic link. */
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '@holdfast/api/values';
@@ -6,7 +6,10 @@ import type { TlsConfig } from '../config/tls-settings.ts';
 import type { HttpServerDeps, HttpSettings } from './http-server.ts';
 import { loadTls } from './tls.ts';
 
-/** Calls `reload` when the files hold something usable other than `served`. Returns the function that ends the watch. */
+/**
+ * Calls `reload` when the files hold a valid certificate or client CA that differs from the one being served. Returns the
+ * function that ends the watch.
+ */
 export function watchTlsFiles(
   { config: { address, tls: config }, tls: served }: HttpSettings,
   { clock, log }: Pick<HttpServerDeps, 'clock' | 'log'>,

@@ -5,7 +5,7 @@ import { extname, join, relative, sep } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { UI_FILE_BYTES_MAX, UI_FILES_MAX } from '@holdfast/core/base/limits';
 
-/** `coded` by content coding (RFC 9110, 8.4.1). */
+/** A static file. `coded` has its compressed forms, by content coding (RFC 9110, 8.4.1). */
 export type UiFile = {
   readonly type: string;
   readonly bytes: Uint8Array;

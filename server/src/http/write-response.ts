@@ -23,11 +23,11 @@ export type ResponseContext = {
   /** Whether the connection ends with this response. */
   readonly close: boolean;
   readonly custom: ResponseHeaders;
-  /** Headers of the edge: CORS, host name, namespace. */
+  /** Headers that the HTTP front end adds: CORS, host name, namespace. */
   readonly extra: Readonly<Record<string, string>>;
 };
 
-/** `{"errors": […]}` with the line end that Go's encoder writes. */
+/** Builds an error response. Its body is `{"errors": […]}` with the line end that Go's encoder writes. */
 export function refusalResult(refusal: Refusal): HttpResult {
   return {
     status: refusal.status,
@@ -44,7 +44,10 @@ function spelled(name: string): string {
 /** Bytes that are encrypted and handed to the system in one step. */
 const STEP_BYTES: number = 256 * 1024;
 
-/** Ends `response` with `answer`. Headers override each other in this order: defaults, edge, custom, the answer's own. */
+/**
+ * Ends `response` with `answer`. Headers override each other in this order: the defaults, the front end's, the listener's custom
+ * headers, and those of `answer`.
+ */
 export function writeResponse(
   response: HttpResponse,
   answer: HttpResult,
@@ -84,7 +87,7 @@ export function writeStreamHead(response: HttpResponse, answer: HttpResult, cont
   response.flushHeaders();
 }
 
-/** Sends lines as they come. */
+/** Streams the lines of `feed`, such as the server's log, as they come. */
 export function writeFeedResponse(
   response: HttpResponse,
   answer: HttpResult,
@@ -108,7 +111,10 @@ export function writeFeedResponse(
   response.once('close', stop);
 }
 
-/** Node takes a list of names and values as it is, where `setHeader` builds a table first. */
+/**
+ * Writes the status and headers. They are passed as a flat list, which Node takes as it is, whereas `setHeader` builds a table
+ * first.
+ */
 function writeHead(
   response: HttpResponse,
   answer: HttpResult,

@@ -1,8 +1,9 @@
-/** Dates of cron schedules, by `croner`. The first named zone loads the tables of `Intl`. */
+/** Computes the dates of cron schedules with `croner`. The first use of a named time zone loads the tables of `Intl`. */
 
 import { messageOf } from '@holdfast/api/values';
 import { Cron } from 'croner';
 
+/** Returns the first time after `after` that matches `pattern`, in ms since 1970, or an error message. The default zone is UTC. */
 export function nextCronDate(pattern: string, timezone: string | undefined, after: number): number | string {
   try {
     const zone = timezone === undefined ? { utcOffset: 0 } : { timezone };

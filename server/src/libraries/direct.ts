@@ -1,4 +1,7 @@
-/** The libraries on the calling thread, each loaded at its first use: for the library thread, tests and tools. */
+/**
+ * Runs the third-party libraries (X.509, OCSP, PGP, cron, QR codes) on the calling thread, and loads each at its first use. The
+ * server's library thread, tests and tools use this.
+ */
 import type { Crypto } from '@holdfast/core/base/crypto';
 import type { Libraries } from '@holdfast/core/base/libraries';
 import { createAuthority, createLeaf } from './certificates.ts';

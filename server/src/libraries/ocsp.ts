@@ -22,6 +22,10 @@ export function encodeOcspRequest(id: CertificateId): Bytes {
   return derOf(new ocsp.OCSPRequest({ tbsRequest: new ocsp.TBSRequest({ requestList }) }));
 }
 
+/**
+ * Parses a response and extracts the status of the certificate `id`. It does not verify the signature. Returns an error message
+ * for an unusable response.
+ */
 export function decodeOcspResponse(der: Bytes, id: CertificateId): OcspResponse | string {
   try {
     const { responseStatus: status, responseBytes } = AsnConvert.parse(der, ocsp.OCSPResponse);

@@ -64,9 +64,13 @@ const openssl = {
   errorText: node.func('const char *X509_verify_cert_error_string(long error)'),
 };
 
-/** Releases an object of OpenSSL when the validation ends. */
+/** Registers an OpenSSL object to be freed when the validation ends, and returns it. */
 type Own = (pointer: Pointer | null, free: (pointer: Pointer) => unknown) => Pointer;
 
+/**
+ * Validates a chain of DER certificates, with the leaf first and the trust anchor last. Returns the failed check, or undefined if
+ * the chain is valid.
+ */
 export function validatePath(path: readonly Bytes[], rules: PathRules): PathFailure | undefined {
   const releases: (() => unknown)[] = [];
   const own: Own = (pointer, free) => {

@@ -1,4 +1,7 @@
-/** The libraries of a server, which load and run on a thread. */
+/**
+ * Runs the third-party libraries (X.509, OCSP, PGP, cron, QR codes) on a worker thread, so that loading and calling them does not
+ * block requests.
+ */
 
 import { FairQueue } from '@holdfast/core/base/fair-queue';
 import type { Owner } from '@holdfast/core/base/shares';
@@ -16,10 +19,12 @@ export const threadLibraries: typeof directLibraries = librariesOn(thread);
  */
 const queue = new FairQueue(32);
 
+/** The libraries for one tenant, whose calls are queued fairly against those of other tenants. */
 export function librariesOf(owner: Owner): typeof directLibraries {
   return librariesOn({ call: (name, ...input) => queue.run(owner, () => thread.call(name, ...input)) });
 }
 
+/** Returns proxies that run each library function through `thread`. */
 export function librariesOn(thread: Pick<Thread<typeof directLibraries>, 'call'>): typeof directLibraries {
   return {
     createAuthority: (...input) => thread.call('createAuthority', ...input),

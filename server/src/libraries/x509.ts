@@ -1,6 +1,6 @@
 /**
- * Extensions and signing requests by the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. Core writes the object
- * ids of operators: the library garbles arcs of 50 to 56 bits.
+ * Encodes X.509 extensions and signing requests with the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. Object IDs
+ * that operators supply are encoded by core's own code, because the library garbles arcs of 50 to 56 bits.
  */
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import {
@@ -19,6 +19,7 @@ export function derOf(value: object): Bytes {
   return new Uint8Array(AsnConvert.serialize(value));
 }
 
+/** Encodes the part of a PKCS#10 request that is signed. */
 export function encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: Extensions): Bytes {
   const asked = extensions.map(
     ([extnID, { critical, value }]) =>
@@ -36,6 +37,7 @@ export function encodeRequestInfo(subject: Bytes, publicKey: Bytes, extensions: 
   );
 }
 
+/** Encodes a certificate profile (key usages, constraints, URLs and policies) as X.509 extensions. */
 export function encodeProfile(profile: Profile): Extensions {
   const usage = (profile.keyUsages ?? []).reduce((sum, name) => sum | (1 << KEY_USAGES.indexOf(name)), 0);
   const { extendedKeyUsages = [], policies = [] } = profile;

@@ -29,9 +29,9 @@ export async function openSide(
   // The earlier version must still be able to open a source that it wrote, so the source is not converted.
   const isSourceFolder = storage.kind === 'embedded' && role === 'source';
   const unconverted = isSourceFolder ? await openUnconverted(storage.path, storage.type) : undefined;
-  // It may be that of a member whose "raft" folder is lost.
+  // Open it as a Raft member's store, because it may belong to a member whose "raft" folder is lost.
   if (isSourceFolder && unconverted === undefined) return openMember(storage.path, env);
-  // A folder is locked by its server.
+  // A folder needs no check for use, because a running server holds its lock.
   const engine =
     unconverted ??
     (await openStorage(storage.kind === 'postgresql' ? await requireUnused(storage) : storage, env));

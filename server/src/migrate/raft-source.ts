@@ -34,7 +34,8 @@ export async function openRaftSource(
   const lock = opened.use(new AsyncDisposableStack());
   const embedded = lock.adopt(await open(path), close);
   const kind = await storeKindOf(embedded, sha256);
-  // Also when a first join was interrupted before the data became the cluster's.
+  // The store of a standalone node has all the data. That includes a node whose first join was interrupted before its data became
+  // the cluster's.
   if (kind === 'lone') return embedded;
   const folder = join(path, MEMBER_FOLDER);
   const member = await ((await hasMember(folder)) ? openStoppedMember : openOrphanedLog)(folder, env);
@@ -54,7 +55,8 @@ export async function openRaftSource(
     throw noCopy(path);
   if (tail === undefined || store.applied >= tail.last) return embedded;
 
-  // The cluster may yet replace the last commits of this log, so they go into a copy. An open store would change under it.
+  // The cluster may yet replace the last commits of this log, so they are applied to a copy of the store. The store is closed for
+  // the copy, because its files would change while it is open.
   const copy = join(folder, COPY_FOLDER);
   const remove = () => rm(copy, { recursive: true, force: true });
   env.log.write('info', 'applying the end of the Raft log to a copy of the data', {

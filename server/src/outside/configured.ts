@@ -8,11 +8,14 @@ import { withRetries } from './retries.ts';
 
 export type ConfiguredRequest = Pick<Exchange, 'method' | 'url' | 'headers' | 'body' | 'socketPath' | 'tls'> &
   Partial<Pick<Exchange, 'replyBytesMax'>> & {
-    /** The caller has its own schedule, and a retry here would delay it or repeat an old state. */
+    /** Disables retries here. The caller has its own schedule, and a retry would delay it or send outdated state. */
     readonly isRetriedByCaller?: boolean;
   };
 
-/** Two attempts fit in the deadline of a call to a seal, so that the error names the host that is silent. */
+/**
+ * The timeout of one attempt. Two attempts fit in the deadline of a call to a seal, so that the error can name the host that does
+ * not respond.
+ */
 export const ATTEMPT_MS_MAX = 8000;
 const REASON_CHARACTERS_MAX = 400;
 

@@ -115,8 +115,8 @@ export function withName(host: string, options: TlsOptions): TlsOptions {
 }
 
 /**
- * Returns a DNS lookup function for a pool that needs its socket before it is connected. With several addresses, a connection
- * that is closed at once finds one.
+ * Returns a DNS lookup function for a pool that needs its socket before it is connected. If a host has several addresses, it
+ * picks one that is reachable by opening a test connection.
  */
 export function racingLookup(port: number, limits: DialLimits): LookupFunction {
   const find = async (host: string): Promise<string> => {

@@ -48,7 +48,7 @@ const CONNECTION_HEADERS = /^(?:connection|expect|transfer-encoding|upgrade)$/i;
 
 let product: string | undefined;
 
-/** Some web application firewalls refuse a request without one. */
+/** The User-Agent header. Some web application firewalls refuse a request without one. */
 export function userAgent(): string {
   product ??= `Holdfast/${release({}).version}`;
   return product;

@@ -1,5 +1,7 @@
 /**
- * The outgoing connections and TLS contexts that outlast a call (docs/decisions/0132-kept-connections.md).
+ * Keeps outgoing connections and TLS contexts for reuse by later calls (docs/decisions/0132-kept-connections.md). Each is cached
+ * for one `ConnectionOwner`, which has a tenant and a signal that ends the caching. A route is the origin, the TLS settings and
+ * the proxy.
  *
  * Invariants
  *   -    Only the same owner reuses a connection, and only on the same route.
@@ -48,7 +50,10 @@ const keptUntil = new WeakMap<Signal, OwnerCache>();
 const idleShares = new Shares(IDLE_MAX);
 const agents = new WeakMap<Signal, Agent>();
 
-/** One connection for consecutive requests that must reach the same server behind a load balancer. Its caller retries. */
+/**
+ * Returns an agent with a single connection, which is closed when `until` is aborted. It is for consecutive requests that must
+ * reach the same server behind a load balancer. The caller does any retries.
+ */
 export function agentUntil(until: Signal): Agent | undefined {
   if (until.aborted) return undefined;
   if (!agents.has(until)) {
@@ -102,7 +107,7 @@ export function overKeptConnection(
       const request = connection.sendRequest(send);
       requests.push(request);
       const silence = setTimeout(() => {
-        // Otherwise a slow server would get every request twice.
+        // Do not reuse a slow connection, or a slow server would get every request twice.
         connection.retire();
         if (request.reusedSocket) repeat();
       }, SILENT_MS_MAX).unref();

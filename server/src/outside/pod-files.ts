@@ -8,7 +8,10 @@ export const POD_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 const reads = new SingleFlight<PodFiles>();
 
-/** Concurrent logins share one read. Nothing is kept: Kubernetes replaces the token while the server runs. */
+/**
+ * Reads the pod's CA certificate and token. A file that cannot be read is undefined. Concurrent logins share one read. Nothing is
+ * kept: Kubernetes replaces the token while the server runs.
+ */
 export function readPodFiles(folder = POD_FOLDER): Promise<PodFiles> {
   return reads.share(folder, () => read(folder));
 }

@@ -34,7 +34,7 @@ export function proxyFor(url: URL, env: Variables): URL | undefined {
   return parseProxy(variable(name), name);
 }
 
-/** A URL, or `host:port` for an http proxy. `name` is that of its variable. */
+/** Parses a proxy address: a URL, or `host:port` for an http proxy. `name` is the variable that it came from, for the error. */
 export function parseProxy(text: string, name: string): URL {
   const url = URL.parse(text.includes('://') ? text.trim() : `http://${text.trim()}`);
   // An "@" after the host shows that part of the password was parsed as the host.
@@ -202,7 +202,7 @@ function proxyAuthorization(proxy: URL): OutgoingHttpHeaders {
   return value === undefined ? {} : { 'proxy-authorization': value };
 }
 
-/** A URL holds ASCII alone. */
+/** Percent-decodes a part of a URL into bytes. A parsed URL contains only ASCII. */
 function decoded(escaped: string): Buffer {
   const bytes = escaped.replace(/%([0-9a-f]{2})/gi, (_, hex) =>
     String.fromCharCode(Number.parseInt(hex, 16)),

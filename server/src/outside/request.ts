@@ -12,7 +12,10 @@ export type Route = {
   /** Replaces `tlsOptions`, for a caller that caches them. */
   readonly optionsOf?: typeof tlsOptions;
   readonly proxy?: URL | undefined;
-  /** An https proxy is verified even if the server is not: the proxy's password is not the caller's to risk. */
+  /**
+   * Verify an https proxy even if verification of the server is off, because the caller must not put the proxy's password at
+   * risk.
+   */
   readonly verifiesProxy?: boolean;
   /** A Unix socket to dial in place of the URL's host. */
   readonly socketPath?: string | undefined;

@@ -1,4 +1,4 @@
-/** Retries of the HTTP requests that the server makes for itself. Core repeats those of mounts, and the SDK those to AWS. */
+/** Retries of the HTTP requests that the server makes for itself. Core retries the requests of mounts, and the AWS SDK its own. */
 import { backoffMs, isTransientStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Signal } from '@holdfast/core/base/env';
 import { Outage, Unreachable } from '@holdfast/core/base/outage';
@@ -12,7 +12,7 @@ const RETRIES_MAX = 3;
 export const FIRST_PAUSE_MS = 400;
 /** A new connection often reaches another server at once, and a service that is down should be reported soon. */
 const FIRST_REDIAL_MS = 50;
-/** After this, only a first retry begins, so that the last failure is known before the deadline of a call to a seal. */
+/** After this long, no retry begins except the first, so that the last failure is known before the deadline of a call to a seal. */
 const LAST_BEGIN_MS = 11_000;
 
 /** Retries transient failures, and returns the first other outcome or else the last. `attempt` must be safe to repeat. */

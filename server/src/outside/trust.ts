@@ -20,7 +20,7 @@ export type Trust = Pick<
   readonly skipVerify?: boolean | undefined;
 };
 
-/** Parsed in one turn of the event loop. Those of a machine take 40 ms in all. */
+/** CAs that are parsed in one turn of the event loop. All system CAs together take 40 ms. */
 const CAS_PER_STEP = 10;
 const CONTEXTS_MAX = 32;
 
@@ -58,7 +58,8 @@ async function build(
   const made = process.getBuiltinModule('node:tls').createSecureContext({
     ...settings,
     ...((cert ?? key) !== undefined && keyPair(cert ?? '', key ?? '', passphrase)),
-    // This option would add them in one piece. Without it, Node.js trusts every public CA.
+    // Start with no CAs, and add them in steps below. Passing them here would block the event loop, and omitting `ca` would trust
+    // every public CA.
     ca: [],
     allowPartialTrustChain: true,
   });

@@ -26,6 +26,7 @@ const PROTOCOL = 'acme-tls/1';
 /** The host has no trusted certificate yet, which is why it requests one. */
 const UNVERIFIED = { skipVerify: true };
 
+/** Fetches the evidence for each challenge type: `page` for http-01, `records` for dns-01, and `certificate` for tls-alpn-01. */
 export const validation: AcmeValidation = {
   page: (claimed, path, signal) => bounded(signal, (ended) => page(claimed, path, ended)),
   records: ({ host, resolver }, signal) =>

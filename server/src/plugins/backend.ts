@@ -1,4 +1,4 @@
-/** The process of a secrets engine or auth method, and its mounts. */
+/** Runs an external secrets engine or auth method as a plugin process, and calls it over gRPC. */
 import { randomUUID } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { paceOf, runPaced } from '@holdfast/core/base/pace';
@@ -21,6 +21,7 @@ import { readMessage, writeLabels } from './wire/values.ts';
 
 const TYPES = ['unknown', 'secret', 'auth'] as const;
 
+/** Starts the plugin, which runs until `until` is aborted. The result's `setup` creates one mount's backend in that process. */
 export async function startBackend(
   deps: HostDeps,
   launch: PluginLaunch,

@@ -1,4 +1,7 @@
-/** The files of `plugin_directory`. Every check is made on an open descriptor, which is what runs afterwards. */
+/**
+ * Verifies the plugin binaries in `plugin_directory`: path, owner, mode and SHA-256. The checks are made on an open descriptor,
+ * which is then executed, so the file cannot be swapped in between.
+ */
 import { createHash } from 'node:crypto';
 import { type BigIntStats, constants, fstatSync, statSync } from 'node:fs';
 import { access, type FileHandle, open, readlink, realpath, stat } from 'node:fs/promises';
@@ -9,10 +12,14 @@ import type { PluginConfig } from '../config/plugin-settings.ts';
 
 /** Hashed in one turn of the event loop: about a millisecond. */
 const STEP_BYTES = 512 * 1024;
-/** File times are coarse, so a younger file can change again and keep its time. */
+/**
+ * A hash is cached only for a file that is older than this. File times are coarse, so a younger file could change again and keep
+ * its time.
+ */
 const SETTLED_MS = 2000;
 const HASHES_MAX = 1024;
 
+/** Whether a binary can be executed through its descriptor, in /proc/self/fd. */
 export const RUNS_DESCRIPTORS: boolean = process.platform === 'linux';
 
 export type VerifiedBinary = {
@@ -34,7 +41,7 @@ class Unusable extends Error {
 
 export class Binaries {
   readonly #config: PluginConfig;
-  /** By the stamp of the file. */
+  /** Cached hashes, by `stampOf` the file. */
   readonly #hashes = new Map<string, string>();
   readonly #flights = new SingleFlight<BinaryProblem | undefined>();
   readonly #opening = new SingleFlight<VerifiedBinary>();
@@ -43,6 +50,7 @@ export class Binaries {
     this.#config = config;
   }
 
+  /** Returns why a binary cannot be run, or undefined if it can. It may use a cached hash. */
   check(binary: PluginBinary): Promise<BinaryProblem | undefined> {
     return this.#flights.share(`${binary.sha256} ${binary.command}`, () =>
       this.#openSerially(binary, true).then(

@@ -1,7 +1,9 @@
 /**
- * Serves the callbacks of one plugin. Each mount has its own socket, so no callback names a mount.
+ * Serves the callbacks of one plugin: its gRPC calls to the server, such as storage reads. Each mount has its own socket, so no
+ * callback names a mount.
  *
- * A flood is slowed, not refused: HTTP/2 bounds the callbacks in progress, and those beyond a rate wait.
+ * HTTP/2 limits the open streams, and callbacks beyond a rate are delayed. A callback is refused only if RUNNING_MAX are still
+ * running for its mount.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import type { EventEmitter } from 'node:events';
@@ -22,7 +24,7 @@ import { BROKER } from './wire/process.ts';
 /** Connections per mount. The SDK has one, and a second while it reconnects. */
 const CONNECTIONS_MAX = 2;
 const STREAMS_MAX = 64;
-/** A cancelled callback frees its stream, but keeps running. */
+/** The most running callbacks per mount. It exceeds STREAMS_MAX because a cancelled callback frees its stream, but keeps running. */
 const RUNNING_MAX = 4 * STREAMS_MAX;
 /** Above the largest entry, so that storage refuses a value that is a little too large with its own message. */
 const CALLBACK_BYTES_MAX = ENTRY_BYTES_CONFIGURED_MAX + 1024 * 1024;
@@ -44,7 +46,7 @@ export class Broker {
   readonly #plugin: Started;
   readonly #announcements: Sender<typeof BROKER.request>;
   #lastId = 0;
-  /** The monotonic time up to which the rate is used. */
+  /** The rate limiter's state: the monotonic time until which the allowance is used up. */
   #dueAt = Number.NEGATIVE_INFINITY;
 
   constructor(env: HostDeps['env'], plugin: Started) {
@@ -54,11 +56,15 @@ export class Broker {
     this.#announcements = plugin.connection.stream(BROKER, plugin.running.kill, () => BURST_MS);
   }
 
+  /** Grants the plugin additional callbacks for one request that is sent to it. */
   noteRequest(): void {
     this.#dueAt -= CALLBACKS_PER_REQUEST * CALLBACK_MS;
   }
 
-  /** Returns the ID by which the plugin finds the socket. No callback begins after `until` is aborted. */
+  /**
+   * Opens a socket that serves one mount's callbacks, and returns the ID by which the plugin finds it. No callback begins after
+   * `until` is aborted.
+   */
   async serve(callbacks: Callbacks, until: Signal): Promise<number> {
     const { folder, tls } = this.#plugin;
     const id = ++this.#lastId;

@@ -1,4 +1,7 @@
-/** The services that a plugin's mount calls, from bytes to bytes. Any other method is answered as unimplemented. */
+/**
+ * The gRPC methods that a plugin calls on the server for one mount: storage, system view and events. Each takes and returns
+ * encoded protobuf. Any other method is answered as unimplemented.
+ */
 import type { Decoded, Schema } from '@holdfast/api/protobuf';
 import { messageOf } from '@holdfast/api/values';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
@@ -34,6 +37,7 @@ const EVENT = {
   note: [4, 'string'],
 } as const;
 
+/** Returns the callbacks by gRPC method path. Without a host, those that need a mount fail with "the plugin is not mounted". */
 export function callbacksOf(given: PluginHost | undefined, apiLevel: string, pace: () => Pace): Callbacks {
   const host = () => given ?? refuse('the plugin is not mounted');
   const services = {
@@ -161,7 +165,7 @@ function served<const Q extends Schema, const A extends Schema>(
   };
 }
 
-/** Every field of the reply is zero or false. */
+/** A callback that returns an empty reply, in which every field is zero or false. */
 function nothing(): Callback {
   const reply = Promise.resolve(Buffer.alloc(0));
   return () => reply;

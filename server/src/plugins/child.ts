@@ -1,5 +1,5 @@
 /**
- * The process of a plugin.
+ * Starts and watches the process of a plugin. Its guard is a helper shell that kills it if the server dies.
  *
  * Invariants
  *   -    The verified descriptor is executed, so a file that takes over its name does not run.
@@ -89,7 +89,10 @@ export async function startChild(
   }
 }
 
-/** The link gives the process its name in `ps`, which would otherwise be a number. */
+/**
+ * Returns the path to execute: a symbolic link to the verified descriptor. The link gives the process its name in `ps`, which
+ * would otherwise be a number.
+ */
 async function programOf({ file, path, isScript }: VerifiedBinary, folder: string): Promise<string> {
   if (!RUNS_DESCRIPTORS) return path;
   const link = join(folder, basename(path));

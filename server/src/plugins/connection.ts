@@ -48,13 +48,17 @@ export class Connection {
     });
   }
 
-  /** A plugin that does not multiplex ignores `instance`. */
+  /**
+   * Returns a function for unary calls to one instance in a multiplexed plugin. A plugin that does not multiplex ignores
+   * `instance`.
+   */
   caller(instance?: string): Caller {
     const metadata = new Metadata();
     if (instance !== undefined) metadata.set('multiplex_id', instance);
     return async (method, request, signal) => {
       const reply = await this.#unary(method, metadata, encode(method.request, request), signal);
-      // Each reply is a separate event, so its request would otherwise continue outside a cohort.
+      // Each reply is a separate event. Wait for the other replies of this event loop iteration, so that their requests continue
+      // as a batch, which is faster.
       await this.#joinCohort();
       try {
         return readMessage(method.reply, reply);
@@ -99,7 +103,10 @@ export class Connection {
     };
   }
 
-  /** Node keeps a closed stream until a full collection. So its listener lets go of the promise, which leads to the whole request. */
+  /**
+   * Makes a unary call. Node keeps a closed stream until a full garbage collection, so the listener drops its reference to the
+   * promise, which would retain the whole request.
+   */
   #unary(method: Method, metadata: Metadata, request: Buffer, signal: Signal): Promise<Buffer> {
     if (signal.aborted) throw signal.reason;
     const call = this.#open(method.path);

@@ -1,4 +1,7 @@
-/** The process of a database plugin, and its connections. */
+/**
+ * Runs an external database plugin as a process, and calls it over gRPC. Each `open` creates one instance in it, for one database
+ * connection.
+ */
 import { randomUUID } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import type { DatabaseProcess, PluginDatabase, PluginLaunch } from '@holdfast/core/base/plugins';

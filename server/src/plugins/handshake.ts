@@ -20,6 +20,7 @@ const PROTOCOLS = {
   },
 };
 
+/** The environment variables that go-plugin and the SDKs of Vault and OpenBao expect. */
 export function protocolVariables(
   kind: PluginKind,
   apiLevel: string,
@@ -47,7 +48,7 @@ export function isHandshake(line: string): boolean {
   return /^\d{1,4}\|\d{1,4}\|/.test(line);
 }
 
-/** The socket must be directly in one of `folders`. Throws Fault. */
+/** Parses the handshake line. Its socket must be directly in one of `folders`. Throws Fault. */
 export function readHandshake(line: string, kind: PluginKind, folders: readonly string[]): Handshake {
   const [core, version = '', network, socket = '', protocol, certificate] = line.split('|', 6);
   const { versions } = PROTOCOLS[kind];

@@ -1,4 +1,7 @@
-/** The host's certificate for one run of one plugin, which trusts no other. So no plugin can use the sockets of another. */
+/**
+ * The server's TLS certificate for one run of one plugin. That plugin trusts no other certificate, so no plugin can use the
+ * sockets of another.
+ */
 import { generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { BIT_STRING, CONTEXT_0, element } from '@holdfast/core/base/der';
 import { ALTERNATIVE_NAMES } from '@holdfast/core/base/x509/certificate';
@@ -12,7 +15,7 @@ import {
   writeTime,
 } from '@holdfast/core/base/x509/write-values';
 
-/** go-plugin expects it in both directions. */
+/** The name that go-plugin expects in the certificates of both sides. */
 export const TLS_NAME = 'localhost';
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 const DNS_NAME = 0x82;

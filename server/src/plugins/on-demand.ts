@@ -1,4 +1,7 @@
-/** The edge of external plugins (docs/decisions/0141-plugin-host.md). The first start of a plugin loads gRPC. */
+/**
+ * Implements core's `Plugins` interface for external plugins (docs/decisions/0141-plugin-host.md). The first start of a plugin
+ * loads gRPC.
+ */
 import type { Env } from '@holdfast/core/base/env';
 import type { Plugins } from '@holdfast/core/base/plugins';
 import type { PluginConfig } from '../config/plugin-settings.ts';

@@ -1,4 +1,7 @@
-/** Turns a plugin's output into lines of the server's log. Each limit but the first counts for one process and one second. */
+/**
+ * Turns a plugin's output into lines of the server's log. The limits on bytes read, lines parsed and bytes logged apply per
+ * process and per second.
+ */
 import type { Readable } from 'node:stream';
 import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
 import { tryParseJson } from '@holdfast/core/base/json';
@@ -30,7 +33,7 @@ export class Output {
     this.#clock = clock;
   }
 
-  /** A line for which `takes` returns true is not logged. */
+  /** Logs each line of `stream`, except those for which `takes` returns true. */
   follow(stream: Readable, takes?: (line: string) => boolean): void {
     const write = this.writer(takes);
     stream.on('end', () => write(Buffer.of(NEWLINE)));

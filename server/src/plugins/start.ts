@@ -32,6 +32,10 @@ export type Started = {
 /** The plugin predates AutoMTLS, and tried to unwrap its key. */
 class NoAutoMtls extends Fault {}
 
+/**
+ * Starts the plugin and completes its handshake. A plugin that predates AutoMTLS is started again with `wrapsKey`, which hands it
+ * its TLS key through a wrapping token. Throws PluginFailure.
+ */
 export async function startPlugin(
   deps: HostDeps,
   kind: PluginKind,

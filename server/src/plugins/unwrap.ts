@@ -13,6 +13,7 @@ const CONNECTIONS_MAX = 16;
 
 export type WrappedIdentity = { readonly token: string; close(): void };
 
+/** Starts the loopback listener, and returns the single-use token with which the plugin fetches the certificate and key. */
 export async function wrapIdentity({ certificate, key }: Identity): Promise<WrappedIdentity> {
   const server = createServer().listen(0, '127.0.0.1');
   server.maxConnections = CONNECTIONS_MAX;

@@ -10,7 +10,8 @@ import { memoryLimit } from './memory-limit.ts';
 export function capacitiesFor(config: ServerConfig): Pick<CoreConfig, 'capacity' | 'workerCapacity'> {
   const machine = thisMachine();
   const { workersMax } = planWorkers(config.requestWorkers, machine);
-  // All that clients may use, whatever the number of listeners. A call keeps its client's connection, and often one of its own.
+  // The connections that clients may use in all, whatever the number of listeners. A call to an external service holds its
+  // client's connection and often one of its own, so calls get half.
   const { connections } = shareDescriptors(machine.descriptors, Number.POSITIVE_INFINITY, workersMax);
   const calls = Math.min(CALLS_MAX, Math.ceil(connections / 2));
   const capacity = {

@@ -1,6 +1,7 @@
 /**
- * The label `cluster` of a node that has not been unsealed since its start. A generated name is stored behind the barrier, so the
- * node keeps a copy in its storage directory. `sys/health` reveals it to anyone, and only metrics depend on the copy.
+ * Supplies the metrics label `cluster` until the node is first unsealed. A generated cluster name is stored behind the barrier,
+ * so the node keeps a plain copy in its storage directory. That is safe: `sys/health` reveals the name to anyone, and only
+ * metrics use the copy.
  */
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -15,6 +16,7 @@ const FILE = 'cluster-name';
 /** Not empty, because rules for Vault select `cluster!=""`. */
 const UNKNOWN = 'unknown';
 
+/** Returns the configured or cached name, and a callback that caches a new one. */
 export function cachedClusterName({ clusterName, storage }: ServerConfig, log: Log): ClusterName {
   if (clusterName || storage.kind !== 'embedded')
     return { name: clusterName || UNKNOWN, changed: () => undefined };

@@ -41,7 +41,7 @@ const CAUSE_CHARACTERS_MAX = 300;
 
 type Running = { readonly config: ServerConfig; readonly listeners: readonly Listener[] };
 
-/** The settings of `next` that differ. It reads no file. */
+/** Lists the settings of `next` that differ from the running ones, by whether they need a reload or a restart. It reads no file. */
 export function configChanges({ config, listeners }: Running, next: ServerConfig): ConfigChanges {
   const changed = changedNames(config.written, next.written).filter((name) => name !== ONLY_TO_JOIN);
   const isReloaded = (name: string) => isAmong(name, Object.values(RELOADED).flat());
@@ -66,7 +66,7 @@ export function configChanges({ config, listeners }: Running, next: ServerConfig
   return { reload, restart };
 }
 
-/** The stanza that a reload gives to `listener`. */
+/** The stanza of `next` that a reload applies to `listener`. Undefined if its address is gone, or if TLS was switched on or off. */
 export function successorOf({ config }: Listener, next: ServerConfig): ListenerConfig | undefined {
   const wanted = next.listeners.find(({ address }) => address === config.address);
   return (wanted?.tls === undefined) === (config.tls === undefined) ? wanted : undefined;

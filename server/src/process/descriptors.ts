@@ -45,10 +45,12 @@ export function openDescriptors(): number {
 /** The storage is faster with up to 2,000 descriptors for its tables. Below this limit clients need them more. */
 const LIMIT_FOR_TABLES_MIN = 16_384;
 
+/** Whether the limit is high enough for LevelDB to keep many table files open. */
 export function hasDescriptorsForTables(): boolean {
   return descriptorLimit() >= LIMIT_FOR_TABLES_MIN;
 }
 
+/** Divides the descriptor `limit` among the process itself, the cluster port and client connections. */
 export function shareDescriptors(limit: number, listeners: number, workers = 0): DescriptorShares {
   const rest = limit - Math.min(OWN_MAX + workers * PER_WORKER, Math.ceil(limit * OWN_FRACTION));
   const strangers = Math.max(1, Math.min(HANDSHAKES_MAX, Math.floor(rest * CLUSTER_FRACTION)));
@@ -57,7 +59,7 @@ export function shareDescriptors(limit: number, listeners: number, workers = 0):
   return { connections, strangers };
 }
 
-/** Event subscribers leave a quarter of the connections to requests. */
+/** The limit on event subscribers, which leaves a quarter of the connections to requests. */
 export function subscribersMaxOf({ connections }: DescriptorShares): number {
   return (connections * 3) / 4;
 }

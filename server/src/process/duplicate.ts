@@ -11,7 +11,7 @@ const F_DUPFD_CLOEXEC = 1030;
 /** A second descriptor of the connection, which the caller owns; undefined when the process has none left. */
 export type Duplicate = (socket: Socket) => number | undefined;
 
-/** Throws Error on another platform. */
+/** Returns the function that duplicates a socket's descriptor. Throws Error on a platform other than Linux. */
 export function openDuplicate(): Duplicate {
   if (process.platform !== 'linux') throw new Error('request workers need Linux');
   const fcntl = koffi.load(null).func('int fcntl(int descriptor, int command, int lowest)');

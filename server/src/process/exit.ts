@@ -1,8 +1,11 @@
-/** When the process exits, koffi syncs standard output and standard error, and deadlocks if that fails. */
+/**
+ * Works around a deadlock at exit: the FFI package koffi syncs standard output and standard error then, and hangs if that fails,
+ * as on a failed disk.
+ */
 import { fsyncSync } from 'node:fs';
 import { nodeLibrary } from '../crypto/node-library.ts';
 
-/** Skips the native exit handlers in that case, so that a supervisor can restart the server. */
+/** Installs an exit handler that skips the native exit handlers if such a sync fails, so that a supervisor can restart the server. */
 export function exitDespiteFailedDisk(): void {
   process.on('exit', (code) => {
     if (![1, 2].some(failsToSync)) return;

@@ -9,6 +9,7 @@ import type { MetricsRegistry, Series } from './metrics.ts';
 const REUSE_MS = 2000;
 const RECENT_MS = 300_000;
 
+/** Returns a function that lists the alert conditions that currently hold. */
 export function faultReader(registry: MetricsRegistry, clock: Clock): () => readonly NodeFault[] {
   let last: { readonly time: number; readonly faults: readonly NodeFault[] } | undefined;
   return () => {

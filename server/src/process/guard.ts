@@ -1,4 +1,7 @@
-/** A shell that kills a child's process group when this process ends, however that ends: its pipe from this process closes. */
+/**
+ * A guard is a helper shell that kills a child's process group when this process ends, even by SIGKILL. It notices because its
+ * pipe from this process closes.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
@@ -8,14 +11,17 @@ import { tryCloseAllOnExec } from './close-on-exec.ts';
 const GUARD = `trap '' HUP INT TERM; while read -r line; do pid=$line; done; [ -z "$pid" ] || kill -9 "-$pid"; rm -rf "$0"`;
 
 export type Guard = {
-  /** Also resolves if the guard did not start, or was killed. */
+  /** Resolves when the guard has exited, was killed, or did not start. */
   readonly ended: Promise<unknown>;
-  /** `leader` was spawned as `detached`. Pass undefined once it has exited, because its ID may be reused. */
+  /**
+   * Sets the process group to kill. `leader` must have been spawned as `detached`. Pass undefined once it has exited, because its
+   * ID may be reused.
+   */
   watch(leader: number | undefined): void;
   close(): Promise<void>;
 };
 
-/** Owns `folder` from then on. */
+/** Starts a guard. It also deletes `folder` when it ends. */
 export function startGuard(folder: string): Guard {
   tryCloseAllOnExec();
   const shell = spawn('/bin/sh', ['-c', GUARD, folder], {

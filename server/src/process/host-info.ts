@@ -27,7 +27,10 @@ const FILE_SYSTEMS: ReadonlyMap<number, string> = new Map([
   [0x6969, 'nfs'],
 ]);
 
-/** `diskPaths` are the folders whose file systems are shown. A file system that cannot be read is left out. */
+/**
+ * Returns the data of `sys/host-info`. `diskPaths` are the folders whose file systems are shown. A file system that cannot be
+ * read is left out.
+ */
 export async function hostInfo(
   now: number,
   diskPaths: readonly string[],

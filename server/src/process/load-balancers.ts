@@ -9,7 +9,10 @@ import type { MetricsRegistry } from './metrics.ts';
 
 export const PROXY_IDLE = 'holdfast.listener.proxy_idle_seconds';
 
-/** `proxies` returns their IP addresses, which a reload can change. */
+/**
+ * Reports the gauge PROXY_IDLE, the seconds since each load balancer last connected, and warns when one stops. `proxies` returns
+ * their IP addresses, which a reload can change.
+ */
 export function watchLoadBalancers(
   registry: MetricsRegistry,
   { clock, log }: Pick<Env, 'clock' | 'log'>,

@@ -7,7 +7,7 @@ export function memoryBytes(): number {
   return Math.min(totalmem(), memoryLimit() || Number.POSITIVE_INFINITY);
 }
 
-/** Bytes; 0 without a limit. */
+/** The lowest cgroup or container memory limit in bytes, or 0 if there is none. */
 export function memoryLimit(): number {
   const limits = [process.constrainedMemory(), ...cgroupLimits(readOrEmpty)].filter((bytes) => bytes > 0);
   return limits.length === 0 ? 0 : Math.min(...limits);

@@ -21,6 +21,7 @@ const TRIM_GROWTH_BYTES = 8 * MIB;
 /** The event on `process` before compiled code is loaded: V8 accepts that only under the flags of the build. */
 const LOADING_CODE = 'holdfast:loading-code';
 
+/** Call it before loading a V8 code cache. It restores the V8 flags of the build. */
 export function beforeLoadingCode(): void {
   const events: NodeJS.EventEmitter = process;
   events.emit(LOADING_CODE);
@@ -36,6 +37,7 @@ export type Runtime = {
   trim(): Promise<void>;
 };
 
+/** Each `check` adjusts V8's heap growth flag, and returns freed memory to the system (a trim) if the process has grown. */
 export class MemoryPressure {
   readonly #runtime: Runtime;
   #heapBytes = 0;
@@ -79,6 +81,7 @@ export class MemoryPressure {
   }
 }
 
+/** Starts the periodic check for this process. */
 export function watchMemoryPressure(): void {
   // The launcher leaves the flags out for a Node.js that does not know them.
   if (!process.execArgv.includes(HEAP_GROWTH_FLAG)) return;

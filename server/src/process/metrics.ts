@@ -31,7 +31,7 @@ export type Series = {
   readonly labels: Labels;
   /** The name under which it is reported, whatever the prefix is. */
   readonly source: string;
-  /** No report is later than this, on the monotonic clock: a step of the wall clock must not expire a series. */
+  /** An upper bound on the time of the last report. It is monotonic, because a step of the wall clock must not expire a series. */
   updated: number;
   /** Gauges: the last value. */
   value: number;

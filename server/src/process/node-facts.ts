@@ -19,6 +19,10 @@ import { VAULT_API_LEVEL } from '../release.ts';
 type Value = string | number | boolean | undefined | readonly Value[];
 type Values = Readonly<Record<string, Value>>;
 
+/**
+ * Collects the settings, the certificates' validity, and whether they cover the node's addresses. A setting's scope says which
+ * nodes should agree on it: those of one cluster, or of the whole deployment.
+ */
 export function nodeFacts(config: ServerConfig, listeners: readonly HttpSettings[]): NodeFacts {
   const chains = listeners.flatMap(({ config: { address }, tls }) => {
     const blocks = pemBlocks(String(tls?.cert ?? ''));
@@ -55,7 +59,7 @@ export function nodeFacts(config: ServerConfig, listeners: readonly HttpSettings
   };
 }
 
-/** The order of a list makes no difference. */
+/** Formats a value for comparison. Lists are sorted, because their order does not matter. */
 function textOf(value: Value): string {
   if (typeof value !== 'object') return String(value ?? 'unset');
   return [...new Set(value.map(textOf))].sort().join(', ') || 'empty';
@@ -96,7 +100,10 @@ function ofDeployment(config: ServerConfig): Values {
   };
 }
 
-/** A node may have further listeners for its own host, or for metrics. */
+/**
+ * The settings of the API listeners. Loopback and metrics-only listeners are left out if there are others, because nodes may
+ * differ in those.
+ */
 function ofListeners({ listeners }: ServerConfig): Values {
   const api = listeners.filter(({ endpoint, metrics }) => endpoint.type === 'tcp' && metrics !== 'alone');
   const remote = api.filter(({ endpoint }) => endpoint.type === 'tcp' && !isLoopback(endpoint.host));

@@ -55,7 +55,10 @@ export function openMetrics(config: ServerConfig, clock: Clock, log: Log): Metri
   return registry;
 }
 
-/** The barrier's cache is above what it times, so its samples are those of the storage. */
+/**
+ * Reports the barrier's timings under Vault's names for the storage too. They are measured below the barrier's cache, so they are
+ * those of the storage.
+ */
 function reportStorage(registry: MetricsRegistry, type: string): void {
   const storage = STORAGE_NAMES[type];
   if (storage === undefined) return;

@@ -13,10 +13,14 @@ import { destinationOf } from './endpoints.ts';
 import { formOf, signedHeaders, xmlOf } from './query.ts';
 import { kindOf } from './retries.ts';
 
-/** Leaves a request time for a second attempt. */
+/** The timeout of the first attempt. It is short enough to leave the client's request time for a second one. */
 const FIRST_ATTEMPT_MS_MAX = 10_000;
 const RETRY_MS_MAX = 20_000;
 
+/**
+ * Signs and sends one API call, and returns the parsed result. Throws AwsFailure. `keeper` is the owner for which the connection
+ * may be kept alive.
+ */
 export async function callAws(call: AwsCall, signal: Signal, keeper?: ConnectionOwner): Promise<AwsResponse> {
   const { service, action, parameters, keys } = call;
   const { url, region } = destinationOf(call);
@@ -61,7 +65,7 @@ function parseAwsResponse(
   throw new AwsFailure(kindOf(status, code), `${code}: ${quoted(reason)}`, code, retryAfter);
 }
 
-/** A Fault without a cause is a refusal of the address check. */
+/** Whether the request certainly did not reach AWS. A Fault without a cause means that the address check refused the endpoint. */
 function wasNotSent(error: unknown): boolean {
   const cause = fieldOf(error, 'cause');
   if (cause === undefined) return error instanceof Fault;

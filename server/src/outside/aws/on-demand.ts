@@ -1,4 +1,7 @@
-/** The port to AWS. The SDK is loaded by the first call. */
+/**
+ * Implements core's `Aws` interface. The SDK is loaded by the first call. `ambient` gives the server's own region and
+ * credentials.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { type Aws, AwsFailure, type AwsRetries } from '@holdfast/core/base/aws';
 import { endpointUrl } from './endpoints.ts';

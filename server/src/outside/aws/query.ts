@@ -13,6 +13,7 @@ const VERSIONS: Readonly<Record<AwsService, string>> = {
   ec2: '2016-11-15',
 };
 
+/** Encodes an action and its parameters as a form body. Lists and objects are flattened to dotted names. */
 export function formOf(service: AwsService, action: string, parameters: AwsParameters): string {
   const form = new URLSearchParams({ Action: action, Version: VERSIONS[service] });
   const item = service === 'ec2' ? '' : '.member';

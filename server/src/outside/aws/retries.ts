@@ -41,13 +41,19 @@ export function isSdkOutage(error: unknown): boolean {
   return error instanceof Error && (isThrottlingError(thrown) || isTransientError(thrown));
 }
 
-/** A negative `retriesMax` selects the default. `baseDelay` is the first pause after a failure other than throttling, ms. */
+/**
+ * Creates the SDK's retry strategy. A negative `retriesMax` selects the default. `baseDelay` is the first pause after a failure
+ * other than throttling, ms.
+ */
 export function retryStrategy(retriesMax: number, baseDelay: number): StandardRetryStrategy {
   const maxAttempts = 1 + (retriesMax < 0 ? RETRIES_DEFAULT : retriesMax);
   return new StandardRetryStrategy({ maxAttempts, baseDelay, backoff: backoffWithFloor() });
 }
 
-/** Each call has its own strategy: with a shared one, the outage of one mount would spend the retries of all. */
+/**
+ * Returns the retry function of one call. It waits for the backoff, and resolves to whether the call may be retried. Each call
+ * has its own strategy: with a shared one, the outage of one mount would use up the retries of all.
+ */
 export function awsRetries(retriesMax: number): AwsRetries {
   const strategy = retryStrategy(retriesMax, THROTTLING_RETRY_DELAY_BASE);
   let token = strategy.acquireInitialRetryToken('');
@@ -63,7 +69,10 @@ export function awsRetries(retriesMax: number): AwsRetries {
   };
 }
 
-/** The SDK's own pauses may be as short as zero, so one call in seven would not outlast two seconds of throttling. */
+/**
+ * Exponential backoff with a minimum. The SDK's own pauses may be as short as zero, so one call in seven would use up its retries
+ * within two seconds of throttling.
+ */
 function backoffWithFloor() {
   let baseMs = 0;
   return {

@@ -74,6 +74,7 @@ export async function connectToFirst<P extends DatabaseEndpoint>(
   throw new DatabaseFailure('unreached', [...reasons].join('; '));
 }
 
+/** The error for a mount in a child namespace that tries to use a local resource of the server, such as a Unix socket. */
 export function notInNamespace(what: string): DatabaseFailure {
   return new DatabaseFailure('unreached', `a mount in a namespace cannot use ${what} of the server`);
 }
@@ -90,6 +91,7 @@ export function certificatesOf({ tls }: DatabaseTarget): { ca?: string; cert?: s
   }
 }
 
+/** The first line of an error's message. */
 export function textOf(error: unknown): string {
   return (error instanceof Error ? error.message || error.name : String(error)).split('\n')[0] ?? '';
 }

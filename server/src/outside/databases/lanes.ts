@@ -1,6 +1,6 @@
 /**
- * Database sessions, grouped in lanes. A lane runs one request at a time, and keeps its session for a few seconds. Core's
- * per-tenant shares limit how many wait.
+ * Implements core's `Databases`. Requests are grouped into lanes by a name that the caller gives. A lane runs one request at a
+ * time, and keeps its session for a few seconds. Core's per-tenant shares limit how many wait.
  */
 import {
   DatabaseFailure,

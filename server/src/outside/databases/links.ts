@@ -1,4 +1,7 @@
-/** The open links of the database thread, by number. A driver is loaded at its first use. */
+/**
+ * The code of the database worker thread. It holds the open database sessions (links) by number, and loads each driver at its
+ * first use.
+ */
 import {
   DatabaseFailure,
   type DatabaseKind,
@@ -15,6 +18,7 @@ const DRIVERS: Readonly<Record<DatabaseKind, () => Promise<Driver>>> = {
 
 const links = new Map<number, Link & { readonly end: PromiseWithResolvers<void> }>();
 
+/** The operations that the main thread calls on this thread. */
 export const linkOperations = {
   async connect(id: number, target: DatabaseTarget): Promise<void> {
     const link = await (await DRIVERS[target.kind]()).connect(target);
@@ -25,7 +29,7 @@ export const linkOperations = {
   async query(id: number, text: string, values: readonly string[] | undefined): Promise<Rows> {
     const link = links.get(id);
     if (link === undefined) throw new DatabaseFailure('lost', 'the session has ended');
-    // A Buffer would arrive as plain bytes, which have another text.
+    // Convert Buffers to strings here, because they would arrive on the other thread as plain byte arrays.
     return (await link.query(text, values)).map((row) =>
       Array.isArray(row) ? row.map((value) => (Buffer.isBuffer(value) ? String(value) : value)) : [],
     );

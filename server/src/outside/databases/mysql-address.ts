@@ -7,6 +7,7 @@ const TLS_MODES = ['', 'false', 'true', 'skip-verify', 'preferred'] as const;
 export type MysqlAddress = {
   readonly user: string;
   readonly password: string;
+  /** The hosts to try, in order. */
   readonly places: readonly DatabaseEndpoint[];
   readonly database: string;
   readonly tls: (typeof TLS_MODES)[number];
@@ -47,7 +48,7 @@ export function parseMysqlAddress(text: string): MysqlAddress {
     database,
     tls,
     connectMsMax: parseDuration(parameters.get('timeout')) || CONNECT_MS_MAX,
-    // No option of the driver has an underscore in its name.
+    // Parameters with an underscore are session variables, because no option of the driver has one.
     variables: [...parameters].filter(([name]) => name.includes('_')).map((pair) => pair.join(' = ')),
   };
 }

@@ -21,7 +21,7 @@ import { type MysqlAddress, parseMysqlAddress } from './mysql-address.ts';
 const ACCESS_DENIED = 1045;
 const SYNTAX_ERROR = 1064;
 
-/** Core and the library escape with backslashes. */
+/** Enables backslash escapes, which core and the library rely on when they quote values. */
 const SESSION_SETUP = `SET SESSION sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', ''), autocommit = 1`;
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
@@ -49,8 +49,8 @@ async function sslOf(target: DatabaseTarget, { tls }: MysqlAddress): Promise<Tls
 }
 
 /**
- * The library's own handshake accepts neither a context nor an intermediate as the anchor, so this replaces it. If a later
- * version no longer calls `startTLS`, its handshake trusts nobody, and the tests of every client's TLS fail.
+ * Creates a connection that uses our TLS handshake, `secure`. The library's own accepts neither a TLS context nor an intermediate
+ * CA as trust anchor. If a later version no longer calls `startTLS`, its own handshake trusts no CA, and the TLS tests fail.
  */
 function createSecured(socket: Socket, secure: () => Promise<Socket>, options: ConnectionOptions) {
   const connection = createConnection({ ...options, ssl: { ca: [], rejectUnauthorized: true } });

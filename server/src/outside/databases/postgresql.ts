@@ -16,7 +16,7 @@ import { certificatesOf, connectToFirst, type Link, loginOf, notInNamespace, tex
 /** The second alternative is PgBouncer's message. */
 const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
 
-/** Core escapes values by the standard. */
+/** Enables standard string escapes, which core relies on when it quotes values, and asks whether the host is a replica. */
 const SESSION_SETUP = 'SET standard_conforming_strings = on; SELECT pg_is_in_recovery()';
 
 const SETUP_MS_MAX = 30_000;
@@ -63,7 +63,7 @@ async function openSession(auth: DatabaseAddress['auth'], client: pg.Client): Pr
   let late: NodeJS.Timeout | undefined;
   try {
     await logIn(client, auth);
-    // Later statements end with their request, which closes the link.
+    // Only the setup needs this timeout. Later statements are bounded by their request, whose end closes the session.
     late = setTimeout(() => void closeClient(client), SETUP_MS_MAX);
     const [[isReplica] = []] = await query(client, SESSION_SETUP);
     if (isReplica) throw new Error('it is a read-only replica');
@@ -97,7 +97,7 @@ async function query(client: pg.Client, text: string, values: readonly string[] 
 
 function reasonOf(error: unknown): string {
   if (!(error instanceof pg.DatabaseError)) return textOf(error);
-  // The objects that keep a role alive. Other details may quote data.
+  // Include the detail only when it lists the objects that prevent dropping a role. Other details may quote data.
   const detail = error.code === '2BP01' && error.detail ? `: ${error.detail.split('\n', 3).join(', ')}` : '';
   return `${error.severity}: ${textOf(error)}${detail} (SQLSTATE ${error.code})`;
 }

@@ -1,10 +1,13 @@
-/** Links whose drivers run on a thread, with their loading, their TLS and the parsing of their rows. */
+/** Opens database sessions on a worker thread, so that loading drivers, TLS and the parsing of rows do not block requests. */
 import { DatabaseFailure, type DatabaseTarget } from '@holdfast/core/base/databases';
 import { Thread } from '../../threads/thread.ts';
 import { type Link, textOf } from './driver.ts';
 import type { linkOperations } from './links.ts';
 
-/** A lane has two calls in progress. The thread outlasts the pause between two hourly leases. */
+/**
+ * Each session has up to two calls in progress: a query, and the wait for its end. The idle time of two hours keeps the thread
+ * alive between hourly leases.
+ */
 const thread = new Thread<typeof linkOperations>('databases', { callsMax: 65_536, idleMsMax: 7_200_000 });
 
 let lastId = 0;

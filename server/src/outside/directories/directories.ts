@@ -1,4 +1,4 @@
-/** The port to LDAP directories. The library is loaded by the first session. */
+/** Implements core's `Directories` interface for LDAP servers. The library is loaded by the first session. */
 import type { Directories } from '@holdfast/core/base/directories';
 import { textOf } from '../databases/driver.ts';
 import { keyPair } from '../key-pair.ts';

@@ -56,7 +56,7 @@ class StrictReader extends BerReader {
   }
 }
 
-/** Throws Error for a malformed filter. */
+/** Builds a search request. `cookie` continues a paged search. Throws Error for a malformed filter. */
 export function searchRequest(search: Search, cookie: Buffer = NOTHING): Request {
   const { base, scope, attributes, aliases, pageSize: size } = search;
   const encoded = encodeFilter(search.filter, true);
@@ -100,7 +100,7 @@ export function messageLength(bytes: Buffer): number | undefined {
   return reader.offset + reader.length;
 }
 
-/** Throws Error for a malformed message. */
+/** Decodes one message from the server. Throws Error if it is malformed. */
 export function readReply(message: Buffer): Reply {
   const reader = new StrictReader(message);
   reader.readSequence();

@@ -12,7 +12,7 @@ export function ambientGoogle(environment: Variables): AmbientGoogle {
   const reads = new SingleFlight<Bytes | undefined>();
   const logins = new SingleFlight<GoogleToken>();
   return {
-    // The error would quote the path, and reveal which files exist.
+    // Errors are dropped, because they would quote the path and reveal which files exist.
     keyFile: (path) => reads.share(path, () => smallFile(path).catch(() => undefined)),
     token: (scopes) =>
       logins.share(scopes.join(' '), async () => {

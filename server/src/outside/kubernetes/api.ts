@@ -33,7 +33,10 @@ export function inClusterServer(environment: Variables): string | undefined {
   return host && port ? `https://${hostPortText({ host, port: Number(port) })}` : undefined;
 }
 
-/** Call it for each request: Kubernetes rotates the token. Throws Fault when the service account is not mounted. */
+/**
+ * Reads the pod's service account token and CA. Call it for each request, because Kubernetes rotates the token. Throws Fault when
+ * the service account is not mounted.
+ */
 export async function inClusterAccess(server: string, folder = POD_FOLDER): Promise<ApiAccess> {
   const { caPem, token } = await readPodFiles(folder);
   if (caPem === undefined || token === undefined) {

@@ -9,7 +9,7 @@ import { keyPair } from '../key-pair.ts';
 import type { Trust } from '../trust.ts';
 import type { ApiAccess } from './api.ts';
 
-/** Throws Fault when the file cannot be used. */
+/** Returns the API server, credentials and TLS settings of the file's current context. Throws Fault when the file cannot be used. */
 export async function kubeconfigAccess(path: string): Promise<ApiAccess> {
   try {
     const config = await parsed(await readFile(path, 'utf8'));

@@ -1,4 +1,7 @@
-/** The service of database plugins. The numbers are those of the SDK's dbplugin v5. */
+/**
+ * The gRPC service of database plugins: protobuf schemas and conversions. The field numbers are those of dbplugin v5 in Vault's
+ * SDK.
+ */
 import { CREDENTIAL_TYPES, type NewPluginUser, type PluginUserChange } from '@holdfast/core/base/plugins';
 import type { Encodable } from '../../libraries/protobuf.ts';
 import { STRUCT } from './struct.ts';

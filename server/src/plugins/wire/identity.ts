@@ -1,4 +1,7 @@
-/** Entities, aliases and groups. The numbers are those of the SDK. */
+/**
+ * Protobuf schemas of entities, aliases and groups in the plugin protocol, and their conversions. The field numbers are those of
+ * Vault's SDK.
+ */
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { PluginAlias, PluginEntity, PluginGroup } from '@holdfast/core/base/plugins';
 import type { Encodable } from '../../libraries/protobuf.ts';

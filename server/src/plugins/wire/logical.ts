@@ -1,4 +1,7 @@
-/** The service of secrets engines and auth methods. The numbers are those of the SDK. A `long` duration is in nanoseconds. */
+/**
+ * The gRPC service of secrets engine and auth method plugins: protobuf schemas and conversions. The field numbers are those of
+ * Vault's SDK. A `long` duration is in nanoseconds.
+ */
 import type { Decoded } from '@holdfast/api/protobuf';
 import { jsonBytes } from '@holdfast/core/base/json-text';
 import type { Steps } from '@holdfast/core/base/pace';
@@ -150,7 +153,7 @@ export const BACKEND = {
   cleanup: { path: '/pb.Backend/Cleanup', request: EMPTY, reply: EMPTY },
 } as const;
 
-/** The SDK parses each document, so none may be left out. */
+/** Converts a request to its protobuf form. An absent JSON document is sent as `{}`, because the SDK parses each one. */
 export function* writeRequest(request: PluginRequest): Steps<Encodable<typeof REQUEST>> {
   const { secret, auth, headers = {}, wrapInfo, connection } = request;
   const certificates = connection?.peerCertificates?.map((der) => ({ der }));
@@ -173,7 +176,7 @@ export function* writeRequest(request: PluginRequest): Steps<Encodable<typeof RE
   };
 }
 
-/** Throws PluginFailure. */
+/** Converts a plugin's reply from its protobuf form. Throws PluginFailure if it is invalid. */
 export function* readReply({ response, error }: Decoded<typeof BACKEND.handle.reply>): Steps<PluginReply> {
   try {
     return { response: response && (yield* readResponse(response)), error: readError(error) };

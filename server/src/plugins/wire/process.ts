@@ -1,4 +1,7 @@
-/** The services of every plugin's process. The numbers are those of go-plugin, gRPC's health check and the SDK. */
+/**
+ * The gRPC methods that every plugin process serves. The field numbers are those of go-plugin, gRPC's health check and Vault's
+ * SDK.
+ */
 import { EMPTY, TEXT } from './values.ts';
 
 export const SERVING = 1;

@@ -4,7 +4,10 @@ import { exactNumberText } from '@holdfast/core/base/json';
 import type { PluginDocument } from '@holdfast/core/base/plugins';
 import type { Encodable } from '../../libraries/protobuf.ts';
 
-/** One of them is set. As lists, they tell a zero from an absent field. */
+/**
+ * The scalar alternatives of a value, of which one is set. They are declared as repeated, so that a zero can be told from an
+ * absent field.
+ */
 const SCALARS = {
   nulls: [1, 'int', 'repeated'],
   numbers: [2, 'double', 'repeated'],

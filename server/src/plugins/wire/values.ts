@@ -1,4 +1,4 @@
-/** The values that the messages of all services share, and the limits on what a plugin sends. */
+/** Protobuf types and conversions that all plugin services share, and the limits on what a plugin sends. */
 import { type Decoded, decode, type Schema } from '@holdfast/api/protobuf';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -38,7 +38,7 @@ export const TEXTS = { texts: [1, 'string', 'repeated'] } as const;
 export const LABEL = { key: [1, 'string'], value: [2, 'string'] } as const;
 export const TIME = { seconds: [1, 'long'], nanos: [2, 'int'] } as const;
 
-/** Throws RangeError. */
+/** Decodes a message from a plugin. Throws RangeError if it is malformed or has too many fields. */
 export function readMessage<S extends Schema>(schema: S, bytes: Bytes): Decoded<S> {
   return decode(schema, bytes, undefined, FIELDS_MAX);
 }
@@ -47,6 +47,7 @@ export function invalidReply(cause: unknown): PluginFailure {
   return new PluginFailure('unknown', `the plugin's response is invalid: ${messageOf(cause)}`);
 }
 
+/** Parses a JSON object from a plugin. Undefined for an empty text or `null`. */
 export function* readDocument(json: Bytes): Steps<PluginDocument | undefined> {
   const value = json.length === 0 ? null : yield* readJsonBody(json, DOCUMENT_LIMITS);
   if (value === null) return undefined;
@@ -59,7 +60,7 @@ export function nanosOf(ms = 0): bigint {
   return BigInt(Math.round(Math.max(-MS_MAX, Math.min(ms, MS_MAX)))) * NANOS_PER_MS;
 }
 
-/** Less than a millisecond does not become 0, which would mean no limit. */
+/** Converts a Go duration to ms. Less than a millisecond does not become 0, which would mean no limit. */
 export function msOf(nanos: bigint): number {
   return Number(nanos / NANOS_PER_MS) || Math.sign(Number(nanos));
 }
