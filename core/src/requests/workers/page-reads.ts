@@ -1,6 +1,7 @@
 /**
- * A worker's reads of stored values. Where the writer shares the pages of its Merkle index, the worker checks a value itself
- * (R6), and the writer only fetches the row. Whatever is in doubt is read and checked by the writer.
+ * Reads stored values for a request worker. If the writer (the main thread) shares the pages of its Merkle index, the writer only
+ * fetches the row, and the worker verifies it against the index (R6: damaged data is never served). The writer reads and verifies
+ * any key that is marked as changed since the pages were written, or that fails the check.
  */
 
 import { type Bytes, equalConstantTime } from '../../base/bytes.ts';
@@ -21,7 +22,7 @@ export type PageReadsDeps = {
 
 type Index = { readonly marks: Marks; readonly shared: Pages; readonly local: Pages };
 
-/** Minimum interval between two requests for the pages, ms. Most storages have none. */
+/** Minimum interval between two requests for the pages, in ms. Most storage types have no pages. */
 const REQUEST_INTERVAL_MS = 1000;
 
 export class PageReads {

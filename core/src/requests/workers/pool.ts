@@ -1,7 +1,8 @@
 /**
- * The request workers of a process, as the writer sees them. It outlives the `Vault` instances that succeed each other there.
+ * The request worker threads of a process, as the writer (the main thread) sees them. The pool outlives the successive `Vault`
+ * instances of the process.
  *
- * Invariant: while any worker may serve or hold keys, the pool is inside the gate of the node, like one long request. So a seal,
+ * Invariant: while any worker may serve or hold keys, the pool counts as one long request at the node's request gate. So a seal,
  * a takeover and a role change wait for every worker.
  */
 import type { Env } from '../../base/env.ts';
@@ -94,7 +95,7 @@ export class WorkerPool implements RequestWorkers {
     return Object.assign({}, ...(await Promise.all([...this.#links].map((link) => link.listInFlight()))));
   }
 
-  /** The gate may close and open again within one role, as for a switchover that is given up. */
+  /** Serves until the role ends. The gate may close and reopen within one role, as when a switchover is aborted. */
   async #serveWhileOpen(node: WriterNode): Promise<void> {
     const { gate, scope } = node;
     while (!scope.signal.aborted) {

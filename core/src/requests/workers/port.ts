@@ -4,6 +4,6 @@ export interface Port {
   send(message: unknown): void;
   /** Called once. */
   listen(receive: (message: unknown) => void): void;
-  /** Runs `task` when the requests of the current cohort have done all they can. Calls are batched until then. */
+  /** Runs `task` once the requests that are running now have all finished or are waiting. Calls are batched until then. */
   later(task: () => void): void;
 }

@@ -1,5 +1,7 @@
 /**
- * Keeps shared memory up to date for the workers of a node: the change ring, and the grant under which they serve.
+ * Keeps shared memory up to date for the workers of a node: the change ring, which lists the keys that commits change, and the
+ * grant, their time-limited permission to serve. A session is the period in which they use one root key and one set of node
+ * settings (its facts).
  *
  * Invariants
  *   -   The grant ends no later than the leader lease and the write lease, and before a process pause would start a check for
@@ -90,6 +92,7 @@ export class Publisher {
     return this.#granting.signal;
   }
 
+  /** Extends the grant, or withdraws it if the node may not serve now. */
   renew(): void {
     if (this.#start === undefined || this.#granting.signal.aborted) return;
     const { state } = this.#memory;
@@ -137,10 +140,14 @@ export class Publisher {
       this.#start = { position: ring.position(), sequence };
     state.set('hasUnconfirmedKeys', replication.keys.isIdle ? 0 : 1);
     state.set('headIndex', barrier.ledger.head().index);
-    // Last, so that a worker that may use a new key also sees that it is unconfirmed (R34).
+    // Set last, so that a worker that can use a new key also sees that the DR secondaries have not confirmed it (R34).
     ring.setDurable(sequence);
   }
 
+  /**
+   * Returns the root key and the settings with which a worker opens a session. Throws NeedsWriter unless that session is current
+   * and granted.
+   */
   factsOf(session: number): SessionFacts {
     const { core, standby } = this.#node;
     const { env, barrier, replication } = core;

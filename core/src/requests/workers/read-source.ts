@@ -1,8 +1,8 @@
 /**
- * How a request worker of a standby node catches up: the main thread performs the catch-up, and the change ring brings the
- * result.
+ * Lets a request worker of a standby node catch up with the active node before a read. The main thread performs the catch-up, and
+ * the worker sees the changed keys in shared memory.
  *
- * Invariant: a read joins only a call that has not been sent. So its catch-up begins after it has arrived.
+ * Invariant: a read joins only a call that has not been sent yet, so its catch-up begins after the read has arrived.
  */
 
 import { NotActive } from '../../base/refusal.ts';
@@ -13,7 +13,7 @@ import type { WorkerCoreDeps } from './worker-core.ts';
 
 type Deps = Pick<WorkerCoreDeps, 'env' | 'backends' | 'writer' | 'state' | 'isCurrent'>;
 
-/** The reads that share the channel's message of this number. */
+/** One catch-up call, shared by the reads (`cohort`) that are queued for the channel message with this number. */
 type Call = { readonly message: number; readonly cohort: { reads: number }; readonly done: Promise<void> };
 
 export class WorkerReadSource implements ReadSource {

@@ -1,6 +1,7 @@
 /**
- * A period in which a worker serves with one set of keys and facts. It runs a serving scope, as a performance standby does. A
- * new session begins with empty caches, so it is also the remedy for a lapped ring.
+ * A period in which a request worker serves with one root key and one set of node settings. It loads mounts and settings as a
+ * performance standby node does. A new session begins with empty caches, so one is also started when the worker has missed
+ * changes in the shared ring buffer (it was lapped).
  */
 
 import { wipe } from '../../base/bytes.ts';

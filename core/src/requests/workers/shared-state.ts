@@ -1,6 +1,6 @@
 /**
- * The shared memory through which the writer publishes state to its workers without a message. Workers write only their count of
- * encryptions.
+ * The shared memory through which the writer (the main thread) publishes state to its request workers without a message. The
+ * grant is the workers' time-limited permission to serve. Workers write only their count of encryptions.
  */
 import type { Clock } from '../../base/env.ts';
 
@@ -12,7 +12,10 @@ const SLOTS = {
   grantedUntilWall: 4,
   /** The writer's steady clock minus the monotonic clock. */
   clockOffset: 5,
-  /** The writer's `StepBack`: its nearest clock, and the largest offset for later times; 0 while it has none. */
+  /**
+   * The writer's `StepBack`, which tracks a system clock that was set back: the first offset, when it ends, and the largest
+   * offset for later times. All are 0 if there is none.
+   */
   stepBackOffset: 6,
   stepBackUntil: 7,
   stepBackOffsetMax: 8,

@@ -1,5 +1,6 @@
 /**
- * The `Core` of a request worker: its own barrier, caches and audit broker, and calls for the state that the writer owns.
+ * The `Core` of a request worker: its own barrier, caches and audit broker, and calls for the state that the writer (the main
+ * thread) owns. The grant is the worker's time-limited permission to serve.
  *
  * Invariant: whatever is not given here throws NeedsWriter. So code that accesses other state of the node hands its request over,
  * and never runs on a copy.
@@ -128,7 +129,7 @@ function barrierOf({ ledger, state, backends }: WorkerCoreDeps, env: Env): Barri
     env,
     () => state.countEncryption(),
   );
-  // The writer's own commit watch has to see new key material (R34).
+  // The writer must store new key material itself, so that it tracks its confirmation by the DR secondaries (R34).
   barrier.watchCommits((_, writes) => {
     for (const [key, value] of writes)
       if (value !== undefined && mayBeKeyMaterial(backends, key)) needsWriter();

@@ -1,9 +1,9 @@
 /**
- * The ledger as a request worker sees it. It mirrors the writer's recent writes from the change ring, so it validates reads
- * without a message. The writer fetches rows, validates again and commits.
+ * The ledger as a request worker sees it. It mirrors the recent writes of the writer (the main thread) from the change ring, a
+ * buffer in shared memory, so it validates reads without a message. The writer fetches rows, validates again and commits.
  *
- * Invariant: the ring is read when a transaction begins, and when it is validated. So it sees every write that was
- * acknowledged before it began; on a standby node, every write that the node had followed by then.
+ * Invariant: the ring is read when a transaction begins, and when it is validated. So it sees every write that was acknowledged
+ * before it began; on a standby node, every write that the node had followed by then.
  */
 
 import { assert } from '../../base/assert.ts';

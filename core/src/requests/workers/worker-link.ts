@@ -1,4 +1,4 @@
-/** One request worker, as the writer sees it. */
+/** The main thread's (the writer's) connection to one request worker: it serves the worker's calls, and makes it release its keys. */
 import type { Env } from '../../base/env.ts';
 import { NeedsWriter } from '../../base/refusal.ts';
 import { withDeadline } from '../../base/scope.ts';
@@ -51,6 +51,7 @@ export class WorkerLink {
     this.#channel.call('attach', state.buffer, ring.buffer, this.#inFlight.buffer).catch(() => undefined);
   }
 
+  /** Returns the number of unchecked row reads since the last call. */
   takeFetches(): number {
     const fetches = this.#fetches;
     this.#fetches = 0;
@@ -86,7 +87,10 @@ export class WorkerLink {
     Atomics.store(this.#inFlight, 0, 0);
   }
 
-  /** A request that waits for the writer, as for a slow audit device, holds the gate as it would on the main thread. */
+  /**
+   * Waits for the worker to drop its keys, and terminates it if it does not. The time limit restarts while the worker has calls
+   * running here, for example to a slow audit device.
+   */
   async #releaseOrTerminate(): Promise<void> {
     const released = this.#channel.call('release').then(
       () => true,

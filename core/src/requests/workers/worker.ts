@@ -1,6 +1,6 @@
 /**
- * A request worker. It serves requests on its own thread while it has the writer's grant, and hands the others over to the main
- * thread.
+ * A request worker. It serves requests on its own thread while it has a grant, a time-limited permission from the writer (the
+ * main thread). It hands all other requests over to the main thread.
  */
 
 import type { Env } from '../../base/env.ts';

@@ -1,4 +1,7 @@
-/** The calls that the writer serves for its workers. All state that requests share is here, and so behaves as with one thread. */
+/**
+ * Returns the handlers that the writer (the main thread) runs for the calls of its request workers. All state that requests share
+ * stays on this thread, so it behaves as without workers. `needsWriter` makes the worker hand the whole request over.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { NeedsWriter, needsWriter, Refusal } from '../../base/refusal.ts';
@@ -71,7 +74,7 @@ export function writerCalls(
     },
 
     async catchUp({ reads }) {
-      // Workers are inside the gate, and a takeover must not wait for a catch-up with a leader that is gone.
+      // Abort with the grant: a takeover waits for the workers, and must not wait for a catch-up with a leader that is gone.
       await orAborted((standby ?? needsWriter()).catchUp(reads), publisher.signal).finally(() =>
         publisher.renew(),
       );

@@ -1,8 +1,9 @@
 /**
  * Checks that the pages of a scan hold exactly the entries of the Merkle index, while commits go on and no lock is held.
  *
- * The balance starts as the sum of the index. WAL entries keep it up to date for the keys that the scan has not reached, and each
- * page is subtracted. At the end it is zero, or a row is damaged, missing or unknown to the index.
+ * The sum of some entries is an order-independent checksum of their key and value hashes. The balance starts as the sum of the
+ * index. WAL entries keep it up to date for the keys that the scan has not reached, and each page is subtracted. At the end it is
+ * zero, or a row is damaged, missing or unknown to the index.
  *
  * A key that was written while its page was read may have either value there. It is left out of the page, since its WAL entry is
  * in the snapshot.

@@ -220,7 +220,7 @@ function watchFor(ledger: Reading): { check(): void; stop(): void } {
   return {
     check() {
       if (isStopped) throw new Fault('the snapshot has ended');
-      // Such data matches its index, so the file would pass for a good one.
+      // The index was rebuilt from the damaged data and matches it, so the file would look intact.
       if (ledger.integrity.isIndexLost)
         throw new DamagedData('the stored data is damaged: it does not match the latest WAL entry');
       if (replaced) {

@@ -1,7 +1,9 @@
 /**
  * The barrier over a ledger. Everything that is stored passes through it, and is AES-256-GCM ciphertext below it.
  *
- * The keyring is an ordinary entry and changes only within transactions. The copy in memory is updated after the commit.
+ * The keyring is an ordinary entry and changes only within transactions. The copy in memory is updated after the commit. "The
+ * set" is this cluster's performance replication set, whose entries have a keyring of their own. The chain is the stored list of
+ * retired root keys. `BarrierControl` documents the public methods.
  */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, equalConstantTime, toHex, utf8, wipe } from '../../base/bytes.ts';

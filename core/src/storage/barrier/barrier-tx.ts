@@ -1,4 +1,8 @@
-/** One attempt at a transaction. It presents logical keys and plaintext, on top of a ledger transaction. */
+/**
+ * One attempt at a transaction. It presents logical keys and plaintext, on top of a ledger transaction. A derived value is a
+ * cached result that was computed from entries (see `derive`). `reader` is the namespace whose share of the cache is charged, and
+ * `isKept` says whether a read may be cached.
+ */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import { detached, textsBytes } from '../../base/footprint.ts';

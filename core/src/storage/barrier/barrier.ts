@@ -1,4 +1,8 @@
-/** The barrier's control surface. The class that implements it lives in this folder. */
+/**
+ * The interface of the barrier, which encrypts everything that is stored: unsealing, key rotation and root key changes. A term is
+ * the version number of a key in a keyring. A lineage is all clusters whose data descends from one initialization. Entries below
+ * `own/` are never replicated.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Entry } from '../engine/engine.ts';
 import type { Epoch, Ledger, LedgerTransaction, Op } from '../ledger/ledger.ts';

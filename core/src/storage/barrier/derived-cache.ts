@@ -1,6 +1,6 @@
 /**
- * A cache of values that were computed from stored entries. Each records the keys, folders and other derived values that it
- * depends on.
+ * A cache of values that were computed from stored entries. Each records the keys and folders (its sources) and the other derived
+ * values (its parts) that it depends on.
  *
  * Invariants:
  * - `get` gives a value only while no commit has changed any of these. The ledger names each key in the step in which it changes.
@@ -24,6 +24,7 @@ const BYTES_PER_MISS = 512;
 /** A key, or a prefix that ends with "/". The cache has one for all values that were read from it since its last change. */
 type Source = { readonly key: string; readonly isFolder: boolean; users: number; hasChanged: boolean };
 
+/** One computed value, with its dependencies and its memory accounting. */
 export class Derived {
   /** Undefined until it has been computed. */
   key: string | undefined;
@@ -41,6 +42,7 @@ export class Derived {
   owner: Owner | undefined;
   /** How many cached values have it as a part. */
   users = 0;
+  /** How often it was skipped by eviction. */
   spared = 0;
   /** The cache's count of changes when it was last found current. */
   checkedAt = -1;
@@ -124,6 +126,7 @@ export class DerivedCache {
     }
   }
 
+  /** Invalidates the values that were read from `key`, or from a listing that includes it. */
   forget(key: string): void {
     this.#changed(this.#keys, key);
     if (this.#folders.size > 0) for (const folder of foldersOf(key)) this.#changed(this.#folders, folder);

@@ -118,7 +118,7 @@ export class EntryCache {
     return cached.parsed as T;
   }
 
-  /** `set` for an entry that was read after a miss, if it is likely to be read again. */
+  /** Like `set`, for an entry that was read after a miss. A well-filled cache skips it unless it is likely to be read again. */
   offer(key: string, value: Bytes | undefined, reader?: Namespace): void {
     if (this.#shares.held() > OPEN_PART * this.#bytesMax) {
       this.#admission ??= new CacheAdmission(REMEMBERED_MISSES);

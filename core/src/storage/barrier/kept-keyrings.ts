@@ -11,11 +11,13 @@ import type { Bytes } from '../../base/bytes.ts';
 
 const BOTH = 1;
 
+/** Encodes the cluster's encrypted keyring, and that of its performance replication set if it has one, as one value. */
 export function joinKept(own: Bytes, set: Bytes | undefined): Bytes {
   if (set === undefined) return own;
   return new BinaryWriter(5 + own.length + set.length).uint8(BOTH).bytes32(own).raw(set).finish();
 }
 
+/** The inverse of `joinKept`. */
 export function splitKept(kept: Bytes): { readonly own: Bytes; readonly set?: Bytes } {
   if (kept[0] !== BOTH) return { own: kept };
   const input = new BinaryReader(kept.subarray(1));

@@ -1,6 +1,7 @@
 /**
- * The keys that encrypt entries, by term. Stored encrypted under the root key; memory keeps only handles of the keys, and their
- * bytes are wiped at once.
+ * The keys that encrypt entries, by term (key version). A lineage is all clusters that descend from one initialization, and a
+ * branch is the history of one of them after they diverged. Stored encrypted under the root key; memory keeps only handles of the
+ * keys, and their bytes are wiped at once.
  *
  * Plain form (binary, so that it can be wiped):
  *   version 1 | 16 bytes barrier id | active term | count | count x (term, 8 bytes install time ms, 32 bytes key)

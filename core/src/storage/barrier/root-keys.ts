@@ -1,5 +1,7 @@
 /**
- * The root keys that a cluster holds: the present one, and those that it had before (docs/formats/wrapped-root-key.md).
+ * The root keys that a cluster holds: the present one, and those that it had before (docs/formats/wrapped-root-key.md). The chain
+ * is the replicated entry with the keys that rotations have retired. The kept keys are those that a cluster had before it
+ * switched to another cluster's root key.
  *
  * Invariants
  *   - A rotation stores the retired keys under the new one, never the reverse.
@@ -120,7 +122,8 @@ export class RootKeys {
     time: number,
     cipherTermMin: number = this.cipherTermMin,
   ): RootKeys {
-    // The first key stays last, also after kept ones: data without a chain names it by nothing else.
+    // The cluster's first root key stays last in the list, after any kept keys. That position is the only way to identify the key
+    // of data that has no chain.
     const first = this.info.retired.at(-1) ?? this.info.id;
     const ids = [
       rootKeyId(this.#crypto, next),

@@ -12,7 +12,10 @@ import type { LogRecord } from '../ledger/ledger.ts';
 import { KEYRING_KEY, SET_KEYRING_KEY } from './barrier.ts';
 import type { ReadTx } from './store.ts';
 
-/** Present while another cluster writes the set's entries. Every commit of one reads it, so a role change is exact. */
+/**
+ * Present while another cluster writes the set's entries. Every commit that writes such an entry reads this key, so none slips
+ * past a role change.
+ */
 export const READ_ONLY_KEY = 'local/core/set-read-only';
 
 /** A secondary's position in its primary's WAL. Every commit of replicated entries writes it. */

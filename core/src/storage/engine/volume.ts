@@ -1,6 +1,7 @@
 /**
- * The disk of the embedded store: files, and ordered tables. Paths are relative, with "/". Writing methods reject with
- * NoFreeSpace while the disk accepts no writes, and with Fault after any other failure.
+ * The disk of the embedded store: files, and ordered tables. A generation is one complete copy of the data, in its own folder.
+ * Paths are relative, with "/". Writing methods reject with NoFreeSpace while the disk accepts no writes, and with Fault after
+ * any other failure.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import { DamagedData, type SpacePriority, type StorageEngine, type Write } from './engine.ts';
@@ -123,7 +124,7 @@ export interface GenerationFolders {
   openReceived(generation: number): Promise<void>;
   /** Opens a new generation whose folder has all files of another member's. */
   openCopied(generation: number): Promise<void>;
-  /** As `MemberStore.setAside`. */
+  /** Closes a Raft member's damaged generation and continues with an empty one. See `MemberStore.setAside`. */
   setAside(): Promise<void>;
   /** Deletes a generation whole. */
   drop(generation: number): Promise<void>;

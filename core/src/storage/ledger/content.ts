@@ -1,4 +1,7 @@
-/** The durable content of one generation. It is immutable: a draft (`draft.ts`) produces the next one. */
+/**
+ * The in-memory description of one generation, a complete copy of the ledger's data: its head (last WAL position and Merkle
+ * roots), its Merkle index and its epochs. It is immutable: a draft (`draft.ts`) produces the next one.
+ */
 
 import { type Bytes, toHex } from '../../base/bytes.ts';
 import { slabBytes } from '../../base/slab.ts';
@@ -75,6 +78,7 @@ export function headRow(content: Content, sha256: Sha256): Write {
   return { key: content.rows.head, value: encodeDocument(document, sha256) };
 }
 
+/** Returns the storage features that a head row names in its format. */
 export function featuresIn({ format }: HeadDocument): Features {
   return String(format).split('+').slice(1);
 }

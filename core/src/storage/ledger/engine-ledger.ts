@@ -1,5 +1,6 @@
 /**
- * An open ledger as its owner sees it. It wires the parts, replaces the generation by a staged one, and closes. On its own it is
+ * An open ledger on a storage engine. It assembles the `Ledger` interface and manages generations, which are complete copies of
+ * the data. A staged generation is filled beside the current one, and then adopted in its place or discarded. On its own it is
  * the only writer of its engine; `shared-ledger.ts` and `replica/member-ledger.ts` extend it for the nodes of a cluster.
  */
 
@@ -72,7 +73,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   /** A sole writer has no other node to follow. */
   async follow(): Promise<void> {}
 
-  /** First deletes what replaced or discarded generations have left. */
+  /** Compacts the storage, after deleting the rows of replaced or discarded generations. */
   async compact(): Promise<boolean> {
     await this.#sweepAll();
     return this.#upkeep.compact();

@@ -1,6 +1,6 @@
 /**
- * The one way to apply what was committed elsewhere, or before a crash. Its callers differ in where the changes come from, in
- * whether their rows are stored already, and in what they do about another Merkle root.
+ * Applies changes that were committed elsewhere, or before a crash, to a draft of the ledger's next state. Its callers differ in
+ * where the changes come from, in whether their rows are stored already, and in what they do about another Merkle root.
  *
  *   who                  caller                     rows        another Merkle root
  *   Raft member          cluster/replica/apply.ts   to store    marks its store as damaged, and takes a copy

@@ -1,5 +1,6 @@
 /**
- * Brings the Merkle index of a stored generation into memory: from its stored form and the WAL, or else from the data.
+ * Loads the Merkle index when a ledger is opened: from its stored form and the WAL, or else by scanning the data. The head is the
+ * position and the Merkle roots of the last commit.
  *
  * Invariant (R5): an index counts as intact only if it has the Merkle root of the stored head.
  */

@@ -1,6 +1,6 @@
 /**
- * Applies and stores what another cluster wrote: the stream of a DR primary, the inbox, an incremental backup, or the patches of
- * a Merkle sync. Only for work that runs in `exclusive`.
+ * Applies and stores what another cluster wrote: the stream of a DR primary, the inbox (WAL entries that were acknowledged but
+ * not yet applied), an incremental backup, or the patches of a Merkle sync. Only for work that runs in `exclusive`.
  *
  * Invariants
  *   R4  All changes of a call are checked before the first is stored, even if they take several commits of the engine.

@@ -57,7 +57,7 @@ export class StorageFollower {
     this.takeoversToDecline = seen?.takeoversToDecline ?? 0;
   }
 
-  /** Whether WAL entries were permanently lost, and no epoch has begun since by which secondaries could notice it. */
+  /** Whether WAL entries were permanently lost in the current epoch. Secondaries can notice the loss only when a new epoch begins. */
   get hasLost(): boolean {
     return this.#machine.content.head.epoch.counter <= this.#lostIn;
   }
@@ -84,7 +84,7 @@ export class StorageFollower {
         return;
       }
       const isForward = known && head.index > content.head.index;
-      // A busy writer is ahead again by now, and would be at every further check.
+      // Return without another check: a busy writer would always be ahead again.
       if (isForward && (await this.#goForward(stored).catch(unlessDivergence))) return;
       if (known && !isForward && (await this.#goBack(stored))) continue;
       if (known) await this.#reportReplaced(stored);

@@ -70,7 +70,7 @@ export class Transaction implements LedgerTransaction {
           throw error;
         await machine.repairPages?.();
       });
-      // The pages are new, or another generation has replaced this one, whose rows are being deleted.
+      // Read again if the index pages were rebuilt, or if a new copy of the data (a generation) has replaced this one.
       if (isIntact === undefined || machine.content.rows !== content.rows) continue;
       if (isIntact) return value;
       const { catchUp } = machine;

@@ -1,6 +1,7 @@
 /**
- * Bulk load of an empty staged ledger. Values are written in key order, then the index in hash order: the engine only appends,
- * and each node of the trie is hashed once. The next commit is prepared while one is under way.
+ * Bulk load of an empty staged ledger, a copy of the data that is not in use yet. Values are written in key order, then the index
+ * in hash order: the engine only appends, and each node of the trie is hashed once. The next commit is prepared while one is
+ * under way.
  *
  * The head row describes no entry until the end. That is safe only in a staged generation, which is discarded after a crash.
  */

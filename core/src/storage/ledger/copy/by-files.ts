@@ -1,5 +1,6 @@
 /**
- * File-level copy: one embedded store hard-links the files of a generation, and another creates a new generation from them.
+ * File-level copy: one embedded store hard-links the files of a generation (one complete copy of the data), and another creates a
+ * new generation from them.
  *
  *   files/sender.ts  →  a transport  →  files/receiver.ts
  *

@@ -1,7 +1,7 @@
 /**
  * Row-level copy: pages in key order, from any store into any other. `copyInKeyOrder` is the loop, which also serves the initial
- * sync of a secondary. `copyGeneration` runs it over a ledger: for `operator migrate`, the conversion of an old embedded store,
- * and the upgrade of a Raft cluster.
+ * sync of a secondary. `copyGeneration` runs it over a generation (one complete copy of a ledger's data): for `operator migrate`,
+ * the conversion of an old embedded store, and the upgrade of a Raft cluster.
  *
  * - The cursor only moves forward, and the target has every row up to it. So a copy resumes at any cursor that it has reported.
  * - The copy of a generation has a row for each retained WAL entry, and no other: the embedded store takes only consecutive ones.

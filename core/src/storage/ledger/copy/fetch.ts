@@ -13,7 +13,10 @@ const SCAN_ENTRIES_MAX = 512;
 /** Entries per page of `settledScan`, whose reader processes a page in several steps. */
 const SETTLED_ENTRIES_MAX = 4096;
 
-/** As `Ledger.scan`. Nothing is verified here: the receiver compares the Merkle root of all that it got. */
+/**
+ * Returns the next page of replicated entries after the key `after`. Nothing is verified here: the receiver compares the Merkle
+ * root of all that it got.
+ */
 export async function scanEntries(
   machine: StateMachine,
   after: Key,
@@ -37,7 +40,7 @@ export async function scanEntries(
   return [];
 }
 
-/** As `Ledger.settledScan`. */
+/** Like `scanEntries`, and also returns a WAL index that includes every write the page shows. */
 export async function settledScan(machine: StateMachine, after: Key, bytesMax: number): Promise<SettledPage> {
   const entries = await scanEntries(machine, after, bytesMax, SETTLED_ENTRIES_MAX);
   // The engine may show a commit before the head has moved to it.

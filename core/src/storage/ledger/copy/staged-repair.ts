@@ -62,7 +62,7 @@ export class Differences implements StagedRepair {
     this.#index = new IndexDraft(machine.content, machine.sha256);
   }
 
-  /** As `Following.stageRepair`. */
+  /** Starts a staged repair, or resumes one with the differences that are already stored. */
   static async open(machine: StateMachine): Promise<Differences> {
     await machine.exclusive(async () => {
       const { head, repairing } = machine.content;
@@ -154,7 +154,10 @@ export class Differences implements StagedRepair {
   }
 }
 
-/** As `Following.endRepair`. Returns whether the WAL restarts. Other commits can run in between. */
+/**
+ * Ends a staged repair: applies the differences if they are complete, and otherwise returns to the old head. Returns whether the
+ * WAL restarts. Other commits can run in between.
+ */
 export async function endRepair(machine: StateMachine): Promise<boolean> {
   if (!machine.content.repairing) return false;
   const { from, to } = (await planOf(machine)) ?? {};
@@ -179,7 +182,7 @@ export async function endRepair(machine: StateMachine): Promise<boolean> {
   return true;
 }
 
-/** As `Following.dropDifferences`. */
+/** Deletes the stored differences and the plan. */
 export async function dropDifferences(machine: StateMachine): Promise<void> {
   const drop = (writes: readonly Write[]) =>
     machine.exclusive(() => write(machine, writes, 'urgent', machine.content.repairing));

@@ -1,6 +1,6 @@
 /**
- * Converts an embedded store of format 1 or 2, where every row is in the root, with a row-level copy. No other code reads such a
- * store.
+ * Converts an embedded store of format 1 or 2, where every row is in one key-value engine (the root), to format 3, where each
+ * copy of the data (a generation) has its own folder. No other code reads such a store.
  *
  * The old rows stay as they are until one commit to the root ends the conversion. Before it, the old version still opens them,
  * and an interrupted conversion resumes where it stopped. Damage is converted too: the index still reveals it.

@@ -1,6 +1,6 @@
 /**
  * The embedded store. It has the ledger's rows, except those of the Merkle index, which the ledger keeps in pages beside them.
- * Each generation is a folder. The few other rows are in a small engine of their own, the root.
+ * Each generation, a complete copy of the data, is a folder. The few other rows are in a small engine of their own, the root.
  *
  * A commit is atomic within one generation, and within the root. One that writes both writes the generation first.
  */

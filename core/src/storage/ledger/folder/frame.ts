@@ -1,4 +1,4 @@
-/** The payload of a frame of the WAL: one commit to a generation. docs/formats/embedded-store.md has the bytes. */
+/** The payload of a frame of the WAL: one commit of the embedded store. docs/formats/embedded-store.md has the bytes. */
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { slabUtf8 } from '../../../base/slab.ts';

@@ -1,6 +1,7 @@
 /**
- * The rows of one generation, in its folder. A commit is a frame of the WAL. Log rows stay there, the head row is in memory, and
- * entries follow into two tables, so that the one with the replicated entries can be sent to a secondary.
+ * Stores one generation, a complete copy of the embedded store's data, in its folder. A commit is a frame of the WAL. Log rows
+ * stay there, the head row is in memory, and entries follow into two tables, so that the one with the replicated entries can be
+ * sent to a secondary.
  *
  * Invariant: `state` describes a position of the WAL, the tables hold at least every commit before it, and the WAL has every
  * commit after it. Writing a commit into the tables again changes nothing. No table gets a commit before the WAL has synced it.
@@ -207,7 +208,7 @@ export class GenerationStore implements GenerationFolder {
       throw error;
     });
     const store = new GenerationStore(home, generation, state, [data, own]);
-    // A member may close a generation whose Merkle index has not said which segments it needs.
+    // Keep all WAL segments for now: a Raft member may close the generation before its Merkle index has said which ones it needs.
     if (home.isMember && !create) store.retain(WAL_START);
     await store.#orClosed(() => store.#recover());
     return store;

@@ -1,6 +1,7 @@
 /**
- * The log rows of a generation, which stay in the frames that committed them. They are consecutive, so memory needs only
- * their bounds, and the position of one in every few hundred.
+ * Locates the encoded WAL entries (log rows) of the embedded store. They stay in the segment files, inside the frames that
+ * committed them. Their indexes are consecutive, so memory holds only the first and last index, and the file position of one
+ * entry in every few hundred.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';

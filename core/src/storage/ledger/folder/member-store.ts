@@ -1,4 +1,7 @@
-/** The embedded store of a Raft member. `engine` may be a wrapper of the store's own. */
+/**
+ * Creates, opens and resets the embedded store of a Raft member. A generation is one complete copy of the data; a prepared one is
+ * ready to replace the current one. `engine` may be a wrapper of the store's own engine.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type {

@@ -1,6 +1,7 @@
 /**
- * The rows of the embedded store's root. Formats 1 and 2 had all their rows in that engine, so `current` stays there, with a
- * format that they refuse. The rows of this format have a prefix.
+ * The rows of the embedded store's root, the small engine that holds the format marker and says which copy of the data is
+ * current. Formats 1 and 2 had all their rows in that engine, so the row `current` remains, with a format number that they
+ * refuse. The rows of this format have a prefix.
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Key, StorageEngine, Write } from '../../engine/engine.ts';
@@ -14,6 +15,7 @@ export const ROOT_PREFIX: Key = `${STORE_FORMAT}/`;
 
 /** Present in the store of a member of a Raft cluster. A commit that writes it changes the format marker too. */
 export const MEMBER_ROW: Key = 'member';
+/** Names the copy of the data that a Raft member has prepared to replace its current one. */
 export const PREPARED_ROW: Key = 'prepared';
 const MEMBER_FORMAT = 4;
 

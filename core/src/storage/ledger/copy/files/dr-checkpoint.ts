@@ -48,6 +48,7 @@ type ReceivedIndex = {
 /** Twice what a secondary has in flight, all of which an interruption may lose. */
 const REWIND_BYTES = 32 * PIECE_BYTES_MAX;
 
+/** On the primary: starts sending the files of the replicated data and its Merkle index, both at one WAL position. */
 export function exportCheckpoint(
   machine: StateMachine<IndexPages>,
   checkpointer: Checkpointer,

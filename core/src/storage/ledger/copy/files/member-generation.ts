@@ -1,6 +1,7 @@
 /**
- * The files that a member of a Raft cluster gets: a whole generation as a start would find it, with `own/` and the retained WAL. They
- * keep their names (docs/formats/embedded-store.md), and crash recovery opens them. They never leave the cluster.
+ * The files that a member of a Raft cluster gets: a whole generation (one complete copy of the data) as a restart would find it,
+ * with `own/` and the retained WAL. They keep their names (docs/formats/embedded-store.md), and crash recovery opens them. They
+ * never leave the cluster.
  */
 import type { GenerationFolders } from '../../../engine/volume.ts';
 import { linkFile } from '../../folder/generation-store.ts';
@@ -25,6 +26,7 @@ export function exportGeneration(machine: StateMachine<IndexPages>): Promise<Fil
   });
 }
 
+/** Receives the files of another member as the new generation `generation`, and opens it. */
 export function importGeneration(
   folders: GenerationFolders,
   generation: number,

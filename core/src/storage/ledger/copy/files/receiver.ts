@@ -1,5 +1,5 @@
 /**
- * The receiving side of every copy by files.
+ * The receiving side of a file-level copy. It writes the files into the folder of a new generation (a complete copy of the data).
  *
  * - The list of files is untrusted. Nothing is written until the disk is known to have enough free space, and the plan has a
  *   target for every name.

@@ -1,5 +1,5 @@
 /**
- * The sending side of every copy by files.
+ * The sending side of a file-level copy of a generation (one complete copy of the embedded store's data).
  *
  * - The files only grow, so a hard link and a length keep their state while commits go on, even if the generation is dropped.
  * - One piece is in memory at a time, and a link is removed once its file is read and no rewind can reach it.
