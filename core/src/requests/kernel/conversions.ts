@@ -1,4 +1,7 @@
-/** Restores and dry runs of Vault and OpenBao snapshots, as the handlers see them. `node/conversions.ts` implements it. */
+/**
+ * The interface through which handlers restore a Vault or OpenBao snapshot, converting it to Holdfast's format, or try that in a
+ * dry run. `node/conversions.ts` implements it.
+ */
 import type { ConversionStatus } from '@holdfast/api/conversion-status';
 import type { Bytes } from '../../base/bytes.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';

@@ -74,7 +74,7 @@ export type CoreConfig = {
   readonly strictParsing?: boolean;
   /** `strict_parsing = false` is set explicitly. Only then does a plugin get a path with an empty segment. */
   readonly passesEmptySegments?: boolean;
-  /** The handlers run for a conversion, and for no client. */
+  /** The handlers are run by the conversion of a Vault or OpenBao snapshot, not for a client. */
   readonly isConversion?: boolean;
   /** `allow_server_credentials_in_namespaces`. */
   readonly sharesCredentials?: boolean;
@@ -175,6 +175,7 @@ export interface Core {
   sealedFor?(): string | undefined;
   /** Gives up the active role to another node (sys/step-down). A single node takes it again. */
   stepDown(): Promise<void>;
+  /** Runs a role change or stop after the calls to external systems have finished. */
   readonly drain: Drained;
   /** While a stop waits for calls to external systems: the state that clients see already. */
   stoppingAs?(): StoppedState | undefined;

@@ -1,4 +1,4 @@
-/** Exports to Vault or OpenBao, as the handlers see them. `node/exports.ts` implements it. */
+/** The interface through which handlers export this cluster's data to Vault or OpenBao. `node/exports.ts` implements it. */
 import type { ExportAttempt, ExportStatus } from '@holdfast/api/export-status';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Archive } from '../../storage/archive/archive.ts';

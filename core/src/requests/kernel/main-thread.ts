@@ -1,4 +1,7 @@
-/** The pipeline on the main thread, which has the gate and all state that requests share. */
+/**
+ * Builds the request pipeline of the main thread. Unlike a worker thread, it has all state that requests share, and the gate that
+ * holds requests during a seal or role change.
+ */
 import type { Request } from '../../model/logical/request.ts';
 import type { HttpResult } from './answer.ts';
 import { indexHeader } from './consistency/headers.ts';
@@ -18,7 +21,7 @@ export function createPipeline({ gate, ...parts }: Deps): (request: Request) => 
   };
   const deps = { ...parts, thread, logNamespace: createNamespaceLog(core.env) };
   return async (request) => {
-    // A scrape of the metrics is in flight too, so it never sees a stale gauge.
+    // A metrics scrape is itself a request and sets the gauge here, so it never sees a stale value.
     const work = core.inFlight.enter(request);
     core.env.metrics.gauge('vault.core.in_flight_requests', core.inFlight.count());
     try {

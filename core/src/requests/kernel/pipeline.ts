@@ -1,12 +1,14 @@
 /**
  * Runs a request from its arrival to its response, on every thread of every node: catch up, count it under the rate limits, enter
- * the gate, wait for the state that it needs, route it, run its row of the matrix, confirm that this node may still respond.
+ * the gate (which holds requests during a seal or role change), wait for the state that it needs, route it, run its steps
+ * (`matrix/matrix.ts`), confirm that this node may still respond.
  *
  * Invariants:
- * - Every failure becomes a response. One that names another destination has stored nothing here.
- * - A request worker and a standby read are tentative: they route a request before they count it, and pass on whatever fails
- *   before the matrix. The main thread of the active node explains every mistake in a path.
- * - A node counts a request once and writes one request line for it, whichever of its threads ran it.
+ * - Every failure becomes a response. A response that sends the request elsewhere means that nothing was stored here.
+ * - A request worker and a standby read are tentative: they route a request before they count it, and pass on any request that
+ *   fails
+ *   before its steps run. The main thread of the active node then produces the error for an invalid path.
+ * - A node counts a request once and writes one audit request line for it, whichever of its threads ran it.
  */
 import { NeedsWriter, NotActive, needsWriter, notActive } from '../../base/refusal.ts';
 import { isRead, isScan, type Request } from '../../model/logical/request.ts';

@@ -172,7 +172,8 @@ async function isCleared(
   { position, mayLackFilter, epochId }: Follow,
 ): Promise<boolean> {
   if (gap.settled.includes(secondaryId)) return true;
-  // It knows nothing of this ID's past. For a new ID the operator has decided, with the activation token.
+  // This cluster cannot report an earlier filter for the ID. That is safe only for a new ID, which an operator approved by
+  // creating its activation token.
   if (epoch.counter === 0 || memberOf(gap, memberId) !== undefined) return !gap.known.includes(secondaryId);
   if (mayLackFilter || !isWitness(gap, memberId)) return false;
   // The secondary must have followed one of this cluster's own epochs. Any other primary acknowledged filters without replicating

@@ -197,7 +197,7 @@ function textsOf(name: string, field: Field, value: unknown): readonly string[] 
   if (read === undefined) return undefined;
   if (as.type === 'map' || as.type === 'kvpairs')
     return Object.entries(read ?? {}).map(([key, member]) => `${key}=${valueText(member)}`);
-  // The unit keeps a denial from taking milliseconds for seconds.
+  // Include the unit, so that a denied value in seconds is not compared with one in milliseconds.
   if (as.type === 'duration') return [`${read}ms`];
   if (as.type !== 'list') return [comparable(field, valueText(read))];
   const items = [read].flat().map((item) => comparable(field, valueText(item)));

@@ -22,7 +22,10 @@ const CHECK_INTERVAL_MS = 500;
 /** How long a log stream may run unchecked. It must survive an election or a role change, during which no token can be checked. */
 const UNCHECKED_MS_MAX = 30_000;
 
-/** Runs the handler of an operation that declares a `stream`. */
+/**
+ * Runs the handler of an operation that declares a `stream`, and keeps re-authorizing its caller. `pass` is the state of the
+ * request.
+ */
 export async function handleStream(
   pass: Pass,
   deps: TokenDeps,

@@ -84,7 +84,8 @@ export function createExternalRunner(
       : [guardDatabases, guardAws, guardDirectories].reduce((all, guard) => guard(all, admit), whole);
     const coverage = { isCovered, hasActed: () => endCall !== undefined };
     const store = storeInNamespace(deps.reachStore(deps.store, coverage), instance.namespace);
-    // The work keeps the rights that it began with, so it must not see what a tenant has configured since.
+    // A call for a root namespace mount may use the server's credentials. If the mount moves into a namespace meanwhile, the call
+    // must not read what that tenant has configured.
     const isOfRoot = asServer === undefined && !instance.namespace && instance.uuid !== SYSTEM_MOUNT.uuid;
     const readAll: ExternalContext['readAll'] = (reading) =>
       store.read(async (tx) => {

@@ -1,6 +1,6 @@
 /**
- * Records the mounts whose external calls were interrupted: at the end of an active role, and on behalf of a predecessor that
- * stopped uncleanly.
+ * Records the mounts whose calls to external systems were interrupted: when this node stops being active, and for a previous
+ * active node that crashed. A stored marker says whether plugins are running, so that a crash can be detected.
  */
 
 import type { Env } from '../../../base/env.ts';

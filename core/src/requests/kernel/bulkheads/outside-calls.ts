@@ -1,8 +1,9 @@
 /**
- * The calls of one active role that may have changed an external system, and have yet to store the result.
+ * Tracks an active node's calls that may have changed an external system, and have yet to store the result. A stored marker says
+ * whether plugins are running, so that the next active node can detect a crash.
  *
  * Invariants
- *   R59  A planned stop waits for these calls. The mount of a call that ends without its result stored is recorded.
+ *   R59  A planned stop waits for these calls. The mount of a call that ends without its result stored is recorded as interrupted.
  */
 
 import type { Env } from '../../../base/env.ts';

@@ -1,4 +1,7 @@
-/** Per-tenant concurrency limits. A request holds a slot, memory for its body, and a call share if its handler has to wait. */
+/**
+ * Per-tenant concurrency limits. Each tenant gets a share of three resources: request slots, memory for request bodies, and
+ * calls, which are requests that wait for an external system or for long work. A `Pass` is the state of one request.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';

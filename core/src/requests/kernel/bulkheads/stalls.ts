@@ -1,12 +1,13 @@
 /**
- * Finds the paths whose external system has stopped answering. Each further request there would cost a connection, a stored
- * intent and later a revocation, and all tenants would pay for that in CPU time.
+ * A circuit breaker for request paths whose external system has stopped responding. Each further request there would cost a
+ * connection, a stored lease and later a revocation, and all tenants would pay for that in CPU time.
  *
- * A path is stalled once a call has failed after a long wait in which no other got an answer. A timeout may be a minute
- * away, so a short silence also counts where many requests have calls of their own. A server that keeps answering stalls nothing.
+ * A path is stalled, and refuses most new requests, once a call has failed after a long wait in which no other call got a
+ * response. A timeout may be a minute away, so a short silence also counts if many calls are waiting. A server that keeps
+ * responding is never treated as stalled.
  *
- * Dynamic secrets cost the most, and a shorter silence holds their requests back until an earlier one ends. That only delays them if
- * the system is merely slow.
+ * Requests for dynamic secrets cost the most, so after an even shorter silence they are held back until an earlier request ends.
+ * If the system is merely slow, that only delays them.
  */
 import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';
 import type { Clock, Env, Log, Signal, Timers } from '../../../base/env.ts';
@@ -17,7 +18,7 @@ export type Wait = 'work' | 'call' | 'secret';
 
 /** One request's wait for an external system. */
 export type Attempt = {
-  /** While true, the request must neither store its intent nor call the external system. */
+  /** While true, the request must neither store its provisional lease nor call the external system. */
   isHeld: boolean;
   /** Waits for the hold to end. False means that the request must be refused. */
   awaitTurn(signal: Signal): Promise<boolean>;

@@ -1,8 +1,9 @@
 /**
- * Vault's consistency headers, on clusters with performance replication or performance standbys.
+ * Vault's consistency headers (X-Vault-Index, X-Vault-Forward, X-Vault-Inconsistent), on clusters with performance replication or
+ * performance standby nodes. A client sends the index of a write, and its request waits until that state is here.
  *
- * Within a cluster they have nothing to wait for: a standby node catches up before each answer, and the active node has all
- * there is. Only a performance secondary can lack a state, the replicated one.
+ * Only a performance secondary ever has to wait, for replicated data. Within one cluster, a standby node catches up before each
+ * response, and the active node has every write.
  */
 
 import { utf8 } from '../../../base/bytes.ts';

@@ -1,8 +1,9 @@
 /**
  * The value of `X-Vault-Index`: base64 of `v1:CLUSTER_ID:LOCAL_INDEX:REPLICATED_INDEX:HMAC` (docs/formats/forwarding.md).
  *
- * Clients compare the two numbers, and keep the greater value. So each has its epochs above the WAL index: a state from before a
- * failover or a promotion is less than every state after it, however many WAL entries were lost.
+ * Clients compare the two numbers, and keep the greater value. So each number has its epochs in the high bits and the WAL index
+ * in the low bits: a state from before a failover or a promotion is less than every state after it, however many WAL entries were
+ * lost.
  */
 import { equalConstantTime, fromBase64, text, toBase64, utf8 } from '../../../base/bytes.ts';
 import type { SetPosition } from '../../../replication/performance/protocol/position.ts';
@@ -20,20 +21,23 @@ const EPOCH_BITS = 12n;
 
 const STATE = /^(v1:([^:]+):(\d{1,20}):(\d{1,20})):([0-9a-f]{64})$/;
 
+/** Encodes a position in this cluster's own WAL. */
 export function localIndex(epoch: number, index: number): bigint {
   return (epochBits(epoch, 2n * EPOCH_BITS) << INDEX_BITS) | BigInt(index);
 }
 
+/** Encodes a position in the performance primary's WAL. */
 export function replicatedIndex({ setEpoch, walEpoch, index }: SetPosition): bigint {
   const epochs = (epochBits(setEpoch, EPOCH_BITS) << EPOCH_BITS) | epochBits(walEpoch, EPOCH_BITS);
   return (epochs << INDEX_BITS) | BigInt(index);
 }
 
-/** The part of a number that orders its epochs. */
+/** Returns the epoch bits of an encoded index. */
 export function epochsOf(number: bigint): bigint {
   return number >> INDEX_BITS;
 }
 
+/** Formats a header value, with its HMAC. */
 export function writeIndex({ clusterId, local, replicated }: IndexState, mac: Mac): string {
   const state = `v1:${clusterId}:${local}:${replicated}`;
   return toBase64(utf8(`${state}:${mac(state)}`));

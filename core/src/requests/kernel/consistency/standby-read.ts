@@ -1,8 +1,9 @@
 /**
- * The steps that make a read on a standby node as good as one on the active node.
+ * The request steps that make a read on a performance standby node as consistent as one on the active node. A `Pass` is the state
+ * of one request.
  *
- * Invariant: until `confirmRead` has passed, a request has had no effect here, and whatever is in doubt sends it to the active node
- * whole. From then on it is audited and answered here.
+ * Invariant: until `confirmRead` has passed, a request has had no effect here, and any failed check forwards the whole request to
+ * the active node. After that it is audited and answered here.
  */
 import { assert } from '../../../base/assert.ts';
 import { notActive } from '../../../base/refusal.ts';
@@ -24,7 +25,10 @@ export interface ReadSource {
   confirm(read: readonly string[]): Promise<void>;
 }
 
-/** On a performance secondary: only the active node can wait for shared data that the request needs. */
+/**
+ * On a performance secondary: forwards the request to the active node if shared data that it needs has not arrived, because only
+ * that node can wait for it.
+ */
 export async function confirmSharedData({ core, request, tx }: Pass): Promise<void> {
   if (core.replication.performance.mode() !== 'secondary') return;
   assert(tx !== undefined, 'the position is read in the transaction of the request');

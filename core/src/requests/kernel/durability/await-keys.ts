@@ -1,6 +1,6 @@
 /**
- * Delays a response while it depends on key material that the secondaries have not confirmed (R34), or on an unconfirmed paths
- * filter.
+ * Delays a response while it depends on a new encryption key or paths filter that the secondaries have not confirmed, so that a
+ * failover cannot lose a key that a client has already used (R34). A `Pass` is the state of one request.
  */
 
 import type { ExternalContext } from '../../../model/logical/external-call.ts';

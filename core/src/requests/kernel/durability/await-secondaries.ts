@@ -1,6 +1,7 @@
 /**
- * Decides which requests must wait for the secondaries, under a write lease or in synchronous mode. With both off, the only cost
- * is `isGuarded`.
+ * Decides which requests must wait for the DR secondaries, under a write lease or in synchronous mode. The write guard admits
+ * such a request before its commit, and confirms afterwards that enough secondaries have it. With both features off, the only
+ * cost is `isGuarded`. A `Pass` is the state of one request.
  */
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
@@ -72,8 +73,8 @@ export async function admitWrites(pass: Pass): Promise<void> {
 }
 
 /**
- * Adjusts a 503 of the write guard, which means that nothing was written. Once the intent is stored, and perhaps executed, it
- * becomes a 504. Otherwise it names the export, if one is the cause.
+ * Adjusts a 503 of the write guard, which means that nothing was written. If the handler has already stored a planned external
+ * change (its intent), and perhaps executed it, the error becomes a 504. Otherwise it names the export, if one is the cause.
  */
 export function afterIntent(pass: Pass, failure: unknown): unknown {
   if (!(failure instanceof UnconfirmedWrite) || failure.status !== 503) return failure;

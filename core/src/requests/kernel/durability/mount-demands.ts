@@ -27,11 +27,13 @@ export function demandOfMount({ replication }: Core, mount: MountEntry): Durabil
   };
 }
 
+/** Whether an endpoint can change the data of mounts other than its own, as a token revocation or an unmount does. */
 export function changesOtherMounts({ backend, fields, changesMount, revokes }: Endpoint): boolean {
   if (backend !== 'sys') return revokes === 'token';
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
+/** Returns the durability requirement of each mount that the request may change. */
 export async function demandsOf(pass: Pass): Promise<readonly DurabilityDemand[]> {
   const demands = await demandsOfMounts(pass);
   if (!pass.target.route.endpoint.renews) return demands;

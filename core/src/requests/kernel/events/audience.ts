@@ -132,6 +132,7 @@ export class Audience {
     this.#core.env.metrics.gauge('vault.events.subscriptions', this.size);
   }
 
+  /** Whether `owner` may open another subscription. */
   hasRoom(owner: Owner): boolean {
     return this.#shares.available(owner) > 0;
   }
@@ -368,7 +369,7 @@ export function asksForLeases(interest: Interest): boolean {
   return LEASE_EVENT_TYPES.some((type) => matchesAny([interest.type], type));
 }
 
-/** The part of `covers` whose cost the subscriber cannot choose. */
+/** A cheap precheck for `covers`, without the pattern matching whose cost the subscriber controls. */
 function mayCover({ request, namespaces }: Interest, namespace: Namespace | undefined): boolean {
   return (namespaces.length === 0 ? sameNamespace : isWithin)(namespace, request.namespace);
 }

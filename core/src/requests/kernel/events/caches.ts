@@ -1,6 +1,6 @@
 /**
- * What a subscriber needs beyond Vault's events to keep its cache current. It requests this with a header, or is recognized by
- * its handshake.
+ * Determines which extra events a caching subscriber, such as Vault Proxy or the Vault Secrets Operator, needs to keep its cache
+ * current. The client requests them with a header, or is recognized by its handshake.
  */
 import { badRequest } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -20,6 +20,7 @@ export function isGoClient(userAgent = ''): boolean {
   return userAgent.startsWith('Go-http-client/');
 }
 
+/** Returns whether the subscriber gets catch-up events when it connects, and events for individual secret versions. */
 export function cacheNeedsOf(
   { headers }: Request,
   type: string,

@@ -1,4 +1,4 @@
-/** The writes of one WAL entry, as secrets engines get them to derive their events. */
+/** Decodes the writes of one WAL entry into the form from which secrets engines derive their events. */
 import type { Bytes } from '../../../base/bytes.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { CommittedWrite } from '../../../model/logical/mount-events.ts';

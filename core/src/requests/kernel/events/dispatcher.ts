@@ -1,9 +1,10 @@
 /**
- * Turns commits into events and hands them to the audience, in order. It runs while the active node has subscribers.
+ * Turns commits into events and delivers them to the subscribers (`Audience`), in order. It runs while the active node has
+ * subscribers.
  *
  * Invariants
- *   -   A commit only joins a queue, and waits for nothing here.
- *   -   An open subscription has missed no event. Whatever would lose one ends the subscription.
+ *   -   A commit is only queued, and never waits for delivery.
+ *   -   An open subscription has missed no event. If an event would be lost, the subscription is ended.
  */
 import { uuid } from '../../../base/ids.ts';
 import { Jobs } from '../../../base/jobs.ts';

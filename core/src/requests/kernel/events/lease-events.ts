@@ -1,7 +1,9 @@
 /**
- * The events of secrets' leases, derived from the writes of their rows. They need no mount, because a disable ends leases too.
+ * Derives the events of secret leases (revoked, expired, renewed) from the writes of their storage entries. The events belong to
+ * no mount, because disabling a mount ends leases too.
  *
- * Whoever knows a lease ID may renew it under the default policy. So only a rule below `sys/leases/` grants them, and none of the mount.
+ * Anyone who knows a lease ID may renew it under the default policy. So only a policy rule below `sys/leases/` grants these
+ * events, and no rule for the mount does.
  */
 import type { Entropy } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';

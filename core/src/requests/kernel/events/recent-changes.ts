@@ -1,6 +1,6 @@
 /**
- * The changes in the newest WAL entries, shared by all catch-ups of a node. The WAL survives an election, a restart and a
- * promotion. Only one task calls this.
+ * Reads the newest WAL entries to find the recently written secrets and recently ended leases. Catch-up events for reconnecting
+ * subscribers send those first. The WAL survives an election, a restart and a promotion. Only one task calls this.
  */
 import { paceOf } from '../../../base/pace.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';

@@ -95,6 +95,7 @@ export async function loadGrant(
   return { acl: caller?.acl ?? emptyAcl(), isLocked: chain?.some(({ lock }) => lock !== undefined) === true };
 }
 
+/** Whether cached rights must be reloaded, because the token, one of its ancestors or a policy rule has expired. */
 export function hasExpired(core: Core, { lifetimes, grants }: Rights): boolean {
   for (const { acl } of grants.values())
     if (acl.expiries && lastExpiry(acl, core.env.clock.now()) !== undefined) return true;

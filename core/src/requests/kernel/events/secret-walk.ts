@@ -1,4 +1,7 @@
-/** Finds the secrets and ended leases that policy paths may match, in short transactions. It authorizes nothing. */
+/**
+ * Lists, for a subscriber's catch-up events, the secrets and ended leases that its policy paths may match, in short transactions.
+ * The caller must still authorize each one.
+ */
 import { type Pattern, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';

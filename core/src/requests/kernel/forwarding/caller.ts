@@ -1,8 +1,9 @@
 /**
- * How a caller's rights travel to the performance primary, which cannot look the token up.
+ * Passes a caller's identity from a performance secondary to its primary, which cannot look the token up.
  *
  * The secondary sends the token's own policy names and its entity ID. The primary reads the policies, the entity and its groups
- * from its own data. So a caller has no right there that it lacks here, and loses at once what was taken away on the primary.
+ * from its own data. So a caller gains no rights by being forwarded, and rights that were removed on the primary are lost
+ * immediately.
  */
 
 import { invalidToken } from '../../../base/refusal.ts';

@@ -36,6 +36,7 @@ export function walWaitMs(core: Core): number {
   return core.config.walWaitMs ?? WAL_WAIT_MS;
 }
 
+/** Records a late write: a forwarded write of this token that was acknowledged before it was replicated here. */
 export function noteOwnWrite(
   core: Core,
   { token, namespace }: Request,

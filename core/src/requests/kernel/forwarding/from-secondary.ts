@@ -1,6 +1,7 @@
 /**
- * A performance primary's side of forwarding. A call becomes a request, which passes the gate, the write guard and the audit
- * devices like any other. Its rows of the matrix create no token, lease or wrapping, and count no failed login.
+ * Serves, on a performance primary, the requests and identity changes that a secondary forwards. Each runs as a request, with the
+ * same admission, durability and audit steps as any other. It creates no token, lease or wrapping token here, and counts no
+ * failed login: the secondary does that.
  */
 
 import { isObject } from '@holdfast/api/values';

@@ -1,6 +1,7 @@
 /**
- * A performance secondary's side of forwarding. A call is made once, outside of every transaction and of the gate, and returns
- * when its effects have arrived here.
+ * Forwards requests and identity changes from a performance secondary to its primary. A call is sent once, outside any
+ * transaction and without blocking a seal or role change, and returns when its effects have been replicated here. A `Pass` is the
+ * state of one request.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -78,7 +79,10 @@ export async function forward(pass: Pass, stepAside: StepAside): Promise<void> {
   }
 }
 
-/** Takes the primary's response as that of the handler. Both clusters have validated, and may warn of the same. */
+/**
+ * Uses the primary's response as the handler's response. Both clusters have validated the request, so duplicate warnings are
+ * removed.
+ */
 export function takeResponse(pass: Pass): void {
   const { forwarding, validated } = pass;
   assert(forwarding?.kind === 'answered', 'the primary has answered');

@@ -1,4 +1,7 @@
-/** The steps of the matrix's `failed` column. Each takes the refusal so far, and returns the one to send. */
+/**
+ * The cleanup steps that run when a request has failed (the `failed` column in `matrix.ts`). Each takes the request's state
+ * (`Pass`) and the error so far, and returns the error to send.
+ */
 
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';

@@ -1,4 +1,4 @@
-/** The steps of the request matrix that lock users out after too many failed logins (auth/lockout). */
+/** The request steps that lock users out after too many failed logins (auth/lockout). A `Pass` is the state of one request. */
 import type { Attempt } from '../../../backends/auth/lockout/lockout.ts';
 import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
 import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';

@@ -1,4 +1,4 @@
-/** The steps of the request matrix that enforce login MFA (engines/identity/mfa). */
+/** The request steps that enforce login MFA (engines/identity/mfa). A `Pass` is the state of one request. */
 
 import { admitLogin } from '../../../backends/engines/identity/mfa/login.ts';
 import { assert } from '../../../base/assert.ts';

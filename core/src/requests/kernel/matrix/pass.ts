@@ -1,4 +1,7 @@
-/** A `Pass` is the state of one request as it runs through the matrix. Steps read and update it; nothing else keeps a reference. */
+/**
+ * A `Pass` is the state of one request as it runs through its steps, which `matrix.ts` lists for each kind of request. Steps read
+ * and update it; nothing else keeps a reference.
+ */
 
 import type { Endpoint, NodeState, OperationDeclaration, OperationName, Placement } from '@holdfast/api';
 import { AssertionError } from '../../../base/assert.ts';

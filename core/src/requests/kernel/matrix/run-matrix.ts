@@ -1,4 +1,8 @@
-/** Runs a pass through its row of the matrix, column by column. Only this file changes the phase of a pass. */
+/**
+ * Runs one request (`Pass`) through the steps that `matrix.ts` lists for its kind (a row). The columns are the stages: `before` a
+ * transaction, `probe` and `ahead` in preparation of an external call, `inside` the transaction, `after` the commit, and
+ * `failed`. Only this file changes the phase of a pass.
+ */
 
 import { type Access, accessIn } from '@holdfast/api';
 import { assert } from '../../../base/assert.ts';

@@ -1,4 +1,7 @@
-/** The steps of the request matrix. Each does one thing to a pass; their order is defined in `matrix.ts`. */
+/**
+ * The individual steps of request processing, such as authenticate, authorize, handle and audit. Each reads and updates the state
+ * of one request (`Pass`). `matrix.ts` defines which run, and in what order.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import { AssertionError, assert } from '../../../base/assert.ts';

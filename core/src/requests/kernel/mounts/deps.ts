@@ -53,6 +53,7 @@ export function mountDeps(core: Core): MountDeps {
   };
 }
 
+/** Returns the current WAL index and epochs, which are recorded with a mount's move. */
 export async function movePosition({ barrier }: Core, tx: ReadTx): Promise<MovePosition> {
   const { index, epoch } = barrier.ledger.head();
   const { counter } = await currentEpoch(inNamespace(tx, undefined));

@@ -1,4 +1,7 @@
-/** Messages from a mount's job to the cluster that writes the mount's shared data. */
+/**
+ * Delivers messages from a mount's background job to the cluster that writes the mount's shared data: this one, or the
+ * performance primary.
+ */
 import { isObject } from '@holdfast/api/values';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -18,6 +21,7 @@ export const MOUNT_MESSAGE_CALL = 'mount-message';
 /** How long a secondary waits for the effects of a message to come back, ms. */
 const EFFECTS_WAIT_MS = 2000;
 
+/** Gives background jobs their view of performance replication, including the sending of such messages. */
 export function jobCluster(core: Core): JobCluster {
   const { performance } = core.replication;
   return {

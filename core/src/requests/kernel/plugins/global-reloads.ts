@@ -1,4 +1,4 @@
-/** Carries out each global reload once on this node, and remembers its result for as long as the reload is stored. */
+/** Runs each cluster-wide plugin reload once on this node, and remembers its result for as long as the reload request is stored. */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '../../../base/env.ts';
 import type { PluginStatus, ReloadResult, Supervision } from '../../../model/logical/supervision.ts';
@@ -7,6 +7,7 @@ import type { Store } from '../../../storage/barrier/store.ts';
 
 type Deps = { readonly env: Env; readonly store: Store };
 
+/** Returns a predicate for the plugin sessions that a reload applies to. */
 export function selectedBy({
   namespaceId,
   kind,

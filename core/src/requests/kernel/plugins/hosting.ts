@@ -1,4 +1,7 @@
-/** What the callbacks of plugins need from a core. */
+/**
+ * Builds the `Hosting` of external plugins: the storage, replication state and token services that they use through their
+ * callbacks.
+ */
 
 import { REPLICATION_STATE } from '../../../base/plugins.ts';
 import { Refusal } from '../../../base/refusal.ts';

@@ -1,4 +1,7 @@
-/** A performance secondary keeps its own leases. Where a plugin renews or revokes one by writing shared data, the primary's plugin does it. */
+/**
+ * Forwards lease renewals and revocations from a performance secondary's plugin to the primary's plugin. The secondary keeps its
+ * own leases, but only the primary can write the shared data that such a call may change.
+ */
 import { isObject } from '@holdfast/api/values';
 import { refusalIn } from '../../../backends/plugins/errors.ts';
 import type { PluginReply, PluginRequest } from '../../../base/plugins.ts';

@@ -127,7 +127,7 @@ export class Supervisor implements Supervision {
   of(mount: Mount, hasEnded: () => boolean): MountPlugins {
     return {
       use: async (user, signal, work) => {
-        // Earlier reloads pass while they have nothing to restart.
+        // Mark earlier reload requests as done now, while there is no session for them to restart.
         if (this.#bindings.size === 0) await this.#reloads.follow();
         const entry = await this.#resolve(user);
         if (hasEnded()) throw roleChangeRefusal();
