@@ -1,4 +1,7 @@
-/** The inverse of `plugin.ts`. Entries, leases and logins have the target's form already. */
+/**
+ * Exports an external plugin's mount to Vault or OpenBao (the target). Its entries, leases and logins are already stored in the
+ * target's form.
+ */
 import { isObject } from '@holdfast/api/values';
 import { getEntry, PIECES, RAW_ENTRIES } from '../../backends/plugins/entries.ts';
 import { LOCAL_ENTRIES, PATHS_KEY } from '../../backends/plugins/storage-paths.ts';
@@ -32,7 +35,10 @@ export const pluginExporter: Exporter = {
   },
 };
 
-/** Any entry may be a restriction or a revocation. The keys may be confidential, so the report names only the mount. */
+/**
+ * Builds the section for the plugin's entries below `folder`. Any entry may be a restriction or a revocation, so a failure leaves
+ * out the whole mount. The keys may be confidential, so the report names only the mount.
+ */
 function entriesAt(folder: string): ExportSection {
   return {
     keys: folder + RAW_ENTRIES,

@@ -1,4 +1,7 @@
-/** A mount that only its plugin can read. Entries, leases and logins keep the source's form, without the text of any token. */
+/**
+ * Converts an external plugin's mount from Vault or OpenBao. Only the plugin can read its entries, leases and logins, so they are
+ * copied unchanged, except that client tokens are removed.
+ */
 import { putEntry } from '../../backends/plugins/entries.ts';
 import type { Converter, Section } from '../contract/converter.ts';
 import { jsonOf, Stored } from '../source/stored.ts';

@@ -1,9 +1,11 @@
-/** The dependencies that an export takes from its node. */
+/** The dependencies that an export to Vault or OpenBao takes from its node. */
 import type { BackupEdge } from '../../backup/deps.ts';
 import type { Core } from '../../requests/kernel/core.ts';
 
 export type ExportDeps = {
   readonly core: Core;
+  /** The host's file access: it unpacks archives, and provides scratch storage. */
   readonly edge: Pick<BackupEdge, 'unpack' | 'scratch' | 'scratchFile'>;
+  /** Stops the node's current role, runs `commit`, and starts the role again. */
   changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
 };

@@ -1,8 +1,9 @@
 /**
- * Keeps this cluster from changing what an export reads, and takes it out of service afterwards.
+ * A hold stops writes to this cluster while an export to Vault or OpenBao reads it, and takes the cluster out of service
+ * afterwards.
  *
- * While the export reads, the hold is in memory, so it ends with the process, the role or the export. Only `complete` stores anything:
- * the feature `local-exported`, which DR secondaries replicate, and which an older version refuses to open.
+ * While the export reads, the hold is in memory, so it ends with the process, the role or the export. Only `complete` stores
+ * anything: the feature `local-exported`, which DR secondaries replicate, and which an older version refuses to open.
  */
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { familyOf } from '../../model/logical/key-table.ts';
@@ -11,7 +12,7 @@ import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { ExportDeps } from './deps.ts';
 
 const MARKER: Feature = 'local-exported';
-/** The mount and namespace tables. The class `cluster` includes them, although an export reads them. */
+/** Matches the mount and namespace tables. Their key class is `cluster`, which an export otherwise does not read. */
 const TABLES = /^(?:shared|local)\/core\/(?:mounts|auth|namespaces\/)/;
 
 const KEY_SEGMENTS_LOGGED = 3;

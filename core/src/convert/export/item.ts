@@ -1,4 +1,7 @@
-/** One item of an export. What it writes and reports is kept until it has succeeded. */
+/**
+ * One item of an export to Vault or OpenBao: a Holdfast entry that an exporter is converting. Its writes and reports are
+ * collected as effects, and applied only if it succeeds.
+ */
 import type { ExportCheck } from '@holdfast/api/export-status';
 import { type Bytes, utf8 } from '../../base/bytes.ts';
 import { namespacePath } from '../../base/namespace.ts';

@@ -1,9 +1,10 @@
 /**
- * One export or dry run, between the requests that drive it. It lives in the memory of the active node, and belongs to no request.
+ * The state of one export to Vault or OpenBao, or of its dry run, between the requests that drive it. It lives in the memory of
+ * the active node, and belongs to no request.
  *
  * Invariants:
  * - No snapshot leaves before a quorum of key holders has consented, and only the token that prepared the export gets it.
- * - Every end but `completed` releases the hold, so the cluster serves as before.
+ * - Every end but `completed` releases the hold on writes, so the cluster serves as before.
  */
 import {
   EXPORT_SILENCE_MS,
@@ -58,7 +59,7 @@ export class ExportJob implements ExportSteps {
   #output: ScratchOutput | undefined;
   #wasSent = false;
   #isCompleting = false;
-  /** Monotonic. */
+  /** When the operator last sent a request, on the monotonic clock. */
   #operatorSeen: number;
   #ended: Promise<void> | undefined;
 
@@ -103,7 +104,7 @@ export class ExportJob implements ExportSteps {
     return equalConstantTime(utf8(nonce), utf8(this.#nonce));
   }
 
-  /** Whether another export must wait for it. One that its operator has left need not be waited for. */
+  /** Whether another export must wait for this one. It need not once the operator has gone silent. */
   isInUse(): boolean {
     return this.#ended === undefined && (this.#isCompleting || this.#silenceMs() < EXPORT_SILENCE_MS);
   }

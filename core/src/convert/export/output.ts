@@ -1,4 +1,7 @@
-/** The entries of an export, in scratch storage. Each value is encrypted under the target's keyring before it is written. */
+/**
+ * Collects the entries of an export in scratch storage. Each value is first encrypted under the keyring of the target, the Vault
+ * or OpenBao server that receives the export.
+ */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, concat } from '../../base/bytes.ts';
 import type { Entropy } from '../../base/env.ts';

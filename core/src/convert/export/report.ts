@@ -50,6 +50,7 @@ export class Report {
     this.#preparations.set(JSON.stringify([path, body]), { path, body });
   }
 
+  /** Adds a candidate read for the final verification, of which a sample is kept for each section. */
   offer(mount: ExportedMount, section: string, check: ExportCheck): void {
     const { samples } = this.#rowOf(mount);
     const sample = samples.get(section) ?? new Sample(SECTION_CHECKS_MAX);

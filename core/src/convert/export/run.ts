@@ -1,4 +1,7 @@
-/** One pass over the data of this cluster: the items of each mount, then the tables with the mounts that were exported. */
+/**
+ * Runs an export to Vault or OpenBao in one pass over this cluster's data: first the entries of each mount, then the mount tables
+ * with the mounts that were exported.
+ */
 import type { ExportReport } from '@holdfast/api/export-status';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
@@ -175,7 +178,7 @@ class Run {
       );
   }
 
-  /** A namespace cannot do without a built-in mount. */
+  /** Leaves a mount out of the export. A namespace needs its built-in mounts, so one of those blocks the export instead. */
   #leaveOut(mount: PlannedMount, reason: string): void {
     const path = mountRequestPath(mount.entry);
     if (SINGLETON_TYPES.has(mount.entry.type)) {
@@ -187,7 +190,7 @@ class Run {
     this.#report.add('losses', mount, path, `the mount is not exported: ${reason}`);
   }
 
-  /** The message of a parser may quote a stored value. */
+  /** Replaces an unexpected error, because a parser's message may quote a stored value. */
   #withoutValues({ entry }: ExportedMount, { keys }: Step, error: unknown): unknown {
     if (error instanceof Refusal || error instanceof Fault || this.#input.signal.aborted) return error;
     const place = `${mountRequestPath(entry)} (${keys})`;

@@ -1,4 +1,7 @@
-/** The snapshot of the empty target, opened with its unseal keys. An export adds its entries to it, under the target's own keyring. */
+/**
+ * Opens the snapshot of the target, the empty Vault or OpenBao server that receives an export, with its unseal keys. The export
+ * adds its entries to that snapshot, under the target's own keyring.
+ */
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';

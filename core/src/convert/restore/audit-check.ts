@@ -1,6 +1,6 @@
 /**
- * Audit devices are converted with the paths and addresses of the source's hosts. If none opens here, the restored cluster serves
- * nothing.
+ * Checks the audit devices of a restored Vault or OpenBao snapshot. They keep the paths and addresses of the original hosts, and
+ * if none opens here, the cluster would serve nothing.
  */
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import { messageOf } from '@holdfast/api/values';

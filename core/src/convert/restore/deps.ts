@@ -1,4 +1,4 @@
-/** The dependencies that a restore and a dry run take from their node. */
+/** The dependencies that the restore of a Vault or OpenBao snapshot, or its dry run, takes from its node. */
 import type { BackupEdge } from '../../backup/deps.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
 import type { Member } from '../../model/ha/nodes.ts';
@@ -9,6 +9,7 @@ import type { TargetPlugins } from '../run/plugins.ts';
 
 export type JobDeps = {
   readonly core: Core;
+  /** The host's file access: it unpacks archives, and provides scratch storage. */
   readonly edge: BackupEdge;
   /** Undefined where the seal is always Shamir. */
   readonly seals: SealSettings | undefined;
@@ -16,7 +17,7 @@ export type JobDeps = {
   readonly pluginFiles: TargetPlugins['files'];
   otherNodes(): readonly Member[];
   changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
-  /** A role that starts between `publish` and `end` serves nothing, and runs no jobs. */
+  /** The stored marker of a pending restore. A role that starts between `publish` and `end` serves nothing, and runs no jobs. */
   readonly pending: {
     publish(marker: RestoreMarker): Promise<void>;
     awaitOthers(): Promise<void>;

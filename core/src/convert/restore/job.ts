@@ -1,6 +1,6 @@
 /**
- * The state of one restore or dry run, between the requests that drive it and the task that does its work (`start.ts`). The task
- * belongs to no request, so no client's timeout ends it.
+ * The state of one restore of a Vault or OpenBao snapshot, or of its dry run, between the requests that drive it and the task
+ * that does its work (`start.ts`). The task belongs to no request, so no client's timeout ends it.
  *
  *   receiving → (awaiting-keys →) converting → (installing →) completed, or failed from any state
  */
@@ -22,7 +22,7 @@ import { blockerLines, TEXT } from './texts.ts';
 /** A cause of failure that names no path, so that anybody may read it. */
 export class Stopped extends Error {}
 
-/** The swap was attempted, and may have happened. */
+/** A failure after which the converted data may or may not have replaced the former data. */
 export class Uncertain extends Error {}
 
 export type Failure = {
@@ -131,7 +131,7 @@ export class Job {
     return this.#stopped?.message === TEXT.abandoned;
   }
 
-  /** `task` has cleaned up when it settles. */
+  /** Runs the job's task, and records its outcome. `task` must have cleaned up when it settles. */
   async run(task: () => Promise<void>): Promise<void> {
     try {
       await task();

@@ -19,7 +19,7 @@ export function putOutcome(tx: Tx, status: ConversionStatus): void {
   tx.put(OUTCOME_KEY, outcomeEntry(status).value);
 }
 
-/** An abandoned restore has left only its `notice`. */
+/** Reads the status of the latest restore. One that was abandoned has stored no outcome, and is known only from its `notice`. */
 export async function readOutcome(
   store: Store,
   notice: RestoreMarker | undefined,

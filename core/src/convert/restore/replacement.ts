@@ -1,7 +1,8 @@
 /**
- * The steps that only a restore has: stop serving, fill a staged ledger under a new root key, and swap it in.
+ * Replaces this cluster's data with a converted Vault or OpenBao snapshot. These are the steps that a dry run skips: stop
+ * serving, fill a staged ledger under a new root key, and swap it in.
  *
- * Invariant: until the one commit of the swap, the former data gets nothing but the marker and the outcome.
+ * Invariant: until the one commit of the swap, only the progress marker and the outcome are written to the former data.
  */
 
 import { messageOf } from '@holdfast/api/values';

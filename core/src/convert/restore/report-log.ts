@@ -1,4 +1,4 @@
-/** The report in the server log, where it outlasts a failure to store it. */
+/** Writes a conversion report to the server log, so that it survives even if it cannot be stored. */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Log } from '../../base/env.ts';
 import { pathsOf } from './texts.ts';

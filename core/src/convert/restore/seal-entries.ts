@@ -1,4 +1,4 @@
-/** The entries that make the source's key shares those of converted data. */
+/** Builds the seal entries for a restored Vault or OpenBao snapshot, so that the original cluster's key shares keep working. */
 import type { Bytes } from '../../base/bytes.ts';
 import { firstUseOf } from '../../replication/link/first-use.ts';
 import { hasAutoSeal, isStrict } from '../../replication/skeleton/own-seal.ts';

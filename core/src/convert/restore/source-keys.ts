@@ -1,4 +1,7 @@
-/** Opens a snapshot step by step: with its auto seal or its unseal keys, then each sealed namespace with its own keys. */
+/**
+ * Collects the keys of a Vault or OpenBao snapshot (the source), and opens it step by step: with its auto seal or its unseal
+ * keys, then each sealed namespace with its own keys.
+ */
 import type { RequiredKeys } from '@holdfast/api/conversion-status';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, equalConstantTime, wipe } from '../../base/bytes.ts';

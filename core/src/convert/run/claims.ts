@@ -1,4 +1,7 @@
-/** Which entries of the source belong to a section of a mount, and which to none. */
+/**
+ * Assigns each entry of a Vault or OpenBao snapshot to the converter section with the longest matching prefix, and finds the
+ * entries that no section claims.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { foldersAbove } from '../../base/folders.ts';

@@ -1,4 +1,7 @@
-/** Turns blockers into closed items: it keeps their entries, and closes the mounts that they may have restricted. */
+/**
+ * Turns blockers (Vault or OpenBao entries that cannot be converted) into closed items, which are kept but grant nothing. It
+ * stores their original entries, and closes the mounts that they may have restricted.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import { isWithin } from '../../base/namespace.ts';
 import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
@@ -42,7 +45,7 @@ export async function closeItem(
   }
 }
 
-/** `isUnenforced`: it may be a restriction, and nothing closes in its place. */
+/** Records a blocker as a closed item. `isUnenforced` means that it may be a restriction, and that nothing is closed in its place. */
 export async function closeBlocker(attempt: Attempt, finding: Finding, isUnenforced: boolean): Promise<void> {
   const [path, cause] = finding;
   const reason = isUnenforced ? `not enforced: ${cause}` : cause;
@@ -58,6 +61,7 @@ export function reportClosed({ findings }: Attempt, finding: Finding, reason: st
   findings.closed.push([finding[0], reason]);
 }
 
+/** Stores the original entry at `key` with the closed item at `path`. */
 export async function keepEntry(attempt: Attempt, path: string, key: string): Promise<void> {
   const value = await readable(attempt, key);
   if (value !== undefined) putClosedEntry(attempt.tx, attempt.env.crypto, path, key, value);

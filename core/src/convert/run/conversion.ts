@@ -1,4 +1,7 @@
-/** The interface of a conversion, as a restore and a warm standby use it. */
+/**
+ * The interface that converts Vault or OpenBao data (the source) to Holdfast entries, as a restore and a warm standby use it. A
+ * blocker is an entry that cannot be converted, and stops the restore.
+ */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';

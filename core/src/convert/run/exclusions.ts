@@ -1,4 +1,4 @@
-/** The paths whose loss the operator has accepted. */
+/** Matches the `-exclude` values of a conversion from Vault or OpenBao: the paths whose loss the operator has accepted. */
 import { parseExclusion } from '@holdfast/api/exclusion';
 import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
@@ -9,7 +9,7 @@ const EXACT = '$';
 const ALIAS_BYTES = 8;
 
 export class Exclusions {
-  /** Each gives the value of `-exclude` by its folder, or by its exact path with the mark. */
+  /** The `-exclude` values, keyed by their folder, or by their exact path followed by `$`. */
   readonly #fromRoot = new Map<string, string>();
   readonly #everywhere = new Map<string, string>();
 

@@ -1,4 +1,7 @@
-/** Findings of one kind, in bounded memory. Those of one mount with equal texts are merged. */
+/**
+ * Collects one kind of finding (such as blockers or notes) for a conversion or export report, in bounded memory. Findings of one
+ * mount with equal texts are merged.
+ */
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 
 export const TEXT_CHARACTERS_MAX = 600;

@@ -1,6 +1,7 @@
 /**
- * Tracks the inputs that an item has read, and which have changed since. An input is known only by a short hash, so any number of
- * changes fits into one bit set. A collision converts an item needlessly, and never hides a change.
+ * Tracks the inputs that each converted item has read, and which have changed since, so that a warm standby converts only the
+ * affected items again. An input is known only by a short hash, so any number of changes fits into one bit set. A collision
+ * converts an item needlessly, and never hides a change.
  */
 import { foldersAbove } from '../../base/folders.ts';
 
@@ -72,6 +73,7 @@ export class Changes {
     this.#bits = new Uint8Array(2 ** HASH_BITS / 8);
   }
 
+  /** Whether an item with these inputs must be converted again, for a snapshot taken at `takenAt`. */
   affect({ hashes, from, until }: RecordedInputs, takenAt: number): boolean {
     const bits = this.#bits;
     if (bits === undefined || takenAt < from || takenAt >= until) return true;

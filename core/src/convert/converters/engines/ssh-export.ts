@@ -1,4 +1,7 @@
-/** The inverse of `ssh.ts`. OpenBao gets every issuer, and Vault the default one as its CA. */
+/**
+ * Exports an SSH secrets mount to Vault or OpenBao (the target). OpenBao gets every issuer, and Vault gets the default one as its
+ * CA.
+ */
 import { type Issuer, type Issuers, KEY } from '../../../backends/engines/ssh/issuer.ts';
 import { pairOf, privateKeyFile } from '../../../backends/engines/ssh/openssh/private-key.ts';
 import { PASSWORDS, type Password } from '../../../backends/engines/ssh/otp.ts';
@@ -15,7 +18,8 @@ import { MIGRATION_LOG, OTP_SECRET_TYPE, PRIVATE_KEY, PUBLIC_KEY } from './ssh.t
 import { exportRole } from './ssh-role-export.ts';
 
 export const sshExporter: Exporter = {
-  // OpenBao migrates a mount unless this entry has the hash of Vault's two keys, and here it has none.
+  // Writes OpenBao's migration log. OpenBao migrates a mount unless the log has the hash of the two legacy CA keys, which are
+  // empty here.
   async start(item) {
     if (item.target.product !== 'openbao') return;
     const hash = toHex(item.env.crypto.sha256(EMPTY));
@@ -76,7 +80,10 @@ async function exportZeroAddress(item: ExportItem): Promise<void> {
   if (roles.length === listed.length) item.verify('config/zeroaddress');
 }
 
-/** The target finds a password by a salted hash, and its salt cannot be empty. Holdfast has only the plain hash. */
+/**
+ * Reports a one-time password that cannot be exported. The target finds it by a salted hash, and the salt cannot be empty.
+ * Holdfast has only the unsalted hash.
+ */
 async function reportPassword(item: ExportItem): Promise<void> {
   const { role, expireTime } = item.json<Password>();
   if (expireTime > item.now)

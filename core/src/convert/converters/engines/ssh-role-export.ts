@@ -1,4 +1,7 @@
-/** A role of the SSH secrets engine. Holdfast reads its lists and flags more leniently than the target, so they are normalized. */
+/**
+ * Exports a role of the SSH secrets engine to Vault or OpenBao (the target). Holdfast reads its lists and flags more leniently
+ * than the target, so they are normalized.
+ */
 import { DEFAULT_REF, findIssuer, getIssuers, type Issuers } from '../../../backends/engines/ssh/issuer.ts';
 import type { Options } from '../../../backends/engines/ssh/openssh/certificate.ts';
 import { type CaRole, itemsOf, type OtpRole, type Role } from '../../../backends/engines/ssh/role.ts';
@@ -101,7 +104,10 @@ function emptyPrincipalsOf(item: ExportItem, role: CaRole): Json {
   return { allow_empty_principals: role.allow_empty_principals };
 }
 
-/** A template in `default_user` grants nothing, because its names must be allowed too. */
+/**
+ * Returns the setting that allows commas in identity templates, and fails if the target cannot forbid them. A template in
+ * `default_user` is not checked, because its names must be allowed too.
+ */
 function commasOf(item: ExportItem, role: CaRole): Json {
   const allows = role.allow_commas_in_identity_templates ?? false;
   const isRestricted =

@@ -1,4 +1,7 @@
-/** The SSH secrets engine. Vault has one CA. OpenBao migrates it to an issuer, and leaves the former entries in place. */
+/**
+ * Converts an SSH secrets mount from Vault or OpenBao. Vault has one CA. OpenBao migrates it to an issuer, and leaves the former
+ * entries in place.
+ */
 
 import { submittedHalves } from '../../../backends/engines/ssh/authority.ts';
 import { getIssuers, putIssuers, withIssuer } from '../../../backends/engines/ssh/issuer.ts';
@@ -95,14 +98,20 @@ async function roleFields(stored: Stored, item: Item): Promise<Json> {
   return { ...(allowsCommas && { allow_commas_in_identity_templates: true }), ...fields };
 }
 
-/** A later role with the name of an excluded one must not inherit every address. */
+/**
+ * Converts the roles that allow every address. An excluded role is removed from the list, so that a later role with its name does
+ * not inherit that.
+ */
 async function convertZeroAddress(item: Item): Promise<void> {
   const roles: string[] = [];
   for (const name of item.stored().texts('roles')) if (await getRole(item.view, name)) roles.push(name);
   putJson(item.view, ZERO_ADDRESS, roles);
 }
 
-/** Only the lease has the password itself, from which Holdfast's key follows. A password that was used has no entry. */
+/**
+ * Converts the lease of a one-time password. Only the lease has the password itself, from which Holdfast derives the storage key.
+ * A password that was used has no entry.
+ */
 async function convertPassword(item: Item, { internal, expireTime }: SourceLease): Promise<Json> {
   if (internal.text('secret_type') !== OTP_SECRET_TYPE)
     throw new Unconvertible('Holdfast cannot remove a dynamic SSH key from its host');

@@ -1,4 +1,4 @@
-/** The inverse of `totp.ts`. */
+/** Exports a TOTP secrets mount to Vault or OpenBao (the target). */
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
 import { KEYS, type Key } from '../../../backends/engines/totp/key.ts';
 import { currentPeriod } from '../../../backends/engines/totp/periods.ts';

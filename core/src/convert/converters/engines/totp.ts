@@ -1,4 +1,4 @@
-/** The TOTP secrets engine. Vault keeps used codes only in memory. */
+/** Converts a TOTP secrets mount from Vault or OpenBao. Vault keeps used codes only in memory. */
 import type { Converter } from '../../contract/converter.ts';
 import { written } from './entries.ts';
 

@@ -1,4 +1,7 @@
-/** The inverse of `transit.ts`. The two entries of a key are the halves of its backup, so the writer of backups builds them. */
+/**
+ * Exports a transit mount to Vault or OpenBao (the target). The target stores each key as two entries, `policy/` and `archive/`,
+ * which are also the two parts of a transit key backup. So the code that writes backups builds them.
+ */
 import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
 import type { Config } from '../../../backends/engines/transit/config-keys.ts';
 import { blankKey } from '../../../backends/engines/transit/create.ts';
@@ -112,7 +115,10 @@ function policyOf(item: ExportItem, key: Key): Json {
   });
 }
 
-/** Versions below `min_decryption_version` are out of use, so what the target cannot do with them is no loss. */
+/**
+ * Reports the key versions that the target cannot use. Those below `min_decryption_version` are out of use, so they only get a
+ * note.
+ */
 function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
   const findings = new Map<string, 'lose' | 'note'>();
   for (const [number, version] of versions) {
@@ -143,7 +149,7 @@ function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
   for (const [text, kind] of findings) item[kind](`keys/${key.name}`, text);
 }
 
-/** The target keeps it as a key of its own, and would upgrade one without an HMAC key. */
+/** Exports the wrapping key. The target stores it like any transit key, and would upgrade one that has no HMAC key. */
 async function exportWrappingKey(item: ExportItem): Promise<void> {
   const version = {
     ...fieldsOf(item.json<WrappingKey>(), { privateKey: 'privateKey', publicKey: 'publicKey' }),

@@ -1,4 +1,7 @@
-/** The transit secrets engine. A key's two entries together are its backup, so the reader of backups converts them. */
+/**
+ * Converts a transit mount from Vault or OpenBao. They store each key as two entries, `policy/` and `archive/`, which are also
+ * the two parts of a transit key backup. So the code that reads backups converts them.
+ */
 
 import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/cache-config.ts';
 import { keyName, putKey, putVersion, VERSIONS_MAX } from '../../../backends/engines/transit/key.ts';
@@ -147,12 +150,15 @@ function typeOf(product: Product, stored: Stored): KeyType {
   return type;
 }
 
-/** The numbers of RSA and elliptic curves have hundreds of digits. */
+/** Reads the `keys` field without rounding: the numbers of RSA and elliptic curve keys have hundreds of digits. */
 async function exactKeys({ env }: Item, entry: Bytes): Promise<unknown> {
   return new Stored(await runPaced(readJsonExact(text(entry)), paceOf(env))).raw('keys');
 }
 
-/** A trim shortens the archive before it changes the key. The index of the latest version shows where the archive begins. */
+/**
+ * Returns the version with which the archive begins. A trim shortens the archive before it updates the key, so this is derived
+ * from the position of the latest version.
+ */
 function firstArchived(stored: Stored, keys: unknown, archived: unknown): number {
   const number = stored.number('latest_version');
   const latest = new Stored(keys, 'keys.').object(String(number));

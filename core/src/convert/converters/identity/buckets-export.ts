@@ -1,4 +1,7 @@
-/** The 256 buckets into which the target packs entities, local aliases and groups. It looks for an ID in only one of them. */
+/**
+ * Packs exported entities, local aliases and groups into the 256 storage buckets of Vault or OpenBao (the target). The target
+ * looks for an ID only in the bucket that its MD5 hash selects.
+ */
 import { type Bytes, utf8 } from '../../../base/bytes.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { encodeMessage } from '../../source/protobuf.ts';
@@ -18,7 +21,10 @@ export function bucketKey(type: Packed, id: string): string {
   return BUCKET_FOLDERS[type] + firstByteOfMd5(utf8(id));
 }
 
-/** `path` is that of the entity or group. Each part repeats the bucket's key, of which protobuf keeps the last. */
+/**
+ * Appends an encoded item to its bucket. `path` is that of the entity or group. Each appended part repeats the bucket's key, of
+ * which protobuf keeps the last.
+ */
 export function pack(item: ExportItem, path: string, type: Packed, id: string, bytes: Bytes): void {
   const key = bucketKey(type, id);
   const message = { type: `type.googleapis.com/identity.${type}`, bytes };

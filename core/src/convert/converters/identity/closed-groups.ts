@@ -1,6 +1,7 @@
 /**
- * A group restricts by its policies, its name, its parents and login enforcements. Where one of these cannot be converted, its members
- * are disabled, and the auth methods that could add members are closed. That waits until all groups are nested.
+ * Closes an identity group that cannot be fully converted from Vault or OpenBao, so that its members gain no access. A group may
+ * restrict its members by its policies, its name, its parents and login enforcements. So closing it disables its members, and the
+ * auth methods that could add more. That happens after all groups have been nested.
  */
 
 import { namespaceId } from '../../../base/namespace.ts';
@@ -24,6 +25,7 @@ export async function closeLater(item: Item, id: string, closing: Closing): Prom
   putJson(item.links, key, { ...closing, ...(await getJson<Closing>(item.links, key)) });
 }
 
+/** Closes the groups of the item's storage bucket that `closeLater` has marked. */
 export async function closeBucket(item: Item): Promise<void> {
   for (const id of await item.links.list(folderOf(item))) {
     const closing = await getJson<Closing>(item.links, folderOf(item) + id);
@@ -33,6 +35,7 @@ export async function closeBucket(item: Item): Promise<void> {
   }
 }
 
+/** Disables a member entity that belongs to another namespace. */
 export async function disableForeign(item: Item, { namespaceId: from, id }: GroupMember): Promise<void> {
   const home = identityIn(item, from);
   if (home) await disableEntity(home, id);

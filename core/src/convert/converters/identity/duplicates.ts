@@ -1,4 +1,7 @@
-/** Bugs of older versions have left names and aliases that are equal, or differ only in case. In Holdfast each is unique. */
+/**
+ * Resolves duplicates when the identity store is converted from Vault or OpenBao. Bugs of older versions have left names and
+ * aliases that are equal, or differ only in case. In Holdfast each must be unique.
+ */
 
 import { getEntity, saveEntity } from '../../../model/identity/entity.ts';
 import { entityNameKey, factorKey, groupFactorKey, groupNameKey } from '../../../model/identity/keys.ts';
@@ -14,6 +17,7 @@ const KINDS = {
   group: { nameKey: groupNameKey, factorKey: groupFactorKey, template: 'identity.groups.' },
 } as const;
 
+/** Matches the text of a policy that may deny or constrain something. */
 export const RESTRICTS: RegExp = /"deny"|_parameters|_wrapping_ttl/;
 
 /**

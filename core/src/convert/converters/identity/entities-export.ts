@@ -1,4 +1,7 @@
-/** The inverse of `entities.ts`. Without its entity a user would get a new one, which nothing restricts, so a failure stops the export. */
+/**
+ * Exports entities and their aliases to Vault or OpenBao (the target). A user whose entity is missing would get a new,
+ * unrestricted one, so a failure stops the export.
+ */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
 import { type Entity, entityByFactors } from '../../../model/identity/entity.ts';
@@ -69,8 +72,8 @@ async function exportEntity(item: ExportItem): Promise<void> {
 }
 
 /**
- * Whether an alias is exported. Those of removed mounts are, as the target keeps its own. So are those that a policy template
- * reads, because it may deny.
+ * Whether an alias is exported. An alias of a deleted mount is, since the target keeps such aliases too. One of a mount that is
+ * left out is exported only if a policy template reads it, because that policy may deny.
  */
 async function isAliasExported(
   item: ExportItem,
@@ -106,7 +109,10 @@ async function aliasFields(item: ExportItem, entity: Entity, alias: Alias): Prom
   });
 }
 
-/** Groups of other namespaces lose their members, and those in a namespace may change their IDs. */
+/**
+ * Returns the fields that the verification skips. Groups of other namespaces lose their members in the target, and IDs in a
+ * namespace may change.
+ */
 function exceptedOf(item: ExportItem): Promise<readonly string[]> {
   return item.once('excepted', async () =>
     (await item.tx.get(featureKey('namespaces'))) === undefined

@@ -1,4 +1,7 @@
-/** Entities with their aliases. An item is one of 256 buckets, and an ID has the same bucket among the local aliases. */
+/**
+ * Converts entities and their aliases from Vault or OpenBao. Each item is one of 256 storage buckets. An entity's local aliases
+ * are in the bucket with the same number in another folder.
+ */
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';

@@ -1,4 +1,7 @@
-/** The inverse of `groups.ts`. A group may restrict by its policies, its name and login enforcements, so a failure stops the export. */
+/**
+ * Exports identity groups to Vault or OpenBao (the target). A group may restrict its members by its policies, its name and login
+ * enforcements, so a failure stops the export.
+ */
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { foreignMemberIds, type GroupMember } from '../../../model/identity/foreign-members.ts';
@@ -69,7 +72,10 @@ async function exportGroup(item: ExportItem): Promise<void> {
   item.verify(path, { except: [...lists, ...(alias && !tx.namespace ? [] : ['alias'])] });
 }
 
-/** A login with any method takes its entity out of the external groups without an alias, and out of their restrictions. */
+/**
+ * Returns the fields of a group's alias, or undefined to drop it. The alias of a group with members is always kept: without it,
+ * any login would remove its entity from the external group, and so from the group's restrictions.
+ */
 async function aliasFields(
   item: ExportItem,
   group: Group,
@@ -98,7 +104,10 @@ async function aliasFields(
   });
 }
 
-/** OpenBao deletes them at its unseal, unless it runs with `unsafe_cross_namespace_identity`. */
+/**
+ * Reports a group's members from other namespaces, which are not exported, and fails if they would gain access. OpenBao deletes
+ * such members at its unseal, unless it runs with `unsafe_cross_namespace_identity`.
+ */
 async function dropForeignMembers(item: ExportItem, group: Group): Promise<void> {
   if (group.ancestorMembers === undefined) return;
   const { tx } = item;

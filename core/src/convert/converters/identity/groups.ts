@@ -1,6 +1,7 @@
 /**
- * Groups. Vault stores a group's parents with it, and Holdfast its member groups, so a second pass over the buckets nests them.
- * Members and parents that no longer exist are dropped, as Vault ignores them.
+ * Converts identity groups from Vault or OpenBao, in three passes over their storage buckets. The first writes the groups. The
+ * second nests them, because Vault stores a group's parents and Holdfast its member groups. The third closes those that could not
+ * be fully converted, by disabling their members. Members and parents that no longer exist are dropped, as Vault ignores them.
  */
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';
@@ -136,7 +137,10 @@ async function nestBucket(item: Item): Promise<void> {
   for (const [parentId, ids] of children) await nestOrClose(item, parentId, ids);
 }
 
-/** A group that its parent cannot restrict, as in a cycle, is closed. */
+/**
+ * Nests the groups `ids` in their parent. One that cannot be nested, as in a cycle, would escape the parent's restrictions, so it
+ * is closed.
+ */
 async function nestOrClose(item: Item, parentId: string, ids: readonly string[]): Promise<void> {
   const reasons: string[] = [];
   const failure = await item.failureOf(() => nest(item, parentId, ids, (reason) => reasons.push(reason)));

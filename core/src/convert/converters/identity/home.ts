@@ -1,4 +1,4 @@
-/** Which namespace an object of the identity store belongs to. */
+/** Finds the namespace of an entity or group while the identity store is converted from Vault or OpenBao. */
 import { namespaceSuffixOf } from '../../../base/namespace.ts';
 import type { Item } from '../../contract/converter.ts';
 

@@ -1,4 +1,4 @@
-/** The inverse of `identity.ts`, with login MFA, which the target stores below `sys/`. */
+/** Exports the identity store to Vault or OpenBao (the target), including login MFA, which the target stores below `sys/`. */
 import { PENDING } from '../../../backends/engines/identity/mfa/pending.ts';
 import { CONFIG_KEY } from '../../../backends/engines/identity/oidc/config.ts';
 import { CODES } from '../../../backends/engines/identity/oidc/provider/codes.ts';

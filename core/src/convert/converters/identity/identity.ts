@@ -1,4 +1,7 @@
-/** The identity store. It uses the model's writers, because sys/import refuses the duplicates and stale members that Vault serves. */
+/**
+ * Converts the identity store from Vault or OpenBao. The converters write to the model directly, because sys/import refuses the
+ * duplicates and stale members that Vault tolerates.
+ */
 import type { Converter, Section } from '../../contract/converter.ts';
 import { ENTITY_SECTIONS } from './entities.ts';
 import { GROUP_SECTIONS } from './groups.ts';

@@ -1,4 +1,7 @@
-/** The protobuf messages of the identity store. The entities of Vault 0.8 have other names, and the same numbers. */
+/**
+ * The protobuf schemas of the identity store of Vault and OpenBao. The entities of Vault 0.8 have other field names, but the same
+ * field numbers.
+ */
 
 import type { Decoded } from '@holdfast/api/protobuf';
 import { type Migrated, withTimeTexts } from '../../../base/as-migrated.ts';

@@ -1,6 +1,6 @@
 /**
- * The inverse of `system/login-mfa.ts` and `mfa-secrets.ts`. The target applies an enforcement to the same logins: by accessor and type
- * in its namespace and below, and by entity and group in its own.
+ * Exports login MFA methods, enforcements and secrets to Vault or OpenBao (the target). The target applies an enforcement to the
+ * same logins: by accessor and type in its namespace and below, and by entity and group in its own.
  */
 import { USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
@@ -30,8 +30,8 @@ import { idInTarget } from './names-export.ts';
 import { atRoot } from './policy-uses-export.ts';
 
 /**
- * The MFA sections. They run before the entities, because a failed enforcement may leave auth mounts out. One without its method
- * refuses more logins, and never fewer.
+ * The MFA sections. They run before the entities, because a failed enforcement may leave auth mounts out. A method can be left
+ * out safely: an enforcement without it only refuses more logins.
  */
 export const MFA_EXPORTS: readonly ExportSection[] = [
   { keys: METHODS, path: methodPath, export: exportMethod, ifLeftOut: 'nothing' },
@@ -47,7 +47,7 @@ const TOTP_DECISIONS: Decisions<TotpSettings> = {
   skew: 'skew',
 };
 
-/** Writes the keys of an entity's secrets, and returns the rest for its message. */
+/** Writes the TOTP keys of an entity's secrets, and returns their other fields for the entity's protobuf message. */
 export async function exportSecrets(item: ExportItem, entityId: string): Promise<readonly Json[]> {
   const { tx } = item;
   if (!(await item.once('has secrets', async () => (await tx.list(SECRETS, { limit: 1 })).length > 0)))

@@ -1,4 +1,7 @@
-/** The TOTP secrets of an entity. Vault keeps the key of a destroyed secret, so only the entity says which keys count. */
+/**
+ * Converts the TOTP secrets of an entity from Vault or OpenBao. Vault keeps the key of a destroyed secret, so only the keys that
+ * the entity lists are converted.
+ */
 import type { Decoded } from '@holdfast/api/protobuf';
 import { usableMethod } from '../../../model/identity/mfa/methods.ts';
 import type { Item } from '../../contract/converter.ts';

@@ -1,4 +1,4 @@
-/** The IDs, names and metadata of entities, groups and their aliases, as the target accepts them. */
+/** Adapts the IDs, names and metadata of entities, groups and their aliases for an export to Vault or OpenBao (the target). */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { displayTime, type Migrated } from '../../../base/as-migrated.ts';
 import type { StringMap } from '../../../model/identity/alias.ts';
@@ -24,7 +24,10 @@ export function idInTarget({ mount }: Pick<ExportItem, 'mount'>, id: string): st
   return namespace === undefined || id.endsWith(namespace.id) ? id : `${id}.${namespace.id}`;
 }
 
-/** Returns the target's ID for the item that has `id`. Throws Unconvertible if a policy would no longer restrict it. */
+/**
+ * Returns the target's ID for the entity, group or alias `id`. Throws Unconvertible if the ID changes, and a policy that
+ * restricts by it would no longer apply.
+ */
 export async function ownId(item: ExportItem, id: string): Promise<string> {
   const renamed = idInTarget(item, id);
   if (renamed === id) return id;
@@ -80,7 +83,7 @@ export function metadataFields(item: ExportItem, path: string, metadata: StringM
   return { metadata: pairMessages(metadata) };
 }
 
-/** The decisions for its times. Those of a migrated item keep their nanoseconds. */
+/** Returns the export mapping of the creation and update times. Those of a migrated item keep their nanoseconds. */
 export function timeDecisions(timed: Timed): Record<keyof Timed, () => Json> {
   return {
     creationTime: () => ({ created: exactTime(timed, 'creationTime') }),

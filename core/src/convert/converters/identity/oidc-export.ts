@@ -1,6 +1,6 @@
 /**
- * The inverse of `oidc-tokens.ts` and `oidc-provider.ts`. The target creates a missing key or provider `default`, which allows every
- * client, so a key or provider that fails stops the export.
+ * Exports identity token keys and roles, and the OIDC provider, to Vault or OpenBao (the target). If the key or provider
+ * `default` is missing, the target creates one that allows every client. So a key or provider that fails stops the export.
  */
 import { CONFIG_KEY, type Config } from '../../../backends/engines/identity/oidc/config.ts';
 import {

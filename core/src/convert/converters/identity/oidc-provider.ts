@@ -1,4 +1,7 @@
-/** The OIDC provider. References are not checked: one to a deleted entity, or to an excluded assignment or scope, grants nothing. */
+/**
+ * Converts the OIDC provider from Vault or OpenBao. References are not checked: one to a deleted entity, or to an excluded
+ * assignment or scope, grants nothing.
+ */
 import {
   ALLOW_ALL,
   type Assignment,

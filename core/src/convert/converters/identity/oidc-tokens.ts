@@ -1,4 +1,7 @@
-/** Identity tokens. Keys keep their IDs and their schedule, so services verify old and new tokens with the key set that they hold. */
+/**
+ * Converts the keys and roles of identity tokens from Vault or OpenBao. Keys keep their IDs and their schedule, so services
+ * verify old and new tokens with the key set that they hold.
+ */
 import {
   ALGORITHMS,
   type Algorithm,
@@ -32,7 +35,10 @@ export const OIDC_TOKEN_SECTIONS: readonly Section[] = [
   { entries: TOKEN_KEYS.roles, path: (name) => `oidc/role/${name}`, convert: convertRole },
 ];
 
-/** The key that a role or a client names. Holdfast's own `default` must not stand in for an excluded one: it allows every client. */
+/**
+ * Returns the key name of a role or client, and fails if that key was not converted. Holdfast's own `default` key must not
+ * replace it, because that allows every client.
+ */
 export async function keyNameOf(item: Item, user: Stored): Promise<string> {
   const name = user.text('key');
   if (item.isExcluded(`oidc/key/${name}`))

@@ -1,4 +1,7 @@
-/** Collects how the policies of a namespace refer to its identity store. They are read once for all its entities and groups. */
+/**
+ * For an export to Vault or OpenBao, collects how the policies of a namespace refer to its identity store. They are read once for
+ * all its entities and groups.
+ */
 import { namespacePath } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { inAncestors } from '../../../model/namespaces/lineage.ts';
@@ -16,7 +19,7 @@ type PolicyUses = {
   readonly byAliasMetadata: ReadonlySet<string>;
   /** A restricting policy with a template that reads groups. */
   readonly byGroups: string | undefined;
-  /** The UUIDs that a restricting policy names only without a suffix, and that policy. */
+  /** Maps each UUID that a restricting policy names only without a namespace suffix to that policy. */
   readonly bareIds: ReadonlyMap<string, string>;
 };
 
@@ -38,7 +41,10 @@ export async function noteAliasMetadata(item: ExportItem): Promise<void> {
     );
 }
 
-/** A policy that restricts by `id` as it is now. That of an ancestor has paths in this namespace too. */
+/**
+ * Returns a policy that restricts by `id` without a namespace suffix, if any. The policies of ancestors count too, since they can
+ * have paths in this namespace.
+ */
 export async function policyNaming(item: ExportItem, id: string): Promise<string | undefined> {
   const homes = await item.once('ancestors', async () => [item.tx, ...(await inAncestors(item.tx))]);
   for (const tx of homes) {
@@ -48,7 +54,7 @@ export async function policyNaming(item: ExportItem, id: string): Promise<string
   return undefined;
 }
 
-/** The item at the identity store of the root namespace, whose `once` is that of the whole cluster. */
+/** Returns the item at the root namespace's identity store, where `once` caches a value for the whole cluster. */
 export async function atRoot(item: ExportItem): Promise<ExportItem> {
   const mount = item.mountOf('identity', item.namespaceOf('root'));
   return mount === undefined || mount === item.mount ? item : item.at(mount);

@@ -1,6 +1,7 @@
 /**
- * The inverse of `audit.ts`. A server that can open no audit device serves nothing, so the target enables each one itself, before the
- * snapshot. The export then gives it Holdfast's salt, so that old and new logs have the same hashes.
+ * Exports audit devices and audited headers to Vault or OpenBao (the target). A server that can open no audit device serves
+ * nothing, so the target enables each one itself, before the snapshot. The export then gives it Holdfast's salt, so that old and
+ * new logs have the same hashes.
  */
 import { boolOption } from '../../../model/audit/options.ts';
 import type { AuditEntry } from '../../../model/audit/table.ts';
@@ -21,7 +22,7 @@ export const AUDIT_EXPORTS: readonly ExportSection[] = [
   },
 ];
 
-/** The free editions of both products lack them. */
+/** Options that the free editions of Vault and OpenBao lack. */
 const SELECTING_OPTIONS: readonly string[] = ['filter', 'exclude', 'fallback'];
 
 async function exportTable(item: ExportItem): Promise<void> {

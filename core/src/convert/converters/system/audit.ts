@@ -1,4 +1,7 @@
-/** Audit devices with their salts, so that old and new logs have the same hashes, and the audited headers. */
+/**
+ * Converts audit devices and audited headers from Vault or OpenBao. Devices keep their salts, so that old and new logs have the
+ * same hashes.
+ */
 import { text } from '../../../base/bytes.ts';
 import { setAuditedHeader } from '../../../model/audit/headers.ts';
 import { lineOptions } from '../../../model/audit/options.ts';

@@ -1,4 +1,7 @@
-/** The entries of `sys/` that the target does not get, each with its reason, and what an operator must know about them. */
+/**
+ * Lists the system entries that an export to Vault or OpenBao (the target) leaves out, each with its reason, and reports those
+ * that an operator must know about.
+ */
 import { SETTINGS_PREFIX } from '../../../backup/rows.ts';
 import type { ClosedItem } from '../../../model/mounts/closed.ts';
 import { recentInterruptions } from '../../../model/mounts/interruptions.ts';
@@ -139,6 +142,7 @@ export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
   ),
 ];
 
+/** Reports the features that this cluster uses and that are not exported, such as replication and backups. */
 export async function reportFeaturesInUse(item: ExportItem): Promise<void> {
   if (!item.mount.entry.namespace && Object.keys(item.config.userLockout?.stanzas ?? {}).length > 0)
     item.warn(

@@ -1,4 +1,7 @@
-/** The entries below `core/` and `sys/` that are not converted, each with its reason. One that is not listed stops the restore. */
+/**
+ * The entries of Vault or OpenBao below `core/` and `sys/` that are not converted, each with its reason. One that is not listed
+ * stops the restore.
+ */
 import type { Section } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 

@@ -1,4 +1,4 @@
-/** The inverse of `locked-users.ts`. */
+/** Exports the users that are locked out after failed logins to Vault or OpenBao (the target). */
 import { LOCKS, type Lock } from '../../../backends/auth/lockout/locks.ts';
 import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -8,7 +8,10 @@ import { LOCKED_USERS } from './locked-users.ts';
 
 export const LOCKED_USER_EXPORT: ExportSection = { keys: LOCKS, export: exportLock, ifLeftOut: 'everything' };
 
-/** The name becomes part of a key, and the target reads all these keys when it unseals. */
+/**
+ * User names that cannot be exported. The name becomes part of a storage key, and the target reads all these keys when it
+ * unseals.
+ */
 const UNUSABLE_NAME = /^$|\.\.|(?:^|\/)\.?(?:\/|$)|\p{C}|^.{1024}/u;
 
 async function exportLock(item: ExportItem): Promise<void> {

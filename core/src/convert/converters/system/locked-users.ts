@@ -1,4 +1,4 @@
-/** Users that are locked out. An entry holds the time of the last failed login, in seconds. */
+/** Converts the users that Vault or OpenBao has locked out. An entry holds the time of the last failed login, in seconds. */
 import { putLock } from '../../../backends/auth/lockout/locks.ts';
 import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
 import { BACKENDS } from '../../../backends/backends.ts';

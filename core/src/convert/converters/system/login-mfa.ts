@@ -1,4 +1,7 @@
-/** The methods and enforcements of login MFA. Vault stores them below `sys/`, and serves them below `identity/`. */
+/**
+ * Converts the methods and enforcements of login MFA from Vault or OpenBao. Vault stores them below `sys/`, and serves them below
+ * `identity/`.
+ */
 import { ABSENT_PATHS, findAbsent } from '@holdfast/api/absent';
 import { currentType } from '@holdfast/api/mount-aliases';
 import type { Decoded } from '@holdfast/api/protobuf';

@@ -1,4 +1,4 @@
-/** The tuning of a mount. */
+/** Converts the tuning of a mount from Vault or OpenBao. */
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { importedSettings } from '@holdfast/api/import-rule';
 import { parseListingVisibility, parseTokenType } from '../../../model/mounts/config.ts';
@@ -14,7 +14,7 @@ export const TOKEN_TYPES: readonly string[] = [
   'default-batch',
 ];
 
-/** Settings that Holdfast lacks. The import's rule decides what that means. */
+/** Settings that Holdfast lacks. As in an API import, each gives a note or a refusal if it is set. */
 const UNSUPPORTED = [
   'allowed_managed_keys',
   'delegated_auth_accessors',

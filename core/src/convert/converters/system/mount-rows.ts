@@ -1,4 +1,7 @@
-/** The rows of the source's mount tables. A table is one compressed entry, or in OpenBao a folder with an entry for each row. */
+/**
+ * Reads the rows of the mount tables of Vault or OpenBao. A table is one compressed entry, or in OpenBao a folder with an entry
+ * for each row.
+ */
 import { currentType } from '@holdfast/api/mount-aliases';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';

@@ -1,4 +1,4 @@
-/** The inverse of `mounts.ts` and `mount-config.ts`: the row of a mount in the target. It keeps its accessor. */
+/** Builds a mount's row in the mount table of Vault or OpenBao (the target). The mount keeps its accessor. */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -9,7 +9,7 @@ import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
 import { TOKEN_TYPES } from './mount-config.ts';
 import type { MountRow } from './mount-rows.ts';
 
-/** `own` is the target's row of a built-in mount. */
+/** Returns the row. For a built-in mount, `own` is the row that the target already has. */
 export function mountRowOf(
   { entry, uuid, backendAwareUuid }: ExportedMount,
   own: MountRow | undefined,

@@ -1,4 +1,8 @@
-/** The mounts of one namespace. They keep their accessors, which aliases and policy templates name. */
+/**
+ * Converts the mounts of one namespace from Vault or OpenBao (the source). They keep their accessors, which aliases and policy
+ * templates name. A mount that cannot be converted stops the restore, or with `keepsClosed` is kept as closed: stored, but
+ * serving nothing.
+ */
 
 import { MOUNT_ALIASES } from '@holdfast/api/mount-aliases';
 import { BACKENDS } from '../../../backends/backends.ts';
@@ -241,6 +245,7 @@ function tuned(
   return { ...entry, config };
 }
 
+/** Returns the storage prefix of a mount in Vault or OpenBao. */
 export function prefixOf(
   { prefix }: Pick<OwningNamespace, 'prefix'>,
   { table, uuid }: Pick<MountEntry, 'table' | 'uuid'>,
@@ -248,7 +253,7 @@ export function prefixOf(
   return `${prefix}${table === 'auth' ? 'auth' : 'logical'}/${uuid}/`;
 }
 
-/** A UUID names the storage of a mount, and a derived one that of a namespace. */
+/** Validates a mount's UUID. It names the mount's storage, so it must not look like one derived for a namespace's built-in mount. */
 function checkedUuid(uuid: string): string {
   if (isUuid(uuid) && parseBuiltinUuid(uuid) === undefined) return uuid;
   throw new Unconvertible('the UUID of the mount is malformed');

@@ -1,4 +1,7 @@
-/** OpenBao's namespaces. A parent lists its children, and each has its storage at the top, below `namespaces/<uuid>/`. */
+/**
+ * Converts namespaces from OpenBao. A parent lists its children, but the storage is not nested: each has its own below
+ * `namespaces/<uuid>/`.
+ */
 import { uuid } from '../../../base/ids.ts';
 import {
   isNamespaceId,

@@ -1,6 +1,6 @@
 /**
- * The inverse of `plugins.ts`. The target checks a plugin's file when it is registered, so the CLI registers it there before the
- * snapshot. The export then adds its environment, which is secret.
+ * Exports the plugin catalog and version pins to Vault or OpenBao (the target). The target checks a plugin's file when it is
+ * registered, so the CLI registers it there before the snapshot. The export then adds its environment, which is secret.
  */
 import {
   CATALOG_PREFIX,
@@ -26,14 +26,17 @@ export const PLUGIN_EXPORTS: readonly ExportSection[] = [
   { keys: PINS_PREFIX, export: exportPin, ifLeftOut: 'nothing' },
 ];
 
-/** The mount with the version that runs it here, because OpenBao has no pins. */
+/** Returns the mount with the plugin version that runs it here, because OpenBao has no pinned versions. */
 export async function withTargetPlugin(call: Call, entry: MountEntry): Promise<MountEntry> {
   const id = pluginOfMount(entry);
   const version = id && !staysBuiltIn(call, id) ? (await resolved(call, id))?.version : undefined;
   return entry.plugin && version !== undefined ? { ...entry, plugin: { ...entry.plugin, version } } : entry;
 }
 
-/** The `plugin_version` of a mount or a database connection in the target. Unconvertible if the target cannot run the plugin. */
+/**
+ * Registers a plugin in the target if needed, and returns the `plugin_version` for its mount or database connection. Throws
+ * Unconvertible if the target cannot run it.
+ */
 export async function mustRunOnTarget(item: ExportItem, id: PluginId): Promise<string> {
   if (staysBuiltIn(item, id)) return '';
   const entry = await resolved(item, id);

@@ -1,6 +1,7 @@
 /**
- * The plugin catalog, and which plugin ran a mount. A conversion starts no plugin. Whoever may restore a snapshot becomes root by it,
- * so its registrations grant nothing more: they pass the checks of the API, and only name files in `plugin_directory`.
+ * Converts the plugin catalog of Vault or OpenBao (the source), and determines which plugin ran a mount. No plugin is started.
+ * Restoring a snapshot already gives root access, so the snapshot's registrations grant nothing more: they must pass the checks
+ * of the API, and can only name files in `plugin_directory`.
  */
 import { builtInPlugin } from '../../../backends/engines/database/plugins.ts';
 import { toHex } from '../../../base/bytes.ts';

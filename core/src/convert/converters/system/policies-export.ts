@@ -1,4 +1,7 @@
-/** The inverse of `policies.ts`. A policy may deny, so none is left out: it keeps its text, or is changed so that it grants no more. */
+/**
+ * Exports ACL and password policies to Vault or OpenBao (the target). An ACL policy may deny, so none is left out: it keeps its
+ * text, or is changed so that it grants no more.
+ */
 import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isWithin, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
@@ -101,7 +104,10 @@ function expiringBy(rule: PathRule, time: number): PathRule {
   return time < (rule.expireTime ?? Infinity) ? { ...rule, expireTime: time } : rule;
 }
 
-/** `isIntact`: `all` are the rules as the text has them. */
+/**
+ * Returns the policy text for the target: the original if it means the same there, or else a rewritten one. `isIntact` means that
+ * `all` are still the rules of the original text.
+ */
 async function textOf(
   item: ExportItem,
   path: string,

@@ -1,4 +1,7 @@
-/** ACL policies and password policies. */
+/**
+ * Converts ACL policies and password policies from Vault or OpenBao (the source). An ACL policy that cannot be converted is
+ * stored as closed, and then grants nothing.
+ */
 import { vaultSemantics } from '@holdfast/api/policy-semantics';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
@@ -68,7 +71,7 @@ async function writeAcl(item: Item, path: string): Promise<void> {
   }
 }
 
-/** Vault records each version that it has run, since 1.9. */
+/** Determines whose path matching rules the policies were written for. Vault records each version that it has run, since 1.9. */
 async function semanticsOf({ product, rootSource }: Item): Promise<NonNullable<PolicySettings['semantics']>> {
   if (product === 'openbao') return product;
   const versions = await rootSource.list('core/versions/');

@@ -1,7 +1,7 @@
 /**
- * Holdfast extends a `deny` to the listing of its folder, and to the alternative names of its path. The target does not, so a
- * policy whose own grants would bypass one of its denials gets further denials. A denial never grants anything, whatever other
- * policies a token has.
+ * Adds deny rules to a policy that is exported to Vault or OpenBao (the target). Holdfast extends a `deny` to the listing of its
+ * folder, and to the alternative names of its path. The target does not, so a policy whose own grants would bypass one of its
+ * denials gets further denials. A denial never grants anything, whatever other policies a token has.
  */
 import { matchesPath, parsePattern } from '@holdfast/api/policy-pattern';
 import type { Steps } from '../../../base/pace.ts';
@@ -49,7 +49,10 @@ export function pathOf({ path }: PathRule): string {
   return templateText(path).replace(/^\//, '');
 }
 
-/** For a LIST, Vault prefers a wildcard rule for the folder without its slash, and OpenBao one for the folder with it. Both prefer an exact rule. */
+/**
+ * Returns the paths to deny so that the listing of the folder `denied` stays denied. For a LIST, Vault prefers a wildcard rule
+ * for the folder without its slash, and OpenBao one for the folder with it. Both prefer an exact rule.
+ */
 function folderPaths(
   acl: Acl,
   denied: string,

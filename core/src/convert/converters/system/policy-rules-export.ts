@@ -1,6 +1,6 @@
 /**
- * The rules of a policy as the target can enforce them. A rule that is still in force is never dropped: it may deny, or override a less
- * specific rule of another policy.
+ * Rewrites the rules of a policy so that Vault or OpenBao (the target) can enforce them. A rule that is still in force is never
+ * dropped: it may deny, or override a less specific rule of another policy.
  */
 import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { isOfVault } from '@holdfast/api/policy-semantics';
@@ -19,7 +19,10 @@ export type Change = {
   readonly apply: (rule: PathRule) => PathRule;
 };
 
-/** `namespaces` are the paths from the policy's namespace to itself and its descendants. */
+/**
+ * Returns the rule changes that the product needs. `namespaces` are the paths from the policy's namespace to itself and its
+ * descendants.
+ */
 export function changesFor(
   product: Product,
   { semantics }: Matching,
@@ -62,7 +65,10 @@ export function changesFor(
   ];
 }
 
-/** Constraints for one path add up, so those of an expired rule could widen another policy's. */
+/**
+ * Makes a rule grant nothing. One with parameter constraints becomes a denial: constraints for one path add up, so they could
+ * widen another policy's.
+ */
 function closed(rule: PathRule): PathRule {
   const isPlain = onlyHasCapabilities(rule.permissions) && !isDenial(rule);
   return { path: rule.path, permissions: isPlain ? { ...DENY, capabilities: new Set() } : DENY };
@@ -81,7 +87,10 @@ function without(
   return isSame ? rule : { ...rule, permissions: { ...permissions, capabilities, eventTypes } };
 }
 
-/** The case that `coversPolicyPatch` refuses. */
+/**
+ * Whether a wildcard rule grants `patch`, without `update`, on the ACL policy paths. Holdfast refuses such a request in
+ * `coversPolicyPatch`.
+ */
 function patchesPolicies(rule: PathRule, namespaces: readonly string[]): boolean {
   const { capabilities } = rule.permissions;
   if (!capabilities.has('patch') || capabilities.has('update') || pathOf(rule).includes('sys/policies'))

@@ -1,7 +1,7 @@
 /**
- * The text of a policy for the target. It parses a stored policy at each use, and one that it cannot parse breaks every token
- * that has it. Holdfast's parser accepts more than Go's, so only the forms that both read alike are kept. All others are
- * rewritten.
+ * Checks and writes policy text for an export to Vault or OpenBao (the target). The target parses a stored policy at each use,
+ * and one that it cannot parse breaks every token that has it. Holdfast's parser accepts more than Go's, so only the forms that
+ * both read alike are kept. All others are rewritten.
  */
 import type { HclItem, HclObject, HclValue } from '../../../base/hcl/ast.ts';
 import { repeatedKey } from '../../../base/hcl/blocks.ts';
@@ -95,6 +95,7 @@ export function asComment(text: string): string {
   return lines.map((line) => `# ${line.replace(/[\0\uE123]/g, '')}\n`).join('');
 }
 
+/** Formats a value as an HCL literal that Go's parser reads back unchanged. */
 export function hclOf(value: unknown): string {
   if (typeof value === 'string')
     return JSON.stringify(value.toWellFormed()).replaceAll('${', '\\u0024{').replaceAll('\uE123', '\\ue123');

@@ -1,6 +1,7 @@
 /**
- * Warns where the same rules may decide differently on the target. That depends on a token's other policies, on its identity or
- * on the spelling of a request, so no other text would repair it. `model/policy/differences.ts` does the same for imports.
+ * Warns where an exported policy may decide differently on Vault or OpenBao (the target). That depends on a token's other
+ * policies, on its identity or on the spelling of a request, so no other text would repair it. `model/policy/differences.ts` does
+ * the same for imports.
  */
 import {
   FREE_TEMPLATE,

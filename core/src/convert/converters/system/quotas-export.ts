@@ -1,4 +1,7 @@
-/** The inverse of `quotas.ts`. Both products have only rate limits, by client address, and only the root namespace owns any. */
+/**
+ * Exports quotas to Vault or OpenBao (the target). Both products have only rate limits, by client address, and only the root
+ * namespace owns any.
+ */
 import { uuid } from '../../../base/ids.ts';
 import { namespaceId, namespacePath } from '../../../base/namespace.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';

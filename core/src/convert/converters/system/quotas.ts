@@ -1,4 +1,7 @@
-/** Rate limits. The root namespace stores them all, also those for other namespaces. */
+/**
+ * Converts rate limit quotas from Vault or OpenBao (the source). Its root namespace stores them all, also those for other
+ * namespaces.
+ */
 import { namespacePath } from '../../../base/namespace.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { quotaConfig } from '../../../model/mounts/quotas.ts';

@@ -1,4 +1,4 @@
-/** The inverse of `settings.ts`. */
+/** Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. */
 import { ANY_MODE_KEY } from '../../../model/identity/policy-mode.ts';
 import type { CorsRules } from '../../../requests/kernel/answer.ts';
 import { CORS_KEY } from '../../../requests/system/config/cors.ts';
@@ -27,7 +27,7 @@ async function exportCors(item: ExportItem): Promise<void> {
   item.verify(CORS);
 }
 
-/** The target writes the copy for a sealed server itself, when it first reads them. */
+/** Exports the UI headers. The target writes the plaintext copy for its sealed state itself, when it first reads them. */
 async function exportUiHeaders(item: ExportItem): Promise<void> {
   const headers = item.json<Readonly<Record<string, readonly string[]>>>();
   const names = Object.keys(headers);
@@ -35,14 +35,14 @@ async function exportUiHeaders(item: ExportItem): Promise<void> {
   for (const name of names) if (/^[\w-]+$/.test(name)) item.verify(`config/ui/headers/${name}`);
 }
 
-/** Without namespaces both modes are the same. */
+/** Exports the group policy mode `any`. Without namespaces both modes are the same. */
 async function exportAnyMode(item: ExportItem): Promise<void> {
   if (item.namespaces().length === 1) return;
   item.put('core/group-policy-application-mode', { group_policy_application_mode: 'any' });
   item.note(GROUP_POLICY, 'OpenBao obeys the mode "any", but has no endpoint that shows or changes it');
 }
 
-/** It is stored in the keyring, which only the target writes. */
+/** Sets the key rotation through the target's API, because it is stored in the keyring, which only the target writes. */
 async function exportRotation(item: ExportItem): Promise<void> {
   const body = fieldsOf(item.json<RotationConfig>(), {
     maxOperations: 'max_operations',

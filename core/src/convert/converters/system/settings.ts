@@ -1,4 +1,4 @@
-/** Settings of the whole server. */
+/** Converts server-wide settings from Vault or OpenBao: CORS, UI headers, autopilot, key rotation and the group policy mode. */
 import { parseDuration } from '../../../base/time.ts';
 import {
   type AutopilotSettings,
@@ -31,7 +31,7 @@ export const SETTING_SECTIONS: readonly Section[] = [
   },
 ];
 
-/** The stored headers include the standard ones, which the endpoint would add again. */
+/** Stores the CORS rules directly. The stored headers include the standard ones, which the endpoint would add again. */
 async function convertCors(item: Item): Promise<void> {
   const stored = item.stored();
   const rules: CorsRules = {
@@ -87,7 +87,7 @@ async function convertAutopilot(item: Item): Promise<void> {
   );
 }
 
-/** Vault corrects the number of operations when it loads the keyring. */
+/** Converts the key rotation settings. The number of operations is clamped, as Vault does when it loads the keyring. */
 async function convertRotation(item: Item): Promise<void> {
   const stored = item.stored().object('RotationConfig');
   const operations = stored.number('MaxOperations') || OPERATIONS_MAX;

@@ -1,4 +1,4 @@
-/** The inverse of `system.ts`. */
+/** Exports the system mount (`sys/`) to Vault or OpenBao: policies, quotas, plugins, audit devices and settings. */
 import type { Exporter, ExportSection } from '../../contract/exporter.ts';
 import { AUDIT_EXPORTS } from './audit-export.ts';
 import { LEFT_BEHIND_EXPORTS, reportFeaturesInUse } from './left-behind-export.ts';
@@ -8,11 +8,11 @@ import { POLICY_EXPORTS } from './policies-export.ts';
 import { QUOTA_CONFIG_EXPORT, QUOTA_EXPORTS } from './quotas-export.ts';
 import { SETTING_EXPORTS } from './settings-export.ts';
 
-/** A namespace sees the root's entries under all other keys (`namespace-view.ts`). */
+/** The sections of every namespace. All other keys of a namespace show the root's entries (`namespace-view.ts`). */
 const EVERYWHERE: readonly ExportSection[] = [...POLICY_EXPORTS, ...QUOTA_EXPORTS];
 
 const IN_ROOT: readonly ExportSection[] = [
-  // They can leave out a mount, which a quota may name.
+  // Locked users come first: they can leave out a mount, which a quota may name.
   LOCKED_USER_EXPORT,
   ...EVERYWHERE,
   QUOTA_CONFIG_EXPORT,

@@ -1,4 +1,4 @@
-/** All of a namespace that belongs to no other mount. */
+/** Converts the system entries of Vault or OpenBao: everything in a namespace that belongs to no other mount. */
 import type { Converter, Section } from '../../contract/converter.ts';
 import { AUDIT_SECTIONS } from './audit.ts';
 import { LEFT_BEHIND, noted } from './left-behind.ts';

@@ -1,4 +1,7 @@
-/** The inverse of `tables.ts`: where each namespace and mount goes in the target, and the tables that name them. */
+/**
+ * Plans where each namespace and mount is stored in Vault or OpenBao (the target), and writes the target's mount and namespace
+ * tables.
+ */
 import type { Env } from '../../../base/env.ts';
 import { base62, uuid } from '../../../base/ids.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -178,7 +181,7 @@ async function exportNamespace(item: ExportItem, { namespace, prefix }: Exported
     );
 }
 
-/** Holdfast has only the hash of the unlock key. */
+/** Locks the namespace in the target with a random key, because Holdfast has only the hash of the unlock key. */
 function lockFields(item: ExportItem, path: string, lock: string | undefined): Json {
   if (lock === undefined) return {};
   item.note(

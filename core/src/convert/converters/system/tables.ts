@@ -1,4 +1,7 @@
-/** The plugin catalog, namespaces and mounts of the source. They are one item, which runs before all converters. */
+/**
+ * Converts the plugin catalog, namespaces and mounts of Vault or OpenBao (the source). This is one step, which runs before the
+ * converters of the mounts.
+ */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { SourceNamespace } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';

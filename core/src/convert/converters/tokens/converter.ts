@@ -1,4 +1,7 @@
-/** The token store and the leases of a namespace. Each token and each lease is one item, and no two write the same key. */
+/**
+ * Converts the token store and the leases of a namespace from Vault or OpenBao. Each token and each lease is one item, and no two
+ * write the same key.
+ */
 import type { Converter, Section } from '../../contract/converter.ts';
 import { convertBatchKeys, convertHmacKey, convertWrappingKey, HMAC_KEY, WRAPPING_KEY } from './keys.ts';
 import { convertLease } from './lease.ts';
@@ -8,7 +11,7 @@ import { ACCESSORS, PARENTS, SALT, TOKENS } from './source-token.ts';
 import { convertToken } from './token.ts';
 
 const OF_ROOT: readonly Section[] = [
-  // Batch tokens have no entry, and every source has a salt.
+  // Batch tokens have no entry, so their keys are converted with the salt, which always exists.
   { entries: SALT, path: () => '/sys/import/batch-tokens', convert: convertBatchKeys },
   { entries: HMAC_KEY, convert: convertHmacKey },
   { entries: WRAPPING_KEY, path: () => '/sys/wrapping/pubkey', convert: convertWrappingKey },

@@ -1,6 +1,6 @@
 /**
- * The inverse of `cubbyhole.ts`. Only its token can read a cubbyhole, so only those of tokens that the operator supplied are
- * exported.
+ * Exports cubbyholes to Vault or OpenBao. Only its token can read a cubbyhole, so only those of tokens that the operator supplied
+ * are exported.
  */
 import { utf8 } from '../../../base/bytes.ts';
 import { CUBBYHOLE_PREFIX } from '../../../model/tokens/keys.ts';

@@ -1,4 +1,7 @@
-/** Cubbyholes, and the wrapped responses in them. A folder does not name its token, so each live token leaves a row in the run's index. */
+/**
+ * Converts cubbyholes, and the wrapped responses in them, from Vault or OpenBao. A cubbyhole's folder does not name its token, so
+ * the conversion of each live token records its folders in a temporary index (`indexCubbyhole`).
+ */
 import { sameValue, utf8 } from '../../../base/bytes.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
 import { isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';

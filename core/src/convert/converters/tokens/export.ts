@@ -1,4 +1,7 @@
-/** The inverse of `converter.ts`. Tokens and leases are one store for the cluster, so the root namespace's mount exports those of all namespaces. */
+/**
+ * Exports the token store and the leases to Vault or OpenBao (the target). Tokens and leases are one store for the cluster, so
+ * the root namespace's mount exports those of all namespaces.
+ */
 import { ROLES } from '../../../backends/auth/token/role.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -40,7 +43,7 @@ export const tokenExporter: Exporter = {
   sections: ({ entry }) => [rolesAt(ROLES.to), ...(entry.namespace === undefined ? OF_ROOT : [])],
 };
 
-/** The tokens of a missing role cannot be renewed, and nobody can create more. */
+/** Builds the section for token roles. Leaving one out is safe: its tokens cannot be renewed, and nobody can create more. */
 function rolesAt(keys: string): ExportSection {
   return { keys, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' };
 }

@@ -1,4 +1,7 @@
-/** The inverse of `keys.ts`: the keys with which the target reads the long tokens and wrapping JWTs that clients hold. */
+/**
+ * Exports the keys with which Vault or OpenBao (the target) verifies the wrapping JWTs and long tokens that clients hold. A long
+ * token is the signed form of a service token that Vault issues.
+ */
 import { fromBase64, toHex } from '../../../base/bytes.ts';
 import { exactNumber } from '../../../base/json.ts';
 import type { StoredKey } from '../../../model/wrapping/jwt.ts';

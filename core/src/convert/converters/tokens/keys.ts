@@ -1,4 +1,7 @@
-/** The keys with which Holdfast reads what clients hold: long tokens, batch tokens and wrapping JWTs. */
+/**
+ * Converts the keys of Vault or OpenBao with which Holdfast verifies what clients still hold: long (signed) service tokens, batch
+ * tokens and wrapping JWTs.
+ */
 import { fromHex, text, toBase64, toBase64Url } from '../../../base/bytes.ts';
 import { exactNumberText, parseJsonExact } from '../../../base/json.ts';
 import { namespaceId } from '../../../base/namespace.ts';

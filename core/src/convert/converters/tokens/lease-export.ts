@@ -1,7 +1,7 @@
 /**
- * The inverse of `lease.ts`: the lease of a secret, under its own ID. One that has ended is exported too, because its secret may
- * still exist in a database or a cloud. It is exported as expired, and without its failed attempts, so the target revokes it at
- * once.
+ * Exports the lease of a secret to Vault or OpenBao (the target), under the same ID. One that has ended is exported too, because
+ * its secret may still exist in a database or a cloud. It is exported as expired, and without its failed attempts, so the target
+ * revokes it at once.
  */
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
@@ -25,7 +25,7 @@ import { putToken } from './token-export.ts';
 
 type Engine = { readonly mount: ExportedMount; readonly home: ExportedNamespace };
 
-/** Without a holder, the lease has ended. */
+/** A lease's expiry and its token in the target. Without a holder, the lease has ended. */
 type Life = { readonly expireTime: number; readonly holder?: TargetToken };
 
 const REVOKE_FIRST = 'the target will not revoke its secret, so revoke this lease before the export';

@@ -1,7 +1,7 @@
 /**
- * The lease of a secret, under its own ID. One that has expired, or whose token is dead, is converted too: its secret may still
- * exist in a database or a cloud. It is stored as revoked, so it gets no renewal and no grace, and the expiry job revokes the
- * secret.
+ * Converts the lease of a secret from Vault or OpenBao, under the same ID. One that has expired, or whose token is dead, is
+ * converted too: its secret may still exist in a database or a cloud. It is stored as revoked, so it gets no renewal and no
+ * grace, and the expiry job revokes the secret.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -24,7 +24,7 @@ import { liveToken, tokenStoreOf } from './source-token.ts';
 
 type Holder = Pick<SecretLease, 'tokenId' | 'tokenExpireTime'>;
 
-/** The key of the lease of a token ends in the name of its entry. Below a secrets engine, that is a wrapping token. */
+/** Matches the key of a token's own lease, which ends in the salted token. Below a secrets engine, that is a wrapping token. */
 const OF_SOURCE_TOKEN = /\/(?:[0-9a-f]{40}|h[0-9a-f]{64}(?:\.\w+)?)$/;
 
 const OF_EXCLUDED_TOKEN =

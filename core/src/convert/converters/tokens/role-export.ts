@@ -1,4 +1,4 @@
-/** The inverse of `role.ts`. */
+/** Exports a token role to Vault or OpenBao. */
 import { getRole } from '../../../backends/auth/token/role.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf } from '../../contract/fields.ts';

@@ -1,4 +1,7 @@
-/** Token roles. They are stored directly, because Vault serves combinations that it would refuse to write today. */
+/**
+ * Converts token roles from Vault or OpenBao. They are stored directly, because Vault serves combinations that it would refuse to
+ * write today.
+ */
 import { putRole } from '../../../backends/auth/token/role.ts';
 import type { Item } from '../../contract/converter.ts';
 import { tokenSettings } from '../auth/token-fields.ts';

@@ -1,4 +1,4 @@
-/** The fields common to token leases and secret leases in `sys/expire/id/`. */
+/** Reads the fields that Vault's token leases and secret leases in `sys/expire/id/` have in common. */
 import type { Stored } from '../../source/stored.ts';
 
 export const LEASES = 'sys/expire/id/';

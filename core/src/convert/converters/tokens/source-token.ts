@@ -1,8 +1,8 @@
 /**
- * Which tokens of the source are alive.
+ * Determines which tokens of a Vault or OpenBao snapshot (the source) are alive.
  *
- * An entry alone does not say: its expiry is in its lease, and Vault revokes a tree entry by entry, so a snapshot can catch any
- * step. Every item reads the source itself, and depends on no other item.
+ * A token's entry alone does not tell: its expiry is in its lease, and Vault revokes a tree entry by entry, so a snapshot can
+ * catch any step. Every item reads the source itself, and depends on no other item.
  */
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, concat, toHex, tryText, utf8 } from '../../../base/bytes.ts';
@@ -79,7 +79,7 @@ export function saltedSha1({ env }: Pick<Item, 'env'>, salt: Bytes, text: string
   return toHex(env.crypto.digest('sha1', concat(salt, utf8(text))));
 }
 
-/** The name of a token, an accessor or a lease ID in the token store of `namespace`. */
+/** Returns the salted storage name of a token, an accessor or a lease ID in the token store of `namespace`. */
 export function salted(
   { env }: Pick<Item, 'env'>,
   salt: Bytes,
@@ -90,7 +90,7 @@ export function salted(
   return saltedSha1({ env }, salt, text);
 }
 
-/** `path` is in the namespace, and `name` is the salted token. */
+/** Returns the ID of a token's lease. `path` is relative to the namespace, and `name` is the salted token. */
 export function tokenLeaseId(path: string, name: string, namespace: Namespace | undefined): string {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   return withNamespaceSuffix([...parts, name].join('/'), namespace);

@@ -1,5 +1,6 @@
 /**
- * Which tokens are exported, and under which text. Holdfast stores no token text, and the target needs one in each entry.
+ * Decides which tokens are exported to Vault or OpenBao (the target), and under which text, the secret string that a client
+ * presents. Holdfast stores no token text, and the target needs one in each entry.
  *
  * A token that the operator has not supplied gets a stand-in: an HMAC of its storage ID under a random key that is discarded
  * after the export. So a child and a lease find their token's text without a table, and no one can compute it afterwards.
@@ -27,6 +28,7 @@ import { entryFieldsOf } from './token-entry-export.ts';
 /** A token as the target knows it. */
 export type TargetToken = { readonly home: ExportedNamespace; readonly text: string };
 
+/** A token that is exported. `isGiven` means that the operator supplied its text, so it keeps working. */
 export type ExportedToken = TargetToken & {
   readonly kind: 'returns';
   readonly entry: TokenEntry;

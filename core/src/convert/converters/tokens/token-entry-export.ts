@@ -1,4 +1,7 @@
-/** The fields of a token in the target that follow from its entry alone. */
+/**
+ * Builds the fields of an exported token, in the stored form of Vault or OpenBao (the target), that follow from its Holdfast
+ * entry alone.
+ */
 import { relativeTo } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';

@@ -1,4 +1,7 @@
-/** The inverse of `token.ts`: a service token with its accessor, its link to its parent, and its lease. */
+/**
+ * Exports a service token to Vault or OpenBao (the target), with its accessor, its link to its parent, and its lease. A token
+ * whose text the operator has not supplied is exported under a random stand-in text, which no client holds.
+ */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
 import { displayTime } from '../../../base/as-migrated.ts';
@@ -59,7 +62,7 @@ export async function exportToken(root: ExportItem): Promise<void> {
   });
 }
 
-/** `auth` replaces fields of the token's lease. */
+/** Writes the target's entries for a token. `auth` replaces fields of its lease. */
 export async function putToken(
   item: ExportItem,
   tokens: TargetTokens,
@@ -153,7 +156,10 @@ function authOf(token: TokenEntry): Json {
   };
 }
 
-/** Like Holdfast, both products refuse a token whose entity is disabled or absent. */
+/**
+ * Returns the token's entity, and reports if it is left out. Like Holdfast, the target refuses a token whose entity is disabled
+ * or absent.
+ */
 async function entityOf(
   item: ExportItem,
   { entry, home, isGiven }: ExportedToken,
@@ -166,7 +172,7 @@ async function entityOf(
   return entity;
 }
 
-/** The target follows only the merges that the entity lists. */
+/** Sets the token's entity ID for the target, which follows only the merges that the entity lists. */
 function withEntity(item: ExportItem, token: TokenEntry, entity: Entity | undefined): TokenEntry {
   const id =
     entity === undefined || entity.mergedEntityIds?.includes(token.entityId) ? token.entityId : entity.id;
@@ -174,8 +180,9 @@ function withEntity(item: ExportItem, token: TokenEntry, entity: Entity | undefi
 }
 
 /**
- * At a renewal, the target puts the entity into exactly these external groups of the alias's mount; without an alias, of all mounts.
- * So they are the present ones: those of the login would revive a membership that a later login has ended.
+ * Returns the alias and group aliases for the token's lease. At a renewal, the target puts the entity into exactly these external
+ * groups of the alias's mount, or without an alias, of all mounts. So the current groups are exported: those of the login would
+ * restore a membership that a later login has ended.
  */
 async function aliasesOf(
   item: ExportItem,
@@ -193,7 +200,10 @@ async function aliasesOf(
   };
 }
 
-/** Nobody holds a token under a stand-in text, so its renewal is no loss. */
+/**
+ * Returns the lease fields that a renewal needs. If the token cannot be renewed, that is reported only for a token that a client
+ * holds.
+ */
 async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ExportedToken): Promise<Json> {
   if (!entry.renewable) return {};
   try {

@@ -1,4 +1,7 @@
-/** A service token with its lease. The entry holds its text and its parent's, so both get Holdfast's storage IDs. */
+/**
+ * Converts a service token and its lease from Vault or OpenBao. Their entry holds the plaintext of the token and of its parent,
+ * from which Holdfast's storage IDs are derived.
+ */
 
 import { isObject } from '@holdfast/api/values';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
@@ -96,7 +99,10 @@ function timesOf({ stored, lease }: LiveToken) {
   );
 }
 
-/** The entry has what the token's creator asked for, and the lease what its role has set. */
+/**
+ * Returns the token's period and TTL limits. The entry has what the token's creator asked for, and the lease what its role has
+ * set.
+ */
 function limitsOf({ stored, lease }: LiveToken) {
   const auth = lease.object('auth');
   const shown = {

@@ -1,4 +1,7 @@
-/** The inverse of `roles.ts`. A request that names a missing role is refused on every path, so a role can be left out. */
+/**
+ * Exports PKI roles to Vault or OpenBao (the target). A request that names a missing role is refused on every path, so it is safe
+ * to leave a role out.
+ */
 
 import { getRole, ROLE_PREFIX, type Role } from '../../../../backends/engines/pki/role.ts';
 import { toBase64 } from '../../../../base/bytes.ts';
@@ -75,7 +78,7 @@ async function exportRole(item: ExportItem): Promise<void> {
   const { not_after_bound, allowed_ip_sans_cidr, serial_number_source, ...common } = fields;
   item.put(`role/${item.name}`, {
     ...common,
-    // No request chooses a not_before here.
+    // Holdfast lets no request choose a not_before, so OpenBao must forbid it too.
     ...(isVault
       ? { serial_number_source, no_store_metadata: true }
       : { not_after_bound, allowed_ip_sans_cidr, not_before_bound: 'forbid' }),

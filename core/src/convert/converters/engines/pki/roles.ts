@@ -1,4 +1,4 @@
-/** PKI roles, with the upgrades that Vault makes when it reads one. */
+/** Converts PKI roles from Vault or OpenBao, and applies the upgrades that Vault makes when it reads one. */
 
 import { ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
 import { NO_CEL } from '@holdfast/api/import-rule';
@@ -82,7 +82,7 @@ function listOf(stored: Stored, name: string): readonly string[] {
   return stored.text(name) === '' ? list : stored.text(name).split(',');
 }
 
-/** The newest of three fields wins. */
+/** Reads a TTL that three versions stored under different names. The newest field takes precedence. */
 function ttlOf(stored: Stored, name: string, oldest: string): number {
   const former = [stored.text(name), stored.text(oldest)].find(Boolean) ?? '0';
   const ms = stored.ms(`${name}_duration`) || parseDuration(former);

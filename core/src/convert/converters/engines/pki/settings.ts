@@ -1,6 +1,7 @@
 /**
- * Roles, issuers and configurations have mostly the same fields in storage as in the API. They are stored without the checks of a
- * write, which refuse states that Vault serves: an ACME configuration may name a role that was deleted since.
+ * Converts the settings of PKI roles, issuers and configurations, which Vault stores mostly under their API names. They are
+ * stored without the checks of a write, which refuse states that Vault serves: an ACME configuration may name a role that was
+ * deleted since.
  */
 
 import type { Field } from '@holdfast/api';
