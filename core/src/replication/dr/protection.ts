@@ -29,7 +29,10 @@ export interface DrProtection {
   secondaries(): readonly DrSecondary[];
   /** Whether a DR secondary is receiving WAL entries now. */
   isFollowed(): boolean;
-  /** Resolves when this cluster would rely on these writes itself: synchronous mode and key material (R34) wait for DR. */
+  /**
+   * Resolves when these writes are durable enough for this cluster to rely on them itself. Writes under synchronous mode, and key
+   * material, must first reach the DR secondaries (R34).
+   */
   awaitDurable(writes: Writes, signal: Signal): Promise<void>;
   /** Resolves when `holds` returns true, or after `ms`. It is checked at each acknowledgement of a DR secondary, and at `wake`. */
   until(holds: () => boolean, ms: number): Promise<void>;
@@ -58,7 +61,10 @@ type Writes = {
   demandsOf(keys: readonly string[]): Promise<readonly DurabilityDemand[]>;
 };
 
-/** Performance replication's part in a restore of this lineage. `restored` is the staged data, unsealed. */
+/**
+ * The hooks through which performance replication takes part in a restore of this cluster's own snapshot. `restored` is the
+ * staged data, unsealed.
+ */
 export type RestoreHooks = {
   /** May refuse, before anything changes. */
   check(restored: BarrierControl, force: boolean): Promise<void>;

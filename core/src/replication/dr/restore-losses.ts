@@ -28,6 +28,7 @@ const AREA_KEY = /^(?:shared|local)\/(?:(token|lease)|(?:logical|auth)\/([^/]+))
 /** A lost mount may be enabled again under another UUID, and its clients then send their requests there. */
 const MOUNT_TABLE_KEY = /^(?:shared|local)\/core\/(?:mounts|auth)/;
 
+/** Whether a restore, on this cluster or on a former primary, may have lost writes in `area`. */
 export async function restoreMayHaveLost(tx: ReadTx, area: StorageArea): Promise<boolean> {
   const name = typeof area === 'string' ? area : uuidStem(area.uuid);
   const inherited = await Promise.all((await inheritedNotes(tx)).map((key) => tx.get(key)));
@@ -35,7 +36,10 @@ export async function restoreMayHaveLost(tx: ReadTx, area: StorageArea): Promise
   return [await loadLosses(tx), ...ofOthers].some((losses) => losses === 'unknown' || losses.includes(name));
 }
 
-/** Stores a note for the secondaries, with the losses so far. Releases up to 0.4.0 store an empty one, and read only its key. */
+/**
+ * Stores the replicated note of a restore at `key`, with the losses so far. Releases up to 0.4.0 store an empty one, and read
+ * only its key.
+ */
 export async function copyNote(tx: Tx, key: string): Promise<void> {
   putJson(tx, key, await loadLosses(tx));
 }

@@ -1,7 +1,7 @@
 /**
- * Notes of past restores. A restore loses WAL entries as a crash failover does, but opens no epoch. It leaves a note instead, so
- * that engines check what the lost writes did in external systems. A note has only a key and no value, because the data of
- * another cluster is restored while sealed.
+ * Notes of past restores. A restore loses WAL entries as a crash failover does, but opens no epoch. It stores a marker entry (a
+ * note) instead, so that engines check what the lost writes did in external systems. A note has only a key and no value, because
+ * the data of another cluster is restored while sealed.
  */
 
 import { EMPTY } from '../../base/bytes.ts';
@@ -70,7 +70,10 @@ export async function plannedEpochs(tx: ReadTx): Promise<ReadonlySet<string>> {
   return new Set([...(await tx.list(SWITCHOVERS)), ...(await tx.list(CUT_OVERS))]);
 }
 
-/** Whether a promotion other than a switchover has opened one of `epochs`. The restores among them are left out. */
+/**
+ * Whether a promotion other than a switchover has opened one of `epochs`. Entries that stand for restores (see `withRestores`)
+ * are ignored.
+ */
 export async function hasFailedOver(tx: ReadTx, epochs: readonly EpochStart[]): Promise<boolean> {
   for (const { id } of epochs.slice(1).reverse())
     if (!id.includes('@') && (await tx.get(SWITCHOVERS + id)) === undefined) return true;
@@ -94,7 +97,10 @@ export async function epochsWithRestore(tx: ReadTx): Promise<readonly string[]> 
   return (await tx.scan(OWN_NOTES, NOTES_MAX)).map((key) => key.slice(key.indexOf('@') + 1));
 }
 
-/** The note that another cluster may serve with the same data, so this one must not take over the performance role in it. */
+/**
+ * Marks this cluster as a copy: another cluster may serve with the same data, so this one must not take over the performance
+ * replication role that the data contains.
+ */
 export const COPY_NOTE: Entry = { key: `${COPY_NOTES}note`, value: EMPTY };
 
 /** Deletes `COPY_NOTE`, and returns whether it existed. */
@@ -105,8 +111,8 @@ export async function takeCopyNote(tx: Tx): Promise<boolean> {
 }
 
 /**
- * The notes, oldest first. `copy` stores new ones for the secondaries, unless there is no mount of one of `types`:
- * the restored data then keeps its Merkle root.
+ * Returns the notes of all restores, oldest first. `copy` is called to replicate each new one to the secondaries. New ones are
+ * left out if there is no mount of one of `types`, so that the restored data keeps its Merkle root.
  */
 export async function readRestores(
   store: Store,

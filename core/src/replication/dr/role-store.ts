@@ -1,6 +1,6 @@
 /**
- * The role row, on disk and in memory. Nothing else writes it, except that restoring another cluster's snapshot copies that
- * cluster's row along as ciphertext, to be loaded at the next unseal.
+ * The stored DR role of this cluster (the role row), and its copy in memory. Nothing else writes it, except that restoring
+ * another cluster's snapshot copies that cluster's row along as ciphertext, to be loaded at the next unseal.
  *
  * Invariants
  *   R9  The role changes in one transaction, and only as the table in role.ts allows.
@@ -51,7 +51,7 @@ export class RoleStore {
     return this.#row;
   }
 
-  /** The column of the role table that applies now. */
+  /** The current role, as the table in role.ts names it. */
   role(): Role {
     const row = this.#row;
     const { ledger } = this.#barrier;

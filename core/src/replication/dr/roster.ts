@@ -1,8 +1,11 @@
 /**
- * The roster: the secondaries that a primary passes on to the successor of an automatic failover (decision 125). Unlike the
- * registry it is replicated. A revocation changes both in one commit while the pair is disarmed, and the pair arms again only
- * when the designated secondary has that WAL entry. A primary that cannot disarm may lose the entry in a failover, so it also
- * keeps its revocations outside the WAL, until it has delivered them to a successor.
+ * The roster: the list of secondaries that a primary passes on to its successor in an automatic failover (decision 125). Unlike
+ * the primary's own registry of secondaries, it is replicated. The designated secondary is the one that may promote itself, and
+ * "the pair" is that cluster and the primary.
+ *
+ * A revocation changes the roster and the registry in one commit while the pair is disarmed, and the pair arms again only when
+ * the designated secondary has that WAL entry. A primary that cannot disarm may lose the entry in a failover, so it also keeps
+ * its revocations outside the WAL, until it has delivered them to a successor.
  *
  * Invariants
  *   R23  A roster counts only in the epoch and under the build that wrote it: an earlier release revokes without updating it.
@@ -28,7 +31,10 @@ import { openSuccessionKey, type SuccessionKey, successionKeyFor } from './succe
 import { TICK_MS } from './witness/timing.ts';
 
 export const ROSTER_KEY = 'local/replication/dr/roster';
-/** The `origin` pins of revoked members, newest first. A pin names one enrolment, so delivering a replicated revocation does no harm. */
+/**
+ * The revoked secondaries, newest first, each by the fingerprint (pin) of its first certificate. A pin names one enrolment, so
+ * delivering a revocation that was also replicated does no harm.
+ */
 const REVOCATIONS_KEY = 'own/replication/dr/revocations';
 /** A whole roster, and as many again that were enrolled before the write lease lapsed. */
 const REVOCATIONS_MAX = 2 * SECONDARIES_MAX;
@@ -37,7 +43,7 @@ type Member = {
   readonly id: string;
   readonly clusterId: string;
   readonly origin: NonNullable<KnownSecondary['origin']>;
-  /** More than one during a renewal of its credentials. */
+  /** The public keys to which secrets for this secondary are encrypted. More than one during a renewal of its credentials. */
   readonly packageKeys: readonly string[];
   /** False while it has not followed this primary, whose record at the witness then does not list it. */
   readonly hasFollowed: boolean;
@@ -49,7 +55,10 @@ type Roster = {
   readonly members: readonly Member[];
   /** One for each CA that a member may trust, newest first. */
   readonly certificates: readonly SuccessorCertificate[];
-  /** Absent from the revocation of its holder until the next one is published. */
+  /**
+   * The key with which the successor proves itself to the other secondaries (succession-key.ts). Absent from the revocation of
+   * its holder until the next one is published.
+   */
   readonly successionKey?: SuccessionKey | undefined;
 };
 
@@ -96,6 +105,7 @@ export async function removeFromRoster(tx: Tx, id: string, epochId: string): Pro
   putJson(tx, REVOCATIONS_KEY, [...revoked, ...(await readRevocations(tx))].slice(0, REVOCATIONS_MAX));
 }
 
+/** Returns the pins of the revoked secondaries that no successor has been told of yet. */
 export async function readRevocations(tx: ReadTx): Promise<readonly string[]> {
   return (await getJson<readonly string[]>(tx, REVOCATIONS_KEY)) ?? [];
 }

@@ -28,8 +28,8 @@ export type Link = PrimaryLink & {
 };
 
 /**
- * A leaf of a primary's CA, with which any successor can answer that primary's secondaries. No peer pins it, so it authorizes
- * nothing.
+ * A certificate from a primary's CA, with which any successor can answer that primary's secondaries. No peer pins it, so it
+ * authorizes nothing.
  */
 export type SuccessorCertificate = Pick<PrimaryLink, 'authority' | 'identity'>;
 
@@ -54,7 +54,10 @@ export type Succession = { readonly epoch: Epoch; readonly peer: Successor };
 /** Why a primary is fenced. */
 export type FencedState = {
   readonly time: number;
-  /** `restored`: it is a copy from a snapshot, and the cluster that the snapshot was taken from still runs. */
+  /**
+   * `epoch`: another cluster was promoted. `log`: a peer has WAL entries that this primary lacks. `restored`: it is a copy from a
+   * snapshot, and the cluster that the snapshot was taken from still runs.
+   */
   readonly reason: 'epoch' | 'log' | 'restored';
   readonly epoch: Epoch | undefined;
   /** Id of the cluster that reported it. */
@@ -77,7 +80,10 @@ export type FormerPrimary = Certificates & {
   readonly wasFenced?: true;
 };
 
-/** A primary writes without its secondaries until they have caught up. A promotion suspends synchronous mode alone. */
+/**
+ * While this is set, a primary writes without waiting for its secondaries, until they have caught up. An operator suspends the
+ * write lease and synchronous mode; a promotion suspends only synchronous mode.
+ */
 export type Suspension = {
   readonly reason: 'operator' | 'promotion';
   readonly time: number;
@@ -89,7 +95,10 @@ export type Suspension = {
 export type Handover = {
   /** The `primaryPin` of the link to the successor. */
   readonly to: string;
-  /** Own wall clock at the demotion, and from `followed` on at the first link to the promoted successor, ms since 1970. */
+  /**
+   * This cluster's wall clock, ms since 1970: at the demotion, or, once `followed` is set, at the first connection to the
+   * promoted successor.
+   */
   readonly time: number;
   readonly followed?: true;
   /** How long health checks still pass. */
@@ -228,7 +237,7 @@ export type Promotion = {
   /** WAL entries that the old primary had announced and that this cluster lacks. */
   readonly knownLost: number;
   readonly forced: boolean;
-  /** It had no WAL entry of its primary's epoch, so its WAL index may count another branch. */
+  /** This cluster had no WAL entry of its primary's epoch, so its WAL index may belong to a diverged history. */
   readonly lackedEpoch?: true;
   /** This cluster had been fenced, or knew of a promoted one that it did not follow. */
   readonly wasOutdated?: true;

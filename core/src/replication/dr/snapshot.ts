@@ -1,7 +1,8 @@
 /**
- * The state that a snapshot includes besides the data: the cluster's identity and its role. Own entries are in no WAL entry, and
- * so not in the data. Without them a server that is rebuilt from a snapshot would know no secondaries, and would not learn from
- * them that another cluster was promoted meanwhile.
+ * The state that a snapshot includes besides the data: the cluster's identity and its DR role, and the MAC of its checksums.
+ * Entries below `own/` are in no WAL entry, and so not in the data. Without them a server that is rebuilt from a snapshot would
+ * know no secondaries, and would not learn from them that another cluster was promoted meanwhile. A lineage is the clusters that
+ * share their oldest data key.
  */
 import { type Bytes, concat, equalConstantTime, utf8, wipe } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
@@ -31,7 +32,10 @@ export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   return [...(await reencrypted(dr.deps.barrier, [CLUSTER_KEY])), ...(await roleOf(dr))];
 }
 
-/** As stored, an entry may be under the root key of a lost rotation, which only this cluster has. */
+/**
+ * Returns these entries, encrypted again. As stored, an entry may be under the root key of a lost rotation, which only this
+ * cluster has.
+ */
 function reencrypted(barrier: BarrierControl, keys: readonly string[]): Promise<readonly Entry[]> {
   return barrier.read(async (tx) => {
     const entries: Entry[] = [];
@@ -95,8 +99,8 @@ const SUMS_LABEL: Bytes = utf8('holdfast snapshot v1\n');
 const MAC_BYTES = 32;
 
 /**
- * Returns the MAC by which clusters that share the oldest data key recognize their own snapshots. Retired keys can compute it
- * too, so key proofs follow it.
+ * Returns the MAC of a snapshot's checksums, by which the clusters of a lineage recognize their own snapshots. A retired root key
+ * can compute it too, so MACs under the rotated root keys are appended.
  */
 export function sealOfSums(
   barrier: Pick<BarrierControl, 'lineageMac' | 'rootKeyInfo' | 'rootMac'>,
@@ -125,7 +129,10 @@ export function isSealedBy(
 
 export type Checksums = Omit<ArchiveRead<unknown>, 'taken'>;
 
-/** The clusters of a performance replication set have one root key, and each has its own lineage. */
+/**
+ * Where a snapshot came from. `same-set` is another cluster of this performance replication set: those share a root key, but each
+ * has its own lineage.
+ */
 export type SnapshotOrigin = 'this-lineage' | 'same-set' | 'unknown-key';
 
 /** Determines whose snapshot `ledger` holds. Refusal 400 for a modified file that this cluster can open. */
@@ -147,6 +154,7 @@ export async function snapshotOriginOf(
   }
 }
 
+/** Refusal 400 unless the snapshot's checksums were authenticated with the keys in `beside`. */
 export function mustBeSealedBy(beside: BarrierControl, file: Checksums): void {
   if (!isSealedBy(beside, file, rotationOf(beside)))
     throw badRequest('the snapshot was changed: its checksums do not match those that its cluster sealed');

@@ -1,6 +1,7 @@
 /**
  * Lets a secondary tell the successor of an automatic failover from a revoked cluster, which has the root key and a certificate
- * too. The roster publishes an X25519 key, whose private half only the primary and its designated secondary have.
+ * too. The primary replicates a public X25519 key, the succession key. Only the primary and the secondary that is designated for
+ * the failover have its private half. A package key is the X25519 key with which a secondary enrolled.
  */
 import { equalConstantTime, text, toBase64, toHex, utf8, wipe } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
@@ -70,6 +71,7 @@ export function successorProof(
   return toHex(proof);
 }
 
+/** Whether one of `successorProofs` was computed with the private half of `key`. */
 export function provesSuccessor(
   crypto: Crypto,
   packageKey: StoredKeyPair,

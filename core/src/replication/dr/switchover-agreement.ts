@@ -44,6 +44,7 @@ export type SwitchoverAgreement = Certificates & {
  */
 type AgreedLinks = { readonly certificate: string; readonly links: readonly Link[] };
 
+/** On a secondary: returns the stored agreement, if it was made with the current primary. */
 export async function loadAgreement(
   dr: DrContext,
   purpose: Purpose = 'switchover',

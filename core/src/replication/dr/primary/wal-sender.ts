@@ -1,6 +1,6 @@
 /**
- * A DR primary's work on the connection of one secondary. It serves a sync or a file copy until it accepts the secondary's position,
- * and ships whole WAL entries from then on.
+ * A DR primary's work on the connection of one secondary. It answers the secondary's heartbeats (pings) with pongs. It serves a
+ * Merkle sync or a file copy until it accepts the secondary's position, and ships whole WAL entries from then on.
  *
  * A primary that knows of damage in its data serves no sync and no copy. It still streams its WAL, whose entries have their own
  * hashes, unless its Merkle index is lost too.
@@ -82,7 +82,10 @@ export type WalSenderDeps = {
   readonly successorsAt: () => readonly string[];
   /** The cluster that replaced this primary, if it is fenced and knows. */
   readonly successor: () => ReportedSuccessor | undefined;
-  /** Undefined when `publicKey` is not the secondary's package key. */
+  /**
+   * Returns the root key, encrypted to `publicKey`. Undefined when that is not the key that the secondary enrolled with (its
+   * package key).
+   */
   readonly encryptedRootKey: (publicKey: Bytes) => Promise<Bytes | undefined>;
   readonly answerRootKey: (request: RootKeyRequest) => Promise<RootKeyResponse>;
 };
@@ -385,7 +388,10 @@ export class WalSender implements Sender<SessionView> {
     }
   }
 
-  /** The secondary may have the only intact copy, so it is asked for that first. The reader handles its responses meanwhile. */
+  /**
+   * Refuses to serve from damaged data. The secondary may have the only intact copy, so this first tries a repair from it. The
+   * connection's reader handles its responses meanwhile.
+   */
   #refuseWhileDamaged(): void {
     if (this.#isRefusing) return;
     this.#isRefusing = true;
@@ -403,7 +409,7 @@ export class WalSender implements Sender<SessionView> {
     await this.#send(await orAborted(this.#files.checkpoint(request), this.session.signal));
   }
 
-  /** A sync or a file copy starts at `index`, and is followed by everything that is written after that. */
+  /** Retains the WAL after `index`, where a sync or a file copy starts: the secondary replays those entries afterwards. */
   #pinLog(index = this.#deps.ledger.head().index): void {
     if (this.#stage.kind !== 'comparing') return;
     this.#stage = { kind: 'comparing', pinned: this.#stage.pinned ?? index + 1 };

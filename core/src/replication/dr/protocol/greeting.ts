@@ -1,4 +1,4 @@
-/** Builds the hello and the welcome of a handshake from the local ledger. */
+/** Builds the two frames of a DR handshake from the local ledger: the client's hello, and the primary's welcome. */
 
 import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -24,8 +24,8 @@ export const NO_HEAD: Head = {
 };
 
 /**
- * Builds a hello. A partially synced ledger sends no history, since its data proves nothing about any lineage. Nor does an
- * initial sync.
+ * Builds a hello. It has no epochs and no head during an initial sync or an unfinished Merkle sync, because such data matches no
+ * history.
  */
 export function helloOf(
   env: Env,
@@ -63,7 +63,10 @@ type WelcomeDeps = {
   readonly apiLevel?: string | undefined;
 };
 
-/** The primary's response to an admitted `hello`, with its lineage proof. */
+/**
+ * Builds the primary's response to an admitted `hello`. It includes a lineage proof, which shows that the primary has the
+ * replication set's keys.
+ */
 export function welcomeTo(hello: Hello, { env, barrier, self, software, apiLevel }: WelcomeDeps): Welcome {
   const { clusterId, clusterName, apiAddress, clusterAddresses } = self;
   return withLineageProof(barrier, {

@@ -32,7 +32,10 @@ export const EPOCHS = list(EPOCHS_MAX, EPOCH);
 const CLUSTER_NAME = appended(shown(NAME_LENGTH_MAX), '');
 /** The Vault version that the sender's clients see. */
 const API_LEVEL = appended(shown(NAME_LENGTH_MAX), '');
-/** A hello offers the bulk lane and the resumption of a file copy, and a welcome accepts both. */
+/**
+ * Whether large frames may be sent in parts between small ones, and a file copy may be resumed. A hello offers both, and a
+ * welcome accepts them.
+ */
 const INTERLEAVES = appended(flag, false);
 const ABILITIES: Field<Abilities> = struct({ format: number, types: NAMES, features: defaulted(NAMES, []) });
 
@@ -43,12 +46,15 @@ const SENDER_STATE = {
   /** Unix time in ms. */
   time: number,
   ...ADDRESSES,
-  /** See `lineage-proof.ts`. Absent while the sender has no keyring. */
+  /**
+   * The lineage proof: a MAC that shows that the sender has the replication set's keys (`lineage-proof.ts`). Absent while the
+   * sender has no keyring.
+   */
   proof: appended(bytes, EMPTY, (proof) => proof.length === 0),
   clusterName: CLUSTER_NAME,
   abilities: appended(ABILITIES, { format: 0, types: [], features: [] }, ({ format }) => format === 0),
   rootKeyIds: ROOT_KEY_IDS,
-  /** The key proofs that go with `proof`. */
+  /** MACs that show which root keys the sender has. */
   keyProofs: KEY_PROOFS,
 };
 

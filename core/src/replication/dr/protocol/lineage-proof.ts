@@ -1,9 +1,10 @@
 /**
- * The lineage proof of a hello or welcome. A certificate alone cannot fence a primary (R8): a peer's epochs and head count only
- * under a MAC whose key every cluster of the lineage derives from its keyring, and which no operator, log or disk reveals.
+ * The lineage proof of a hello or welcome (the frames of the handshake). A lineage is all clusters whose data descends from one
+ * initialization. A certificate alone cannot fence a primary (R8): a peer's epochs and head count only under a MAC whose key
+ * every cluster of the lineage derives from its keyring, and which no operator, log or disk reveals.
  *
- * The statement under the MAC names its sender, so a proof cannot be moved to another secondary's connection. It needs no
- * challenge: a replayed statement still proves that the other writer, or that WAL entry, exists.
+ * The data under the MAC names its sender, so a proof cannot be moved to another secondary's connection. It needs no challenge: a
+ * replayed proof still shows that the other writer, or that WAL entry, exists.
  */
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';

@@ -32,7 +32,7 @@ export type SealReport = { readonly type: string; readonly condition: SealCondit
 
 const TEXT_BYTES_MAX = 64;
 
-/** A condition of a later release reads as unknown. */
+/** The wire encoding of a SealReport. A condition that only a later release knows is decoded as `unknown`. */
 export const SEAL_REPORT: Field<SealReport | undefined> = {
   write: (to, report) => (report ? to.text(report.type).text(report.condition) : to.text('')),
   read(from) {

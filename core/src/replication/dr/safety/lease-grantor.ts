@@ -1,6 +1,6 @@
 /**
- * A secondary's half of the write lease: a grant is its promise not to serve before the lease has ended (R33). The length of the
- * lease is on disk before the first grant is sent. After a start the whole length counts again.
+ * A secondary's side of the write lease. A grant is its promise to the primary not to serve before the lease has ended (R33). The
+ * length of the lease is stored before the first grant is sent. After a restart the secondary assumes that it has just sent one.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import type { RoleStore } from '../role-store.ts';

@@ -1,6 +1,10 @@
-/** The interface that the write guard needs from automatic failover (`dr/witness/`) while its mode is `on`. */
+/**
+ * The interface that the write guard needs from automatic failover (`dr/witness/`) while its mode is `on`. The primary holds its
+ * write lease through grants from its secondaries, or through a renewal at the witness. The loss gate delays a write's response
+ * while a failover could lose more than `max_loss`.
+ */
 export interface LeaseWitness {
-  /** What is left of the last renewal, ms. */
+  /** The remaining time of the last renewal at the witness, ms. */
   renewalMs(): number;
   /** Without a renewal the lease needs a grant from each of these cluster IDs. Never empty. */
   grantors(): readonly string[];
@@ -11,10 +15,13 @@ export interface LeaseWitness {
    * to disarm.
    */
   arrive(index: number, lossMsMax: number): void;
-  /** The WAL index that the secondary must have before the renewal at `index` is acknowledged. */
+  /** The WAL index that the secondary must have before the token or lease renewal at `index` is acknowledged. */
   requiredForRenewal(index: number): number;
   /** False once the lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean;
-  /** Whether renewals succeed but count only after one `ttl`, or the first one is in flight. */
+  /**
+   * Whether the lease has lapsed and is returning: renewals at the witness succeed but count only after one `ttl`, or the first
+   * one is in flight.
+   */
   isOnProbation(): boolean;
 }

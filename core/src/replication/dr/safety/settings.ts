@@ -1,4 +1,4 @@
-/** The settings of the write lease, which goes beyond the asynchronous default. */
+/** The settings of the write lease and of synchronous mode. By default both are off, and replication is asynchronous. */
 export type WriteLeaseSettings = {
   readonly secondaries: number;
   readonly ttlMs: number;

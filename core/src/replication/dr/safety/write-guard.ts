@@ -1,6 +1,8 @@
 /**
  * Enforces synchronous mode and the write lease: what a primary needs from its secondaries before it accepts a write, and before
- * it acknowledges one.
+ * it acknowledges one. Secondaries renew the lease with grants. With automatic failover there is also the loss gate, which delays
+ * a response while a failover could lose more than `max_loss` of writes. A suspension lets the primary write without its
+ * secondaries until they have caught up.
  *
  * Invariants
  *   R15  `confirm` reports `remote:k` only when k secondaries have the head on disk. It reports less only during a
@@ -218,7 +220,7 @@ export class WriteGuard {
     return hasHeld;
   }
 
-  /** A primary without a running role is restarting it. */
+  /** Whether waiting for the lease may still succeed. It may on a primary without a running role, which is restarting that role. */
   #isWorthWaiting(): boolean {
     return this.#deps.store.role() === 'primary' && this.#deps.witness?.()?.isWorthWaiting() !== false;
   }
@@ -459,6 +461,7 @@ export class WriteGuard {
     return this.following().filter(({ phase }) => phase === 'stream').length;
   }
 
+  /** Why a write with these demands cannot be accepted now: too few secondaries, or a lapsed lease. Undefined if it can. */
   shortage(demands: readonly DurabilityDemand[]): string | undefined {
     const wanted = this.#binding(demands);
     const lease = this.lease();

@@ -1,4 +1,7 @@
-/** How a DR secondary stores its primary's key entries, from the stream or from a Merkle sync. */
+/**
+ * Returns the function with which a DR secondary commits its primary's keyring and root key entries, from the stream or from a
+ * Merkle sync. If they need a new root key, it first fetches that over `connection`, and reloads the keyring afterwards.
+ */
 
 import type { KeyEntries } from '../../../storage/ledger/ledger.ts';
 import { withRootKeyOf } from '../../skeleton/root-key/follower.ts';

@@ -72,7 +72,10 @@ export async function catchUp(
   }
 }
 
-/** If a connection failed between the commit of a rotation and the reload, the root key is fetched again. */
+/**
+ * Reloads the keyring. If a connection failed between the commit of a root key rotation and the reload, it fetches the new root
+ * key again.
+ */
 async function loadKeyring({ barrier: { ledger }, keyring, adoptKeys }: CatchUpContext): Promise<void> {
   try {
     await keyring.reload();
@@ -105,7 +108,10 @@ async function strand(
   return set;
 }
 
-/** Every entry that the sync replaces goes to an incomplete stranded set, or else into quarantine. */
+/**
+ * Runs a Merkle sync. Every local entry that it replaces is saved: in `stranded` if that set is incomplete, or else in the
+ * quarantine.
+ */
 async function sync(
   context: Omit<CatchUpContext, 'disks'> & { readonly disks: Disks | undefined },
   primary: SyncClient,

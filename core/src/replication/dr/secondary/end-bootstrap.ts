@@ -8,6 +8,7 @@ import { DISABLED } from '../rows.ts';
 /** Runs `work` under the command lock. */
 export type RunCommand = (work: (change: ChangeRole) => Promise<void>) => Promise<void>;
 
+/** Swaps the staged data in, and makes this cluster a secondary. */
 export async function finishBootstrap(
   { deps, store, stranded, copy }: DrParts,
   change: ChangeRole,
@@ -36,6 +37,7 @@ export async function finishBootstrap(
   });
 }
 
+/** Gives up the initial sync if `isDue` still holds, and disables replication. The cluster keeps its own data. */
 export async function abandonBootstrap(
   { deps, stranded }: DrParts,
   change: ChangeRole,

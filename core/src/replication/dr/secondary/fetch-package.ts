@@ -26,7 +26,7 @@ export type BootstrapPackage = {
   readonly history: History;
 };
 
-/** Throws DrRefusal or Fault. */
+/** Connects to the primary, and returns its root key and history. Throws DrRefusal or Fault. */
 export async function fetchPackage(
   env: Env,
   network: ReplicationNetwork,

@@ -1,4 +1,7 @@
-/** A follower's dependencies on its role, and the state that its connections share. */
+/**
+ * The dependencies of the follower, the task that connects a DR secondary to its primary, and the state that its successive
+ * connections share.
+ */
 
 import type { Env, Log } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';

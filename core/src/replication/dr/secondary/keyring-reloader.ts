@@ -5,8 +5,8 @@ import { Refusal } from '../../../base/refusal.ts';
 import { type BarrierControl, KEYRING_KEY, SET_KEYRING_KEY } from '../../../storage/barrier/barrier.ts';
 
 /**
- * Loads the stored keyring without the primary. After a sync, the keys in memory may be those of a branch that was abandoned,
- * with the same terms. Changes nothing while a sync is incomplete, or if only the primary has the keyring's root key.
+ * Loads the stored keyring without the primary. After a sync, the keys in memory may belong to a diverged history that used the
+ * same key terms. Changes nothing while a sync is incomplete, or if only the primary has the keyring's root key.
  */
 export async function loadStoredKeyring(barrier: BarrierControl): Promise<void> {
   if (barrier.ledger.repairing()) return;
@@ -37,7 +37,7 @@ export class KeyringReloader {
     this.#stale = true;
   }
 
-  /** With `rootKey`, the stored keyring has moved under that key. */
+  /** Reloads the keyring. Pass `rootKey` if the stored keyring is now encrypted under a new root key. */
   async reload(rootKey?: Bytes): Promise<void> {
     this.#stale = false;
     await this.#barrier.reloadKeyring(rootKey).catch((error: unknown) => {

@@ -23,7 +23,7 @@ export class Redial {
   readonly #network: ReplicationNetwork;
   #last: Dialled | undefined;
   #isEarly = false;
-  /** Both are monotonic. */
+  /** These two deadlines are monotonic: until when other addresses are tried first, and until when the normal timeout applies. */
   #searchUntil = Number.NEGATIVE_INFINITY;
   #patientUntil = Number.NEGATIVE_INFINITY;
 

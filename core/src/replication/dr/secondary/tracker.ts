@@ -156,7 +156,10 @@ export class SecondaryTracker {
     this.#observe({ primarySeal });
   }
 
-  /** Records the head that the primary announced. `fresh` is undefined if it proves nothing new. */
+  /**
+   * Records the head that the primary announced. `fresh` is the latest moment at which this cluster is known to have had every
+   * write, or undefined if that has not advanced.
+   */
   recordContact(contact: Contact, fresh: Freshness | undefined): void {
     this.#observe({
       contact,

@@ -1,6 +1,6 @@
 /**
- * Whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. The row is committed with
- * the data and survives restarts and role changes, until a check of every entry has passed.
+ * Tracks whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. A marker row is
+ * committed with the data, and survives restarts and role changes until a check of every entry has passed.
  */
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
@@ -22,13 +22,13 @@ export class UnverifiedCopy {
     return this.#progress;
   }
 
-  /** Loads the mark: after an unseal, and after a swap of the data. */
+  /** Loads the marker: after an unseal, and after the data was replaced. */
   async load(): Promise<void> {
     const row = await this.#store.read((tx) => tx.get(UNVERIFIED_KEY));
     this.#progress = row && { checked: 0, total: 0 };
   }
 
-  /** Marks staged data. It takes effect with the swap, which `load` must follow. */
+  /** Writes the marker into staged data. Call `load` after that data was swapped in. */
   async stage(staged: Store, now: number): Promise<void> {
     await staged.transact(async (tx) => putJson(tx, UNVERIFIED_KEY, { time: now }));
   }

@@ -25,7 +25,10 @@ import type { FollowerContext } from './follower-context.ts';
 import { type FrameHandler, type PingFacts, PrimaryConnection } from './primary-connection.ts';
 import type { Freshness } from './view.ts';
 
-/** A secondary that is at most one group commit behind keeps up: it applies what arrives at once, with a single sync. */
+/**
+ * The largest lag at which WAL entries are applied as they arrive, with a single disk sync. With more, they are first stored in
+ * the ledger's inbox, and applied later.
+ */
 const DIRECT_RECORDS_MAX: number = GROUP_COMMIT_TRANSACTIONS_MAX;
 
 export class WalReceiver implements Receiver, FrameHandler {
@@ -250,7 +253,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     const previous = tracker.snapshot().contact;
     const mine = this.#ledger.head();
     const matches = !this.#ledger.repairing() && mine.hash === head.hash && mine.root === head.root;
-    // Until the primary has accepted our position, the index may count the WAL entries of another branch.
+    // Until the primary has accepted our position, our index may belong to a diverged history.
     const fresh =
       this.#onSameLog || matches ? this.#announced.takeReached(durableIndex(this.#ledger)) : undefined;
     const contact = {

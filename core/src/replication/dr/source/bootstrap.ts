@@ -1,4 +1,7 @@
-/** The initial sync of a warm standby: the first snapshot that converts, under a new root key. */
+/**
+ * The initial sync of a warm standby. It pulls snapshots from its source (a Vault or OpenBao cluster) until one converts, and
+ * stores that data under a new root key.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';

@@ -1,5 +1,6 @@
 /**
- * Whether the source was written to after the last snapshot. Pure.
+ * Decides, at the promotion of a warm standby, whether its source (the Vault or OpenBao cluster) was written to after the last
+ * applied snapshot. Pure.
  *
  * An unchanged Raft index rules out writes. A changed one does not prove a client write, because elections and the source's
  * housekeeping advance it too. Those leave the converted data unchanged, which tells the two cases apart. An expired lease counts

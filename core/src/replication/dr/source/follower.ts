@@ -1,4 +1,7 @@
-/** The follower of a warm standby, as DR replication sees it. `convert/standby` implements it. */
+/**
+ * The interface of a warm standby's follower, which pulls snapshots from the source (a Vault or OpenBao cluster) and applies
+ * them. `convert/standby` implements it. A cut-over is a planned switchover from the source.
+ */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { SourceKeyProgress, SourceState, SourceStatus } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../../../base/bytes.ts';
@@ -6,7 +9,7 @@ import type { Signal } from '../../../base/env.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import type { AppliedSnapshot, Source, SourceCredential } from './rows.ts';
 
-/** `clusterId` is '' until the source is known. */
+/** The settings and the credential with which the source is reached. `source.clusterId` is '' until the source is known. */
 export type SourceAccess = { readonly source: Source; readonly credential: SourceCredential | undefined };
 
 /** An unsealed node of the source, as its sys/health reports it. */
@@ -82,7 +85,7 @@ export type SourceView = FollowerView & {
 export interface FollowerHost {
   access(): SourceAccess;
   applied(): AppliedSnapshot | undefined;
-  /** Settles the journal, and brings `applied` up to date. */
+  /** Finishes or discards an interrupted update (journal.ts), and brings `applied` up to date. */
   settle(signal: Signal): Promise<void>;
   event(kind: string, level: 'info' | 'warn', text: string): void;
 }

@@ -1,6 +1,7 @@
 /**
- * The link of a warm standby to its source. It outlives the roles, so that the conversion of the initial sync is continued
- * incrementally, and a promotion knows what the stopped follower has seen.
+ * The link of a warm standby to its source, the Vault or OpenBao cluster. It owns the follower, which pulls and applies
+ * snapshots. It outlives role changes, so that the conversion of the initial sync is continued incrementally, and a promotion
+ * knows what the stopped follower has seen.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -76,6 +77,7 @@ export class SourceLink implements FollowerHost {
     await this.#loadApplied();
   }
 
+  /** Probes the source: once (`sight`), or until it is known whether it has stopped (`confirmStop`). */
   async ask(how: 'sight' | 'confirmStop', signal: Signal): Promise<ObservedNode> {
     // A standby node has no follower, nor has a role that failed to start. A follower that never runs holds no resources.
     const follower = this.#follower ?? (await this.#createFollower());

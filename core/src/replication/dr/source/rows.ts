@@ -1,6 +1,7 @@
 /**
- * The rows that a warm standby stores besides its role. The secrets are below `own/`, so they are in no WAL entry, snapshot or
- * drill. What describes the converted data is below `local/`, so a copy of that data has it too.
+ * The rows that a warm standby stores about its source (the Vault or OpenBao cluster), besides its role. The secrets are below
+ * `own/`, so they are in no WAL entry, snapshot or drill. What describes the converted data is below `local/`, so a copy of that
+ * data has it too.
  */
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -53,7 +54,7 @@ export type AppliedSnapshot = {
   readonly sharesId: string;
   /** How many namespaces an operator had sealed on the source. */
   readonly lockedNamespaces: number;
-  /** How many mounts and items are kept closed. Absent: none. */
+  /** How many mounts and items could not be converted, and are kept unusable. Absent: none. */
   readonly closed?: number | undefined;
   /** How many of them may be restrictions that a promotion would lift. Absent: none. */
   readonly unenforced?: number | undefined;

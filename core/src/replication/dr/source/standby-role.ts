@@ -1,4 +1,7 @@
-/** A warm standby after its initial sync. Its ledger is frozen, so only the journal changes its data (R10). */
+/**
+ * The role of a warm standby after its initial sync: it applies snapshots of its source, a Vault or OpenBao cluster. Its ledger
+ * is frozen, so nothing else changes its data (R10).
+ */
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { DrParts } from '../parts.ts';

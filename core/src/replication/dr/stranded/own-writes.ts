@@ -1,4 +1,7 @@
-/** Saves DR stranded sets: every WAL entry after the fork, with the cluster's own keyring. */
+/**
+ * Saves a DR cluster's unreplicated writes as a stranded set: every WAL entry after the fork (the last entry that it shares with
+ * the new primary), with the keyring that decrypts them.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { FETCH_KEYS_MAX } from '../../../base/limits.ts';

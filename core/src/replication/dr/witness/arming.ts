@@ -1,6 +1,8 @@
 /**
- * The arming state of automatic failover: what a primary sends to the witness and its designated secondary, and what they are
- * known to have stored (rules 2 to 5). Pure.
+ * The arming state of automatic failover, on the primary (DESIGN.md, rules 2 to 5). Pure. While the pair is `armed`, the
+ * designated secondary may take over, and the loss gate delays writes that a takeover could lose. While it is `open` (disarmed),
+ * no takeover can happen, and writes do not wait. This class tracks the intent that the primary sends to the witness and to that
+ * secondary, and what they are known to have stored.
  *
  *   unchanged → open ⇄ armed          a new active node leaves everything as it is, and may also arm directly
  */
@@ -63,7 +65,10 @@ export class Arming {
     };
   }
 
-  /** Returns the position that a renewal writes over `stored`. Call `landed` if the write succeeds. */
+  /**
+   * Returns the WAL position that the next renewal at the witness writes over `stored`: what a secondary needs in order to take
+   * over. Call `landed` if the write succeeds.
+   */
   renewal(
     stored: RequiredPosition,
     confirmed: number,

@@ -1,6 +1,7 @@
 /**
- * Automatic failover as the rest of the node sees it. It outlives the roles, each of which runs one side. DESIGN.md has the
- * rules.
+ * Automatic failover as the rest of the node sees it. It outlives the DR roles, which run either the primary's side or the
+ * secondary's. The two coordinate through one record at the witness, where a secondary writes a claim before it promotes itself.
+ * To disarm is to rule out such a takeover. DESIGN.md has the rules.
  */
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, sealedRefusal } from '../../../base/refusal.ts';
@@ -174,7 +175,7 @@ export class AutoFailover {
     return result.kind === 'ok' && result.record.claims.length === 0;
   }
 
-  /** Only the active node has a history. */
+  /** Reports that disarming failed. Only the active node can write to the replication history, so any other node logs it. */
   #reportStillArmed(what: string): void {
     const { settings, report, log } = this.#parts;
     if (settings().mode !== 'on') return;
