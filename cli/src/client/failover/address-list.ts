@@ -5,7 +5,7 @@
  *   -  A request goes only to a listed address, and only after a probe of it. A redirect starts a new probe.
  *   -  No cluster is used whose epoch is lower than one seen before.
  *   -  A write is repeated only if it certainly did nothing.
- *   -  A command that has written stays in that epoch: the next one may lack what it wrote.
+ *   -  A command that has written stays in that epoch, because the next epoch may lack what it wrote.
  */
 import { RequestError } from '../../failure.ts';
 import type { Host } from '../../host.ts';

@@ -136,7 +136,7 @@ async function encodedOfStdin(call: RootCall): Promise<string> {
   return encoded;
 }
 
-/** Only the server knows which encoding the pair uses. */
+/** Decodes the token. Only the server knows which encoding it has used with this OTP. */
 async function decodeForServer(call: RootCall, encoded: string, otp: string): Promise<string> {
   const attempt = await readAttempt(call, await call.connect());
   return numberOf(attempt.get('otp_length')) === 0 ? decodeLegacy(encoded, otp) : decodeModern(encoded, otp);
@@ -144,7 +144,7 @@ async function decodeForServer(call: RootCall, encoded: string, otp: string): Pr
 
 async function cancel(call: RootCall): Promise<ExitCode> {
   const client = await call.connect();
-  // The attempt is named, so that no other one is meant: the server counts cancellations that name none.
+  // Send the attempt's nonce, so that only that attempt is cancelled. The server also counts cancellations that have no nonce.
   const nonce = call.flags.nonce || textOf((await readAttempt(call, client.forPreflight())).get('nonce'));
   const canceled = client.request(
     'DELETE',
@@ -219,14 +219,14 @@ async function keyOfStdin(call: RootCall): Promise<string> {
   return call.nonInteractive ? '' : (await call.host.stdin.readAll()).trim();
 }
 
-/** A bare value in a table, so that it can be piped; an object in the other formats. */
+/** Prints the bare value in table format, so that it can be piped, and `object` in the other formats. */
 function printValueOr(call: BaseCall, value: string, object: Record<string, string | number>): ExitCode {
   if (call.terminal.format !== 'table') return printData(call.terminal, new Map(Object.entries(object)));
   call.terminal.raw(value);
   return 0;
 }
 
-/** Two columns without a header. */
+/** Prints the state of the attempt, in two columns without a header. */
 function printAttempt(call: RootCall, attempt: TreeMap): ExitCode {
   if (call.terminal.format !== 'table') return printTree(call.terminal, attemptStruct(attempt));
   const optional = (title: string, field: string): (readonly [string, string])[] => {

@@ -103,7 +103,7 @@ Usage: {program} operator import -source-address=ADDRESS [options]
   },
 });
 
-/** The source gets no token, header or certificate that is meant for the target. */
+/** Returns the client for the source. It sends no token, header or certificate that is meant for the target. */
 async function sourceOf(call: ImportCall, target: Client): Promise<Client> {
   const given = call.flags;
   const tls = sourceTls(call, given['source-tls-skip-verify']);

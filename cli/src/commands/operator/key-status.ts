@@ -31,7 +31,7 @@ Usage: {program} operator key-status [options]
   },
 });
 
-/** Throws Failure 2. */
+/** Reads sys/key-status. Throws Failure 2. */
 export async function readKeyStatus(client: Client): Promise<Struct> {
   const answer = await orFail('Error reading key status', client.request('GET', 'sys/key-status'));
   const data = parseSecret(answer.body)?.data;
@@ -59,7 +59,7 @@ export function keyStatusText(status: Struct): string {
   ]);
 }
 
-/** None before the first rotation, so that the output is Vault's. */
+/** The rows about the root key. There are none before its first rotation, so that the output matches Vault's. */
 function rootKeyRows(status: Struct): readonly (readonly [string, string])[] {
   if (status['root_key_id'] === undefined) return [];
   return [

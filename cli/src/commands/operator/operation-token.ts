@@ -16,19 +16,19 @@ const BASE62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 const LEGACY_BYTES = 16;
 
-/** @param length what the server asks for; 0 from a server of the first form. */
+/** Generates an OTP. `length` is what the server asks for; 0 from a server that uses the older form. */
 export function newOtp(length: number): string {
   if (length === 0) return randomBytes(LEGACY_BYTES).toString('base64');
   return Array.from({ length }, () => BASE62[randomInt(BASE62.length)]).join('');
 }
 
-/** Whether the pair is of the first form. */
+/** Whether the OTP and the encoded token are of the older (until 0.11) form. */
 export function isLegacyPair(otp: string, encoded: string): boolean {
   if (!/^[A-Za-z0-9+/]{22}==$/.test(otp)) return false;
   return Buffer.from(encoded, 'base64').length === LEGACY_BYTES;
 }
 
-/** Decodes a token of the first form. Throws Failure 1, whose message names neither the OTP nor the token. */
+/** Decodes a token of the older form. Throws Failure 1, whose message names neither the OTP nor the token. */
 export function decodeLegacy(encoded: string, otp: string): string {
   const token = xor(strictBase64(encoded), strictBase64(otp));
   const hex = token.toString('hex');
@@ -41,7 +41,7 @@ export function decodeLegacy(encoded: string, otp: string): string {
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
-/** Decodes a token of the second form. Throws Failure 1. */
+/** Decodes a token of the newer form. Throws Failure 1. */
 export function decodeModern(encoded: string, otp: string): string {
   if (!/^[A-Za-z0-9+/]*$/.test(encoded)) {
     const at = encoded.search(/[^A-Za-z0-9+/]/);

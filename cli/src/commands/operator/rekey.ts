@@ -307,7 +307,7 @@ function printStatus(call: RekeyCall, status: TreeMap): ExitCode {
   return 0;
 }
 
-/** Each stays on one line, so that a script finds the names of the clusters. */
+/** Prints each warning on one line, so that a script finds the names of the clusters. */
 function printWarnings({ terminal }: RekeyCall, response: TreeMap): void {
   for (const warning of textsOf(response.get('warnings'))) terminal.warn(`\nWARNING! ${warning}`);
 }

@@ -1,7 +1,7 @@
-/** A health check, and its view of a mount. */
+/** The types of a `pki health-check` check, and of its access to a PKI mount. */
 import type { TreeMap } from '../../output/tree.ts';
 
-/** By Vault's status codes. */
+/** The statuses of a finding, with Vault's status codes. */
 export const STATUS_CODES = {
   not_applicable: 0,
   ok: 1,

@@ -75,7 +75,7 @@ Usage: {program} pki health-check [options] MOUNT
         results.set(name, await orFail(`Error in ${name}`, findingsOf(check, client, mount, own), 1));
     }
     print(terminal, results);
-    // The largest of some status codes is one of them.
+    // The cast is safe: the maximum is 0 or a status code of at least 2, and those are exit codes.
     return Math.max(
       0,
       ...[...results.values()]
@@ -86,7 +86,7 @@ Usage: {program} pki health-check [options] MOUNT
   },
 });
 
-/** NaN for a setting that is absent, which no value passes. */
+/** Converts a setting to a number, or a duration to ms. NaN for a setting that is absent, so that no value exceeds it. */
 function limitIn(value: Tree | undefined): number {
   return typeof value === 'number' ? value : (value && parseDuration(textOf(value))) || Number.NaN;
 }

@@ -1,4 +1,4 @@
-/** Issuers as the commands read them, and how two of them are related. */
+/** Reads PKI issuers for the `pki` commands, and checks whether one has signed another. */
 import { X509Certificate } from 'node:crypto';
 import { sanitizePath } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
@@ -31,7 +31,7 @@ export function isSignedBy(child: X509Certificate, parent: X509Certificate): boo
   return parent.ca && child.issuer === parent.subject && child.verify(parent.publicKey);
 }
 
-/** Whether signatures of certificates that are valid now lead through the chain of the child to the parent. */
+/** Whether a chain of signatures by currently valid certificates leads from the child, through its CA chain, to the parent. */
 function leadsTo(parent: X509Certificate, child: Issuer): boolean {
   const now = new Date();
   const isValid = ({ validFromDate, validToDate }: X509Certificate) =>

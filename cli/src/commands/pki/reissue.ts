@@ -83,7 +83,7 @@ function addressText(bytes: Uint8Array): string {
         .replace(/.{4}(?!$)/g, '$&:');
 }
 
-/** An address, then its mask. */
+/** Formats an IP range, given as an address followed by its mask, in CIDR notation. */
 function rangeText(bytes: Uint8Array): string {
   const half = bytes.length / 2;
   return `${addressText(bytes.subarray(0, half))}/${bytes.subarray(half).reduce((ones, byte) => ones + Math.clz32(~(byte << 24)), 0)}`;

@@ -12,7 +12,7 @@ export function pluginType(given: string, context: string = ''): string {
   );
 }
 
-/** TYPE and NAME. */
+/** Parses the arguments TYPE and NAME, and returns them with the plugin's catalog path. */
 export function namedPlugin(args: readonly string[]): {
   readonly type: string;
   readonly name: string;

@@ -1,7 +1,8 @@
 /**
- * Holds back items that would be less restricted here than on the source. Some restrictions are stored apart from the item that
- * they restrict: login MFA, Sentinel, a policy that denies, a revocation list. When one of them is not imported, the items that
- * it covers are held back. An operator who accepts the loss excludes the restriction.
+ * Holds back (refuses to import) items that would be less restricted on this server than on the source, the Vault or OpenBao
+ * being imported. Some restrictions are stored apart from the item that they restrict: login MFA, Sentinel, a policy that denies,
+ * a revocation list. When one of them is not imported, the items that it covers are held back. An operator who accepts the loss
+ * excludes the restriction.
  */
 
 import { isSet } from '@holdfast/api/import-rule';
@@ -18,16 +19,16 @@ const ACL = 'sys/policies/acl/';
 const ENTITIES = 'identity/entity/id/';
 const GROUPS = 'identity/group/id/';
 
-/** Mounts that every server has. Only ACL policies open them. */
+/** Mounts that every server has. Access to them is granted only by ACL policies. */
 const BUILT_IN: readonly string[] = ['sys/', 'identity/', 'cubbyhole/', 'auth/token/'];
 
 export class Holds {
-  /** Only in the root namespace of a generated deployment. */
+  /** The operators' access to protect. Set only in the root namespace of a generated deployment. */
   readonly operators: Operators | undefined;
   readonly #report: Report;
   /** Maps each held path prefix to the path of the missing restriction. */
   readonly #causes = new Map<string, string>();
-  /** The same for what is held back in every descendant namespace. */
+  /** Like `#causes`, for what is held back in every descendant namespace. */
   readonly #inherited = new Map<string, string>();
 
   constructor(report: Report, operators?: Operators) {
@@ -88,20 +89,26 @@ export async function holdForSentinel(run: Run): Promise<void> {
   await holdEach(run, ENDPOINT_POLICIES, [''], (policy) => governedPaths(run, policy));
 }
 
-/** Runs before the child namespaces, because an MFA enforcement also covers logins in the descendants. */
+/**
+ * Holds back the auth methods of descendant namespaces if an MFA enforcement was not imported, because it also covers logins
+ * there. Runs before the child namespaces.
+ */
 export function holdDescendantsForMfa({ report, holds }: Run): void {
   const [missing] = report.isMissing('identity/') ? ['identity/'] : report.missingBelow(ENFORCEMENTS);
   if (missing !== undefined) holds.holdBelow('auth/', missing);
 }
 
-/** Runs after the policies. Nearly every token has the `default` policy, so its absence matters. */
+/**
+ * Holds back all auth methods if the `default` policy was not imported, because nearly every token has it. Runs after the
+ * policies.
+ */
 export function holdForDefaultPolicy({ report, holds }: Run): void {
   for (const path of [`${ACL}default`, ACL]) if (report.isMissing(path)) holds.hold('auth/', path);
 }
 
 /**
- * Runs after identity. Without its imported entity, a login would get a new one: enabled, and without the policies and groups of
- * the old one.
+ * Holds back the auth methods of entities and groups that were not imported. A login would otherwise get a new entity: enabled,
+ * and without the policies and groups of the old one. Runs after identity.
  */
 export async function holdForIdentity(run: Run): Promise<void> {
   const { report, source, holds } = run;
@@ -120,7 +127,10 @@ export async function holdForIdentity(run: Run): Promise<void> {
   }
 }
 
-/** Runs after identity. An MFA enforcement works only if it was imported, with the entities and groups that it applies to. */
+/**
+ * Holds back the auth methods that an MFA enforcement covers, unless it was imported with the entities and groups that it applies
+ * to. Runs after identity.
+ */
 export async function holdForMfa(run: Run): Promise<void> {
   const { source, report, holds } = run;
   if (report.missingBelow('identity/').length === 0 || isExcluded(run, ENFORCEMENTS)) return;

@@ -1,6 +1,6 @@
 /**
- * The journal of earlier runs: for each imported item, its fingerprint on the source and on the target. The target stores the
- * journal.
+ * The journal of earlier runs of `operator import`: for each imported item, its fingerprint on the source (the server being
+ * imported) and on the target (this cluster). The target stores the journal.
  */
 import { createHmac, hash, randomBytes } from 'node:crypto';
 import { compactJson } from '../../../output/json.ts';

@@ -1,6 +1,6 @@
 /**
- * Imports the tables of secrets engines and auth methods. A mount keeps its accessor, by which a later run detects that it was
- * moved.
+ * Imports the mount tables of secrets engines and auth methods from the source, a Vault or OpenBao server. A mount keeps its
+ * accessor, by which a later run detects that it was moved.
  */
 
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';
@@ -36,7 +36,7 @@ import { ItemFailure, type Server } from './server.ts';
 import { checkSettings } from './settings.ts';
 
 type Table = {
-  /** Below sys/. */
+  /** The table's path below sys/. */
   readonly folder: string;
   /** The prefix in request paths and in sys/raw. */
   readonly prefix: string;
@@ -102,10 +102,11 @@ const LISTS = [
   'allowed_response_headers',
 ];
 
-/** By path. */
+/** The mounts of a table, by path. */
 type Rows = Map<string, TreeMap>;
 /** The source's system lease TTLs in seconds, where they are shorter than the target's. */
 type SystemTtls = { readonly default_lease_ttl?: number; readonly max_lease_ttl?: number };
+/** One mount table on both servers: `old` has the source's mounts, and `here` the target's. */
 type Both = {
   readonly sys: ImportContext;
   readonly table: Table;
@@ -140,7 +141,10 @@ export async function importMounts(sys: ImportContext): Promise<readonly Mounted
   return mounted.flat();
 }
 
-/** The source's configuration file sets these TTLs. They are read from `sys/`, which cannot be tuned. */
+/**
+ * Returns the source's system lease TTLs where they are shorter than the target's. Its configuration file sets them, so they are
+ * read from the `sys/` mount, which cannot be tuned.
+ */
 async function shorterTtls({ source, target, report, holds, ...run }: ImportContext): Promise<SystemTtls> {
   const path = 'sys/mounts/sys/tune';
   if (isExcluded(run, path)) return {};
@@ -275,7 +279,10 @@ function itemOf({ sys, table, old, here, ttls }: Both, path: string): Item | und
   };
 }
 
-/** Includes every setting, so that one that was removed on the source is removed here too. */
+/**
+ * Returns the body of the tune request. It includes every setting, so that one that was removed on the source is removed here
+ * too.
+ */
 function tuningOf(row: TreeMap, ttls: SystemTtls, hasTokenType: boolean): TreeMap {
   const config = mapOf(row.get('config'));
   const max = numberOf(config.get('max_lease_ttl')) || ttls.max_lease_ttl;

@@ -1,4 +1,7 @@
-/** The child namespaces of a run. Each is an item of its parent, and its contents are a run of their own. */
+/**
+ * Imports child namespaces from the source, a Vault or OpenBao server. Each namespace is an item of its parent, and its contents
+ * are imported by a `Run` of their own.
+ */
 import { mapOf, textOf } from '../../../output/tree.ts';
 import { pick } from './fields.ts';
 import { BEGUN, Journal } from './journal.ts';
@@ -51,7 +54,7 @@ export async function importNamespaces(sys: ImportContext): Promise<readonly str
   });
 }
 
-/** The run for the contents of a child. Throws ItemFailure. */
+/** Returns the run for the contents of the child namespace `name`. Throws ItemFailure. */
 export async function runBelow(parent: Run, name: string): Promise<Run> {
   const source = parent.source.below(name);
   const isPlanned = (await parent.target.read(FOLDER + name)) === undefined;
@@ -98,7 +101,10 @@ export async function mustKeepRaw({ target, origin, readsRaw, isDry }: Run): Pro
   if (readsRaw && !isDry && !journal.entries.has('raw')) await journal.record([['raw', BEGUN]]);
 }
 
-/** A namespace that was deleted and created again has new journals, so the copies of its former items would stay. */
+/**
+ * Throws ItemFailure if the namespace was deleted and created again on the source. It would get new journals, so the copies of
+ * its former items would never be deleted.
+ */
 async function mustContinue({ target, origin, isDry }: Run, parentOrigin: string): Promise<void> {
   const journal = await new Journal(target, [parentOrigin, 'child']).load();
   const known = journal.entries.get('origin')?.source;
@@ -119,7 +125,7 @@ async function itemOf({ source, target }: ImportContext, name: string): Promise<
   await originOf(source.below(name));
   const metadata = mapOf(shown.get('custom_metadata'));
   return {
-    // With the ID it never equals a namespace that was created here, whose administrators would get these secrets.
+    // The ID is included so that it never equals a namespace that was created here, whose administrators would get these secrets.
     content: { id: textOf(shown.get('id')), custom_metadata: metadata },
     write: () => target.write(FOLDER + name, { custom_metadata: metadata }),
   };

@@ -1,6 +1,7 @@
 /**
- * A generated deployment has no root token, so nobody could repair what an import does to its operators' access. No run replaces
- * or restricts that access, and no imported item gets the operators' policies in place of the source's of the same names.
+ * Protects the operators of a generated deployment (one made by `operator deploy`) during an import. It has no root token, so
+ * nobody could repair a lockout. No import replaces or restricts their policies, roles and logins. An imported item that names a
+ * source policy never gets the operators' policy of the same name instead.
  */
 
 import { matchesAny } from '@holdfast/api/glob';
@@ -25,9 +26,9 @@ import { ItemFailure, type Server } from './server.ts';
 export type Operators = {
   /** Policy texts by name. The generated text stands in for one that the caller cannot read. */
   readonly policies: ReadonlyMap<string, string>;
-  /** The names of those that the source lacks, or has with another text. */
+  /** The names of the policies that the source lacks, or has with another text. */
   readonly differing: readonly string[];
-  /** The auth methods that are not the source's: types by path. */
+  /** The auth methods that were enabled here and not imported: their types by path. */
   readonly logins: ReadonlyMap<string, string>;
 };
 
@@ -40,7 +41,7 @@ const GENERATED = {
   [ON_CALL_FAILOVER]: ON_CALL_FAILOVER_POLICY,
 };
 
-/** Administrators who can write `default` can repair everything else. */
+/** The rights that the operators must keep. Administrators who can write `default` can repair everything else. */
 const NEEDS = [
   { name: ADMIN, samplePath: `${ACL}default`, capabilities: ['update'] },
   ...ON_CALL_NEEDS.map((need) => ({ name: ON_CALL, ...need })),
@@ -130,7 +131,7 @@ export async function checkDefaultPolicy(
 
 async function policyOf(server: Server, name: string): Promise<string> {
   const policy = await server.visible(ACL + name);
-  // The same rules are another policy if they expire.
+  // Include the expiration, because a policy that expires differs from one with the same rules that does not.
   const expiry = policy.has('expiration') ? `\n# ${textOf(policy.get('expiration'))}` : '';
   return textOf(policy.get('policy')).trim() + expiry;
 }

@@ -1,7 +1,8 @@
 /**
  * The guard that keeps the caller of an import from being locked out. A caller without a root token may have no other way into
  * the cluster, so after any run it must still be able to log in and rewrite its policies. Changes to its policies, login and
- * identity that preserve both are imported like any other.
+ * identity that preserve both are imported like any other. Each `#admits…` method returns whether one kind of change preserves
+ * both.
  */
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { isSame, pick, plus, without } from './fields.ts';
@@ -18,10 +19,13 @@ const GROUPS = 'identity/group/id/';
 const ENFORCEMENTS = 'identity/mfa/login-enforcement/';
 const SECRETS = 'identity/mfa/secret/';
 const LOOKUP = 'auth/token/lookup-self';
-/** The journal of the tokens that no longer show the entity, groups and policies of their next login. */
+/**
+ * The name of the journal of outdated tokens. An import has changed their login, so they no longer show the entity, groups and
+ * policies of the next login.
+ */
 const OUTDATED = ['outdated-tokens'];
 const POLICY_FIELDS = ['policies', 'token_policies', 'value'];
-/** No login fails because of these. */
+/** Fields of a role or user whose change cannot make a login fail. */
 const HARMLESS = [
   'key',
   'display_name',
@@ -46,7 +50,7 @@ export class OwnAccess implements Guard {
   readonly #run: Servers;
   readonly #token: TreeMap;
   readonly #policies: HeldPolicies;
-  /** IDs, including those that the caller gets in this run. */
+  /** The IDs of the caller's entities and groups, including those that it gets in this run. */
   readonly #entities: Set<string>;
   readonly #groups: Set<string>;
   /** Two changes may each be harmless, and lock the caller out together. So they are checked one at a time. */
@@ -65,7 +69,7 @@ export class OwnAccess implements Guard {
     this.#groups = new Set(textsOf(entity.get('group_ids')));
   }
 
-  /** Undefined for a root token, and for a token of an ancestor namespace, which the run does not write to. */
+  /** Creates the guard. Undefined for a root token, and for a token of an ancestor namespace, which the run does not write to. */
   static async of(run: Servers, mounts: TreeMap, enabledHere: TreeMap): Promise<OwnAccess | undefined> {
     const { target } = run;
     const read = async (path: string) => {
@@ -88,7 +92,8 @@ export class OwnAccess implements Guard {
   }
 
   async keeps(path: string, change: Planned): Promise<boolean> {
-    // A refused policy holds back the items that name it. After a mere conflict they would get the caller's rights.
+    // A conflicting item is not written, so it needs no check, unless it is a policy. Only a refused policy holds back the items
+    // that name it; after a mere conflict they would be imported and get the caller's rights.
     if (change.isConflict && !path.startsWith(ACL)) return false;
     if (this.#isSameConfig(path, change)) return true;
     const isSafe = this.#queue.then(() => this.#isSafe(path, change));
@@ -129,7 +134,7 @@ export class OwnAccess implements Guard {
     return true;
   }
 
-  /** With another accessor, the next login gets another entity. */
+  /** Checks a change of the caller's auth mount. With another accessor, the next login gets another entity. */
   async #admitsMount({ mount, accessors, alias }: Login, { content }: Planned): Promise<boolean> {
     if (content === undefined) return false;
     const accessor = textOf(mapOf(content).get('accessor'));
@@ -184,7 +189,10 @@ export class OwnAccess implements Guard {
     return true;
   }
 
-  /** Another run with this token would check its changes against the former login. */
+  /**
+   * Records the caller's token as outdated, so that later runs refuse it: they would check their changes against the former
+   * login.
+   */
   async #outdateToken(): Promise<void> {
     if (this.#run.isDry || this.#isOutdated) return;
     await new Journal(this.#run.target, OUTDATED).record([[nameOf(this.#token), BEGUN]]);
@@ -249,7 +257,7 @@ export class OwnAccess implements Guard {
     return true;
   }
 
-  /** A new entity has no policies, groups or MFA secrets. */
+  /** Whether the caller keeps its access with a new entity, which has no policies, groups or MFA secrets. */
   async #admitsNewEntity(): Promise<boolean> {
     if ((await this.#requiredMfaMethods()).length > 0) return false;
     return this.#admitsIdentityPolicies(textsOf(this.#token.get('identity_policies')), []);
@@ -277,7 +285,10 @@ export class OwnAccess implements Guard {
     return !(await this.#requiredMfaMethods()).flat().includes(method);
   }
 
-  /** The caller passes an enforcement with these methods already, has an imported secret, or can enroll at its next login. */
+  /**
+   * Whether the caller can pass an MFA enforcement: it already passes one with these methods, has an imported secret, or can
+   * enroll at its next login.
+   */
   async #isEnrolled(enforcement: TreeMap): Promise<boolean> {
     const { target, origin } = this.#run;
     const methods = textsOf(enforcement.get('mfa_method_ids'));
@@ -324,12 +335,12 @@ export class OwnAccess implements Guard {
   }
 }
 
-/** A batch token has no accessor. */
+/** Returns the token's key in the journal: a hash of its accessor, or of its ID for a batch token, which has no accessor. */
 function nameOf(token: TreeMap): string {
   return fingerprint('', token.get('accessor') || token.get('id'));
 }
 
-/** Groups by ID. */
+/** Returns a group and all its ancestors, by ID. */
 async function withAncestors(server: Server, id: string): Promise<ReadonlyMap<string, TreeMap>> {
   const groups = new Map<string, TreeMap>();
   const ids = new Set([id]);

@@ -1,6 +1,6 @@
 /**
- * Determines how the caller logs in, and which items of an auth method that login depends on. Whatever the token does not reveal
- * is assumed to be the caller's.
+ * Determines how the caller of an import logs in, and which items of an auth method that login depends on, so that the import
+ * does not break it. Where the token does not reveal which user or role is the caller's, any of them is assumed to be.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -12,9 +12,9 @@ import { without } from './fields.ts';
 export type Login = {
   readonly mount: string;
   readonly type: string;
-  /** Its own, and the source's once a run takes that over. */
+  /** The mount's accessor, and also the source's once the import gives the mount that one. */
   readonly accessors: Set<string>;
-  /** '' if the token has no entity with an alias there. */
+  /** The name of the caller's entity alias at this mount; '' if there is none. */
   readonly alias: string;
   /** The user name in lower case, or '' if unknown. */
   readonly user: string;
@@ -26,8 +26,8 @@ export type Login = {
 const ROLE_FIELDS: Readonly<Record<string, string>> = { approle: 'role_name', cert: 'cert_name' };
 
 /**
- * The auth method that issued the token. For a child token, all at which its entity has an alias. Failing that, all that were
- * `enabledHere`.
+ * Returns the caller's logins: the auth method that issued the token. For a child token, all auth methods at which its entity has
+ * an alias. Failing that, all that were `enabledHere`.
  */
 export function loginsOf(
   token: TreeMap,
@@ -124,7 +124,7 @@ export function isSparedBy({ meta }: Login, list: Tree, trusted: string): boolea
   );
 }
 
-/** None if one cannot be parsed. */
+/** Parses the certificates of a PEM text. Empty if any of them cannot be parsed. */
 function certificatesIn(pem: string): readonly X509Certificate[] {
   try {
     return (pem.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? []).map(

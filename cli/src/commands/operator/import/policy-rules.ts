@@ -15,7 +15,7 @@ export const ACL = 'sys/policies/acl/';
 const OLD_ACL = 'sys/policy/';
 const JOURNAL = 'sys/import/journal/any';
 
-/** The rule of the text `policy` that decides on `path`. */
+/** Returns the rule of the policy text `policy` that applies to `path`, if any. */
 export async function ruleOf(target: Server, policy: string, path: string): Promise<Rule | undefined> {
   if (!mayCover(policy, path)) return undefined;
   const found = await target.write('sys/policies/check', { policy, path });
@@ -26,7 +26,7 @@ export async function ruleOf(target: Server, policy: string, path: string): Prom
   return { pattern: parsePattern(rule), capabilities, restricts };
 }
 
-/** Whether a token with both rules lacks some of what it `needs` from `own`. */
+/** Whether adding the rule `added` takes away some of the capabilities `needs` that a token has from its rule `own`. */
 export function overrides(added: Rule, own: Rule, needs: readonly string[]): boolean {
   const precedence = moreSpecific(added.pattern, own.pattern);
   const isNarrower = needs.some((capability) => !added.capabilities.includes(capability));
@@ -34,8 +34,8 @@ export function overrides(added: Rule, own: Rule, needs: readonly string[]): boo
 }
 
 /**
- * A caller who can rewrite its policies can repair everything else. Any write of a run may fail, so that right, and the right to
- * import, must hold for every combination of old and new texts.
+ * The policies of the import's caller. A caller who can rewrite its policies can repair everything else. Any write of a run may
+ * fail, so that right, and the right to import, must hold for every combination of old and new texts.
  */
 export class HeldPolicies {
   readonly names: readonly string[];
@@ -55,7 +55,7 @@ export class HeldPolicies {
     return this.#admits([[name, text]]);
   }
 
-  /** The same for a new list of policies in its user, role, entity or group. */
+  /** Like `admitsText`, for a new list of policies in the caller's user, role, entity or group. */
   async admitsNames(before: readonly string[], after: readonly string[]): Promise<boolean> {
     const lost = before.filter((name) => !after.includes(name));
     const changes: Version[] = lost.map((name) => [name, '']);
@@ -120,7 +120,10 @@ export class HeldPolicies {
   }
 }
 
-/** A rule has its path in quotes. Most policies have none that matches, and so need no capability on sys/policies/check. */
+/**
+ * A quick local test of whether the policy may have a rule for `path`, using the fact that rule paths are quoted. Most policies
+ * have none, and so need no capability on sys/policies/check.
+ */
 function mayCover(policy: string, path: string): boolean {
   return policy.includes('\\') || policy.split('"').some((part) => matchesPath(parsePattern(part), path));
 }

@@ -1,4 +1,7 @@
-/** Reads the storage of one source mount through sys/raw, which has the secrets that the usual paths never return. */
+/**
+ * Reads the storage of one mount of the server being imported (the source) through sys/raw, which has the secrets that the usual
+ * paths never return.
+ */
 import { parseBody } from '../../../client/secret.ts';
 import { mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { ItemFailure, type Server } from './server.ts';
@@ -17,8 +20,8 @@ export class RawStorage {
   }
 
   /**
-   * Throws ItemFailure when the entry is missing: the caller has seen its item by the usual paths. The source guesses a
-   * compression from the first byte, so it is asked to decompress only what may be compressed.
+   * Reads a storage entry. Throws ItemFailure when the entry is missing: the caller has seen its item by the usual paths. The
+   * source guesses a compression from the first byte, so it is asked to decompress only what may be compressed.
    */
   async bytes(key: string, compressed = false): Promise<Buffer> {
     const entry = await this.#source.read(this.#path + key, {

@@ -1,10 +1,11 @@
 /**
- * Synchronizes a section from the source to the target. The journal says on which server an item changed since the last run:
+ * Synchronizes a section (the items of one kind) from the source server to this server during an import. The journal of earlier
+ * runs says on which server an item changed since the last run:
  *
- *   old server     this server    outcome
- *   the same       anything       stays; -overwrite puts it back
- *   changed, gone  the same       written, deleted
- *   changed, gone  changed        conflict: stays, unless -overwrite
+ *   source            this server    outcome
+ *   unchanged         anything       left alone; -overwrite restores the source's version
+ *   changed, deleted  unchanged      written, deleted
+ *   changed, deleted  changed        conflict: left alone, unless -overwrite
  */
 import type { TreeMap } from '../../../output/tree.ts';
 import { BEGUN, type Entry, fingerprint, Journal, newSalt } from './journal.ts';
@@ -13,7 +14,7 @@ import type { Change } from './report.ts';
 import { type ImportContext, type Item, isExcluded, type Section } from './section.ts';
 import { Conflict, ItemFailure } from './server.ts';
 
-/** Items whose entries go into the journal together. */
+/** The number of items whose journal entries are written together. */
 const BATCH_MAX = 128;
 
 type Work = { readonly place: ImportContext; readonly section: Section; readonly journal: Journal };
@@ -29,6 +30,7 @@ type Step = {
 /** A step that the target refused. It may succeed once another item has been imported, or has released its name. */
 export type Refused = Step & { readonly work: Work; readonly reason: string };
 
+/** Imports the items of a section, and returns the steps that the target refused, for a retry. */
 export async function reconcile(context: ImportContext, section: Section): Promise<readonly Refused[]> {
   const path = context.mount + section.folder;
   const whole = context.mount + (section.folder || (section.kind ?? ''));

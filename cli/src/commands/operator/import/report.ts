@@ -1,4 +1,4 @@
-/** The report of a run: what was imported, skipped and failed. It holds paths and reasons, never a value. */
+/** The report of an import run: what was imported, skipped and failed. It holds paths and reasons, never a value. */
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { printTree } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
@@ -19,7 +19,7 @@ type Remark = { readonly path: string; readonly reason: string };
 /** The number of paths shown for one reason, without -verbose. */
 const SHOWN_MAX = 10;
 const PROGRESS_MS = { terminal: 100, log: 5000 } as const;
-/** The end of a reason that holds only for Vault and OpenBao. */
+/** Matches the advice to use -source-raw at the end of a reason, which holds only for Vault and OpenBao. */
 const RAW_ADVICE = /(?:, or use|;) -source-raw.*/;
 const CLEAR_LINE = '\r\x1b[K';
 

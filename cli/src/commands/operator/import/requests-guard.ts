@@ -1,4 +1,7 @@
-/** Quotas and audit devices refuse requests whatever the policies say. No run lets them refuse the operators' logins and repairs. */
+/**
+ * The import guard for quotas and audit devices, which refuse requests whatever the policies say. It rejects a change with which
+ * they could refuse the operators' logins and repairs.
+ */
 import { parseBool } from '@holdfast/api/values';
 import { mapOf, numberOf, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { isSame, pick } from './fields.ts';
@@ -13,7 +16,7 @@ const RATE_LIMITS = 'sys/quotas/rate-limit/';
 const LEASE_COUNTS = 'sys/quotas/lease-count/';
 const EXEMPTIONS = ['rate_limit_exempt_paths', 'absolute_rate_limit_exempt_paths'];
 
-/** Enough to log in, and to find and delete a quota. */
+/** The fewest requests that a rate limit must allow within `WAIT_SECONDS_MAX`: enough to log in, and to find and delete a quota. */
 const REQUESTS_MIN = 10;
 const WAIT_SECONDS_MAX = 3600;
 const FREE_LEASES_MIN = 10;
@@ -31,7 +34,11 @@ export function requestsGuard(run: Servers, logins: Logins): Guard {
   };
 }
 
-/** A request is served if any device logs it. The server tests a new device, unless `skip_test` or a filter prevents that. */
+/**
+ * Returns true if an identical audit device exists here and stays. Throws ItemFailure if the imported one would replace another,
+ * or could block all requests. A request is served if any device logs it, and the server tests a new device unless `skip_test` or
+ * a filter prevents that.
+ */
 async function keepsDevice(
   { target, origin }: Servers,
   { content, present, wasImported }: Planned,
@@ -127,7 +134,7 @@ function prefixOf(quota: TreeMap): string {
   return textOf(quota.get('path')).replace(/\*$/, '');
 }
 
-/** Without a prefix it includes the descendant namespaces. */
+/** Counts the leases below `prefix`. Without a prefix it includes the descendant namespaces. */
 async function countLeases(server: Server, prefix: string): Promise<number> {
   let count = 0;
   for (const name of await server.list(`sys/leases/lookup/${prefix}`))

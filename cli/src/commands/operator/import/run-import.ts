@@ -1,4 +1,7 @@
-/** Runs one import, from the checks to the report. */
+/**
+ * Runs one import from the source (a Vault or OpenBao server) into the target (this cluster), from the checks to the report. A
+ * section is the items of one kind. A hold keeps back items whose restrictions were not imported, and a guard prevents a lockout.
+ */
 
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
@@ -128,7 +131,7 @@ async function identify(server: Server): Promise<{ readonly cluster: string; rea
   return { cluster: textOf(status?.get('cluster_id')), origin: await originOf(server) };
 }
 
-/** False also for release 0.1.0, and for a token without sudo. */
+/** Whether the server is Holdfast. It is not detected in release 0.1.0, or with a token without sudo. */
 async function isHoldfast(server: Server): Promise<boolean> {
   try {
     return (await server.read(EMPTY_JOURNAL)) !== undefined;

@@ -1,4 +1,7 @@
-/** The building blocks of an import. Each engine describes its sections, and `reconcile` decides what happens to their items. */
+/**
+ * The building blocks of an import from the source (a Vault or OpenBao server) into the target (this cluster). Each engine
+ * describes its sections, a section being the items of one kind, and `reconcile` decides what happens to each item.
+ */
 import { parseExclusion } from '@holdfast/api/exclusion';
 import type { Tree, TreeMap } from '../../../output/tree.ts';
 import type { Holds } from './holds.ts';
@@ -13,21 +16,22 @@ export type Options = {
   readonly isVerbose: boolean;
   /** Requests per second to the source; 0 sets no limit. */
   readonly sourceRate: number;
-  /** Path prefixes. */
+  /** The path prefixes of -exclude. */
   readonly excluded: readonly string[];
 };
 
+/** The state of an import in one namespace. */
 export type Run = Options & {
   readonly source: Server;
   readonly target: Server;
   readonly report: Report;
   readonly holds: Holds;
-  /** Only in the namespace in which the run begins. */
+  /** The checks against a lockout. Empty except in the namespace in which the run begins. */
   readonly guards: readonly Guard[];
   /** Identifies the source cluster and its namespace: a run deletes only what was imported from there. */
   readonly origin: string;
   readonly fromHoldfast: boolean;
-  /** A dry run has not created this namespace. */
+  /** True in a dry run for a namespace that does not exist on the target yet. */
   readonly isPlanned: boolean;
   /** The path of this namespace in the source's sys/raw; undefined without -source-raw. */
   readonly storage: string | undefined;
@@ -64,7 +68,7 @@ export type ImportContext = Run & {
 
 /** One item on the source, such as a secret or a role. */
 export type Item = {
-  /** Changes whenever the item does. */
+  /** The data that is fingerprinted to detect a change. It changes whenever the item does. */
   readonly content: Tree;
   /** Writes the item, given what the target shows now. May be called again. */
   readonly write: (present: TreeMap | undefined) => Promise<unknown>;
@@ -101,7 +105,7 @@ export function isExcluded(options: Options, path: string): boolean {
   return excludedHere(options).some((folder) => `${path}/`.startsWith(folder));
 }
 
-/** The exclusions as the child namespace `name`, with its slash, names them. */
+/** Returns the exclusions relative to the child namespace `name`, which includes its trailing slash. */
 export function excludedBelow({ excluded }: Options, name: string): readonly string[] {
   return excluded.flatMap((given) => {
     const { folder, isEverywhere } = parseExclusion(given);
@@ -110,7 +114,7 @@ export function excludedBelow({ excluded }: Options, name: string): readonly str
   });
 }
 
-/** Returns the exclusions without the marker for every namespace. */
+/** Returns the excluded path prefixes in this namespace, without the `*` prefix that means every namespace. */
 export function excludedHere({ excluded }: Options): readonly string[] {
   return excluded.map((given) => parseExclusion(given).folder);
 }

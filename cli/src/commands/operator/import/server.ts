@@ -1,4 +1,4 @@
-/** A client for the source or the target of an import. */
+/** A client for the source (the server being imported) or the target (this cluster) of an import, with retries and rate limiting. */
 
 import { backoffMs, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { Client, Query } from '../../../client/client.ts';
@@ -28,7 +28,7 @@ const WAIT_MS_MAX = 32_000;
 /** A broken connection gets two more tries. */
 const BROKEN_WAIT_MS_MAX = 500;
 
-/** A server of this edition, or this namespace of it, has no such path. */
+/** Matches an error which says that this edition of the server, or this namespace, has no such path. */
 const UNSUPPORTED = /unsupported (?:path|operation)|enterprise-only|only available in root namespace/i;
 /** Some engines report a missing item with 400 or 500. In response to a list, the same words indicate a fault. */
 const MISSING =
@@ -53,7 +53,10 @@ export class Server {
     this.#prefix = prefix;
   }
 
-  /** `notify` gets a line for each wait. `rate` is in requests per second; 0 sets no limit. */
+  /**
+   * Creates a client for the namespace of `client`. `notify` gets a line for each wait. `rate` is in requests per second; 0 sets
+   * no limit.
+   */
   static of(
     client: Client,
     name: 'the source server' | 'this server',
@@ -74,7 +77,7 @@ export class Server {
     return this.#client.namespace + (this.#prefix ?? '');
   }
 
-  /** `path` is that of a descendant, with a trailing slash. */
+  /** Returns the descendant namespace `path`, which has a trailing slash. */
   below(path: string): Server {
     return new Server(
       this.#client,
@@ -92,12 +95,12 @@ export class Server {
     return new Server(this.#client, this.#connection, undefined);
   }
 
-  /** Undefined when nothing is there. */
+  /** Reads a path; undefined when nothing is there. */
   read(path: string, query: Query = {}): Promise<TreeMap | undefined> {
     return this.#request('GET', path, { query }, [UNSUPPORTED, MISSING]);
   }
 
-  /** Empty if nothing is there, or if the token may not read it. */
+  /** Like `read`, but empty if nothing is there, or if the token may not read it. */
   async visible(path: string, query: Query = {}): Promise<TreeMap> {
     try {
       return mapOf(await this.read(path, query));
@@ -135,7 +138,7 @@ export class Server {
   ): Promise<TreeMap | undefined> {
     if (this.#prefix === undefined) return undefined;
     const path = this.#prefix + inNamespace;
-    // An address would resolve such a name, and lead to another path.
+    // A URL would resolve such a name to another path.
     if (/\/\/|(?:^|\/)\.\.?(?:\/|$)/.test(path))
       throw new ItemFailure('a path with "//", "." or ".." cannot be requested');
     for (let retry = 0; ; retry++) {

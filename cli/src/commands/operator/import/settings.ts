@@ -1,4 +1,7 @@
-/** Generic sections for roles and configurations, where the source's read response can be written to the target. */
+/**
+ * Generic import sections (the items of one kind) for roles and configurations, where the source server's read response can be
+ * written to the target.
+ */
 import type { Endpoint } from '@holdfast/api';
 import { importedSettings, isSet } from '@holdfast/api/import-rule';
 import { numberOf, type TreeMap } from '../../../output/tree.ts';
@@ -90,7 +93,10 @@ export function bodyOf(
   return new Map(body);
 }
 
-/** A write refuses a period above the maximum TTL of its auth method, which may have been lowered since. The source caps it there. */
+/**
+ * Returns the role with its token period capped. A write refuses a period above the maximum TTL of its auth method, which may
+ * have been lowered since. The source caps it there.
+ */
 export async function withCappedPeriod(
   { source, report, mount }: ImportContext,
   role: TreeMap,
@@ -111,7 +117,7 @@ export async function withCappedPeriod(
   return plus(role, { token_period: max, period: role.get('period') ? max : undefined });
 }
 
-/** Throws as `bodyOf`. */
+/** Checks the settings like `bodyOf`, and throws as it does. */
 export function checkSettings(context: ImportContext, endpoint: Endpoint, path: string, data: TreeMap): void {
   bodyOf(context, endpoint, path, data);
 }

@@ -48,7 +48,7 @@ export class Throttle {
     this.#waitedMs = 0;
   }
 
-  /** Whether the request is to be sent again. */
+  /** Records a 429, which starts a wait and lowers the rate. Returns whether the request is to be sent again. */
   refused(round: number, retryAfterMs: number | undefined): boolean {
     if (round !== this.#round) return true;
     const waitMs =

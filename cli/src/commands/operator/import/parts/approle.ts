@@ -1,4 +1,7 @@
-/** AppRole: roles with their role ids, and from sys/raw the hashes of their secret ids. */
+/**
+ * Imports AppRole from a Vault or OpenBao server (the source): roles with their role IDs, and from its sys/raw the hashes of
+ * their secret IDs. A section is the items of one kind.
+ */
 import { createHmac } from 'node:crypto';
 import { approleRole } from '@holdfast/api/endpoints/approle';
 import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';

@@ -1,4 +1,7 @@
-/** The AWS auth method. What restricts its roles comes before them: the server ID, the nonces and the denied tags. */
+/**
+ * Imports the AWS auth method from a Vault or OpenBao server (the source). A section is the items of one kind. The sections that
+ * restrict roles come before the roles: the server ID, the nonces and the denied tags.
+ */
 import {
   awsAuthAccessListSettings,
   awsAuthCertificate,
@@ -30,7 +33,7 @@ export function* awsAuth(context: ImportContext): Iterable<Section> {
       return plus(config, { secret_key: (await raw?.json('config/client'))?.get('secret_key') });
     }),
   );
-  // It decides which entity a login gets.
+  // The identity configuration decides which entity a login gets.
   yield restricting(singleSection(context, awsAuthIdentity));
   yield singleSection(context, awsAuthAccessListSettings[0]);
   yield singleSection(context, awsAuthDenyListSettings[0]);
@@ -42,7 +45,7 @@ export function* awsAuth(context: ImportContext): Iterable<Section> {
     plus(role, { external_id: role.get('external_id') ?? '' }),
   );
   yield restricting(accessList(context));
-  // Without the keys of the roles no old tag is valid here.
+  // The deny list matters only with sys/raw: without the roles' HMAC keys, no old tag is valid here.
   if (raw !== undefined) yield restricting(denyList(context, raw));
   yield { ...namedSection(context, awsAuthRole), load: (name) => roleOf(context, name) };
 }
@@ -61,7 +64,7 @@ async function roleOf(context: ImportContext, name: string): Promise<Item | unde
 
 function accessList(context: ImportContext): Section {
   const { source, target, mount } = context;
-  // Logins and renewals change the times on both servers.
+  // Only these fields are compared, because logins and renewals change the times on both servers.
   const lasting = ['client_nonce', 'disallow_reauthentication', 'pending_time'];
   return {
     folder: ACCESS_LIST,
@@ -79,7 +82,7 @@ function accessList(context: ImportContext): Section {
   };
 }
 
-/** Named by their tags in base64url, because a tag may contain slashes. */
+/** Returns the section of denied role tags. Items are named by their tags in base64url, because a tag may contain slashes. */
 function denyList({ source, target, mount }: ImportContext, raw: RawStorage): Section {
   const folder = 'roletag-denylist/';
   return {

@@ -1,4 +1,7 @@
-/** The AWS secrets engine. An import changes nothing in AWS. */
+/**
+ * Imports the AWS secrets engine from a Vault or OpenBao server (the source). A section is the items of one kind. An import
+ * changes nothing in AWS.
+ */
 import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast/api/endpoints/aws';
 import type { TreeMap } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
@@ -29,7 +32,10 @@ export function* aws(context: ImportContext): Iterable<Section> {
   });
 }
 
-/** A rotation on either server would lock the other one out. */
+/**
+ * Returns the root configuration to write, with automated rotation disabled: a rotation on either server would lock the other one
+ * out.
+ */
 async function rootOf({ raw, report, mount }: ImportContext, shown: TreeMap): Promise<TreeMap> {
   const path = `${mount}config/root`;
   const isScheduled = Boolean(shown.get('rotation_period') || shown.get('rotation_schedule'));
@@ -58,7 +64,8 @@ async function roleOf(context: ImportContext, name: string): Promise<Item | unde
   return {
     content,
     async write() {
-      // Only `policy` gives a role both types. It grants nothing, so the role is never without its limits.
+      // Only the deprecated `policy` field gives a role both credential types. An empty policy grants nothing, so the role is
+      // never without its limits.
       await context.target.write(path, { policy: '{}' });
       await context.target.write(path, without(body, ['credential_type']));
     },

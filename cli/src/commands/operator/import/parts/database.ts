@@ -1,4 +1,7 @@
-/** Database connections and roles. An import changes no password at any database. */
+/**
+ * Imports database connections and roles from a Vault or OpenBao server (the source). A section is the items of one kind. An
+ * import changes no password at any database.
+ */
 import {
   DATABASE_PLUGINS,
   databaseConnection,
@@ -27,7 +30,7 @@ export function* database(context: ImportContext): Iterable<Section> {
   };
 }
 
-/** Adds a connection of an unknown plugin to `lacking`. */
+/** Loads a connection. If Holdfast does not support its plugin, the connection is skipped and its name is added to `lacking`. */
 async function connectionOf(
   context: ImportContext,
   name: string,

@@ -1,4 +1,4 @@
-/** The github auth method. */
+/** Imports the github auth method from a Vault or OpenBao server (the source). A section is the items of one kind. */
 import { githubConfig } from '@holdfast/api/endpoints/github';
 import { textOf } from '../../../../output/tree.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
@@ -19,7 +19,7 @@ export function* github(context: ImportContext): Iterable<Section> {
   yield singleSection(context, githubConfig);
 }
 
-/** Vault stores every field of a write, and uses only `value`. */
+/** Loads a team or user mapping. Vault stores every field of a write, and uses only `value`. */
 async function mappingOf(context: ImportContext, folder: string, name: string): Promise<Item | undefined> {
   const mapping = await readListed(context, folder + name);
   if (mapping === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** Entities, groups, login MFA and the settings of identity tokens. */
+/**
+ * Imports entities, groups, login MFA and the settings of identity tokens from a Vault or OpenBao server (the source). A section
+ * is the items of one kind.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
@@ -52,7 +55,8 @@ function members(context: ImportContext, folder: string, endpoint: Endpoint): Se
         (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
       return { content, write };
     },
-    // Memberships change with other items of the same run; each change by an operator sets this time.
+    // Compare only the update time. Memberships change as other items of the same run are imported, and each change by an
+    // operator sets this time.
     async present(id) {
       const shown = await target.read(mount + folder + id);
       return shown && pick(shown, ['last_update_time']);

@@ -1,4 +1,4 @@
-/** Imports KV engines of both versions. */
+/** Imports KV engines of both versions from a Vault or OpenBao server (the source). A section is the items of one kind. */
 import { hash } from 'node:crypto';
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
 import { parseBody } from '../../../../client/secret.ts';
@@ -55,7 +55,10 @@ async function pathsBelow(context: ImportContext, root: string): Promise<readonl
   return paths;
 }
 
-/** The metadata changes with every write, so a later run reads the data of changed secrets only. */
+/**
+ * Loads a KV v2 secret. Only its metadata is compared, which changes with every write, so a later run reads the data of changed
+ * secrets only.
+ */
 async function secretOf(context: ImportContext, path: string): Promise<Item | undefined> {
   const metadata = await readListed(context, `metadata/${path}`);
   if (metadata === undefined) return undefined;
@@ -112,7 +115,10 @@ async function documentOf(
   return raw && storedDocument(raw, path, version);
 }
 
-/** A version is stored under the salted hash of its path and number. It is a protocol buffer whose first field is the JSON. */
+/**
+ * Reads a deleted version from sys/raw. It is stored under the salted hash of its path and number, as a protocol buffer whose
+ * first field is the JSON.
+ */
 async function storedDocument(raw: RawStorage, path: string, version: string): Promise<Tree> {
   const folder = (await raw.list('')).find((name) => /^[0-9a-f-]{36}\/$/.test(name)) ?? '';
   const salted = hash('sha256', `${await raw.bytes(`${folder}salt`)}${path}|${version}`);

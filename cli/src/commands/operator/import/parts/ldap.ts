@@ -1,4 +1,7 @@
-/** The LDAP auth method and the LDAP secrets engine. An import changes no password in a directory. */
+/**
+ * Imports the LDAP auth method and the LDAP secrets engine from a Vault or OpenBao server (the source). A section is the items of
+ * one kind. An import changes no password in a directory.
+ */
 import type { Endpoint } from '@holdfast/api';
 import { ldapConfig, ldapLibrary, ldapRole, ldapStaticRole } from '@holdfast/api/endpoints/ldap';
 import { ldapAuthConfig, ldapAuthGroup, ldapAuthUser } from '@holdfast/api/endpoints/ldap-auth';
@@ -24,7 +27,7 @@ const LENT_TWICE =
  * policies.
  */
 export async function* ldapAuth(context: ImportContext): AsyncIterable<Section> {
-  // Whether names are lowercased decides how the mappings are stored. No login works with this setting alone.
+  // Write `case_sensitive_names` first, because it decides how the mappings are stored. No login works with this setting alone.
   const config = await context.report.attempt(`${context.mount}config`, () =>
     context.source.read(`${context.mount}config`),
   );
@@ -98,7 +101,8 @@ async function configItem(context: ImportContext, endpoint: Endpoint): Promise<I
     path,
     `bindpass and a client certificate are not readable; write binddn="${binddn}" and bindpass to this path, or use -source-raw`,
   );
-  // A wrong password under the real name would have the directory lock the account that the source server still uses.
+  // Use a placeholder DN too: with a wrong password under the real DN, the directory would lock the account that the source
+  // server still uses.
   const standIn = { binddn: HIDDEN, bindpass: HIDDEN };
   return {
     content: settings,
@@ -107,7 +111,7 @@ async function configItem(context: ImportContext, endpoint: Endpoint): Promise<I
   };
 }
 
-/** The engine stores them one level down. */
+/** Returns the secrets of a stored configuration. The secrets engine nests them under `LDAP`. */
 function secretsIn(stored: TreeMap) {
   const entry = stored.has('LDAP') ? mapOf(stored.get('LDAP')) : stored;
   const text = (...names: readonly string[]) =>

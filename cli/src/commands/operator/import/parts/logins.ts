@@ -1,4 +1,7 @@
-/** Imports the token, userpass, JWT, Kubernetes and cert auth methods. */
+/**
+ * Imports the token, userpass, JWT, Kubernetes and cert auth methods from a Vault or OpenBao server (the source). Each generator
+ * yields sections, a section being the items of one kind.
+ */
 import { randomBytes } from 'node:crypto';
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
 import { certCertificate, certConfig, certRevocationList } from '@holdfast/api/endpoints/cert';
@@ -103,7 +106,7 @@ async function withTrustedKeys(context: ImportContext, config: TreeMap, field: s
   return plus(config, { [field]: keys });
 }
 
-/** The source stores the URL of a CRL, or else only its serial numbers. */
+/** Loads a CRL. The source stores its URL, or else only its serial numbers. */
 async function revocationListOf(context: ImportContext, name: string): Promise<Item | undefined> {
   const { target, mount } = context;
   const list = await readListed(context, `crls/${name}`);
@@ -139,7 +142,10 @@ async function userOf(context: ImportContext, name: string): Promise<Item | unde
   };
 }
 
-/** Random salt and digest in the form of bcrypt. Each ends in ".", so that its spare bits are zero. */
+/**
+ * Returns a bcrypt hash that no password matches, with a random salt and digest. Each ends in ".", so that its spare bits are
+ * zero.
+ */
 function hashOfNoPassword(): string {
   const digits = randomBytes(26).toString('hex');
   return `$2a$10$${digits.slice(0, 21)}.${digits.slice(22)}.`;

@@ -1,6 +1,7 @@
 /**
- * Which entities of the source server have a TOTP secret, from its storage. Vault keeps the key of a destroyed secret, so only
- * the entity says which keys count. It also has the settings that the user's app was given.
+ * Reads which entities have a TOTP secret from the raw storage of the source, the Vault or OpenBao being imported. Vault keeps
+ * the key of a destroyed secret, so only the entity says which keys are in use. The entity also has the settings that the user's
+ * app was given. The constants are the protobuf schemas of Vault's entity storage.
  */
 import { decode } from '@holdfast/api/protobuf';
 import { mapOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
@@ -19,7 +20,7 @@ const ALGORITHMS = ['SHA1', 'SHA256', 'SHA512'];
 
 export type Enrollment = { readonly entity: string; readonly method: string; readonly settings: TreeMap };
 
-/** `storage` is where sys/raw has the namespace of `source`. */
+/** Yields each entity's TOTP enrollments. `storage` is the sys/raw prefix of the namespace of `source`. */
 export async function* enrollments(source: Server, storage: string): AsyncIterable<Enrollment> {
   const uuid = textOf(mapOf((await source.read('sys/mounts'))?.get('identity/')).get('uuid'));
   const buckets = new RawStorage(source, `${storage}logical/${uuid}/packer/buckets/`);

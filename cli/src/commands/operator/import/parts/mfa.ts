@@ -1,4 +1,7 @@
-/** Login MFA: TOTP methods and enforcements with their IDs, and the secrets of entities, which only sys/raw shows. */
+/**
+ * Imports login MFA from a Vault or OpenBao server (the source): TOTP methods and enforcements with their IDs, and the secrets of
+ * entities, which only its sys/raw shows. A section is the items of one kind.
+ */
 import type { Endpoint } from '@holdfast/api';
 import {
   sysImportMfaEnforcement,
@@ -41,7 +44,10 @@ function withIds(context: ImportContext, folder: string, endpoint: Endpoint, ada
   };
 }
 
-/** A namespace also lists the methods of its ancestors. It gets a copy only of those that it does not inherit here. */
+/**
+ * Returns the section of TOTP methods. A namespace also lists the methods of its ancestors, and gets a copy only of those that it
+ * does not inherit here.
+ */
 function totpMethods(context: ImportContext): Section {
   const { target, mount } = context;
   const section = withIds(context, METHODS, sysImportMfaMethod, (shown, id) => method(context, shown, id));
@@ -64,7 +70,10 @@ function totpMethods(context: ImportContext): Section {
   };
 }
 
-/** For a user whose secret is not imported, self-enrollment would make the password enough. */
+/**
+ * Returns a method's settings. Without sys/raw the secrets are not imported, so self-enrollment is turned off: a password alone
+ * would then be enough to log in.
+ */
 function method(context: ImportContext, shown: TreeMap, id: string): TreeMap {
   const settings = new Map([...shown, ['method_name', textOf(shown.get('name'))]]);
   if (context.readsRaw) return settings;
@@ -114,7 +123,7 @@ async function enforcement(
   ]);
 }
 
-/** An entity may also be enrolled in the methods of its namespace's ancestors. */
+/** Returns the IDs of the methods of the namespace and its ancestors, because an entity may be enrolled in any of them. */
 async function usableMethods({ source, mount }: ImportContext): Promise<readonly string[]> {
   const ids = new Set<string>();
   let server = source.root();
@@ -125,7 +134,7 @@ async function usableMethods({ source, mount }: ImportContext): Promise<readonly
   return [...ids];
 }
 
-/** Each is named `<entity>/<method>`. */
+/** Returns the section of TOTP secrets. Each is named `<entity>/<method>`. */
 function secrets(context: ImportContext): Section {
   const { source, target, report, mount, storage = '' } = context;
   const keys = new RawStorage(source, `${storage}sys/mfa/totpkeys/`);

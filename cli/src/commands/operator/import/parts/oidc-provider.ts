@@ -1,4 +1,7 @@
-/** The OIDC provider: assignments, scopes, clients with their IDs and secrets, and providers. */
+/**
+ * Imports the OIDC provider from a Vault or OpenBao server (the source): assignments, scopes, clients with their IDs and secrets,
+ * and providers. A section is the items of one kind.
+ */
 import {
   identityOidcAssignment,
   identityOidcProvider,
@@ -47,8 +50,8 @@ function clients(context: ImportContext): Section {
 }
 
 /**
- * A read shows the whole issuer URL, whether or not somebody has set its address. The source's own address becomes this
- * server's; any other is kept.
+ * Returns the section of providers. A read shows the whole issuer URL, whether or not its address was set. The source's own
+ * address becomes this server's; any other is kept.
  */
 function providers(context: ImportContext): Section {
   const section = namedSection(context, identityOidcProvider, async (provider, name) => {
@@ -64,7 +67,7 @@ function providers(context: ImportContext): Section {
   return { ...section, isBuiltIn: (name) => name === 'default' };
 }
 
-/** The api_addr of the source. Identity tokens show it unless they have an issuer of their own. */
+/** Returns the api_addr of the source. The discovery document of identity tokens shows it, unless they have their own issuer. */
 async function sourceAddress({ source, mount }: ImportContext): Promise<string> {
   const hasIssuer = textOf((await source.read(`${mount}oidc/config`))?.get('issuer')) !== '';
   return addressOf(

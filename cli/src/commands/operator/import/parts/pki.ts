@@ -1,4 +1,7 @@
-/** PKI: issuers under their old ids, certificates with their revocations, roles, settings, and from sys/raw the private keys. */
+/**
+ * Imports a PKI mount from a Vault or OpenBao server (the source): issuers under their old IDs, certificates with their
+ * revocations, roles, settings, and from its sys/raw the private keys. A section is the items of one kind.
+ */
 import { pkiRole } from '@holdfast/api/endpoints/pki';
 import { pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
 import { KEY_FIELDS } from '@holdfast/api/endpoints/pki-fields';
@@ -100,7 +103,7 @@ async function issuerOf(context: ImportContext, id: string): Promise<Item | unde
   const { target, mount } = context;
   const issuer = await readListed(context, `issuer/${id}`);
   if (issuer === undefined) return undefined;
-  // The key of such an issuer is not imported.
+  // ML-DSA keys are not imported, so the issuer's signature algorithm is left out.
   const isForeign = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
   const settings = without(issuer, isForeign ? [...DERIVED, 'revocation_signature_algorithm'] : DERIVED);
   const signsLists = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
@@ -119,7 +122,7 @@ async function issuerOf(context: ImportContext, id: string): Promise<Item | unde
         crl_number: number,
       });
       await target.write(path, body).catch(async (error: unknown) => {
-        // Without its settings a new issuer has every usage.
+        // Delete a new issuer whose settings were refused, because it would have every usage.
         if (present === undefined && error instanceof ItemFailure) await target.delete(path);
         throw error;
       });
@@ -168,12 +171,12 @@ function certificates(context: ImportContext): Section {
       };
       return { content, write: () => target.write('sys/import/pki-certificate', { ...content, mount }) };
     },
-    // An import only adds to these, so nothing conflicts; the tidy of this server clears away expired ones.
+    // An import only adds certificates, so nothing conflicts. This server's tidy removes expired ones.
     present: async () => undefined,
   };
 }
 
-/** After all issuers, so that the CRL of each parent gets them. */
+/** Returns the section that revokes issuers. It runs after all issuers are imported, so that each parent's CRL lists them. */
 function revokedIssuers({ source, target, mount }: ImportContext, ids: readonly string[]): Section {
   return {
     folder: 'issuer/',

@@ -1,4 +1,7 @@
-/** ACL policies, with the semantics of their source, and password policies. */
+/**
+ * Imports ACL policies and password policies from the source server. Each ACL policy gets the semantics (evaluation rules) of the
+ * product that it comes from. A section is the items of one kind.
+ */
 import { API_LEVEL_FIRST, isFirstLevel } from '@holdfast/api/api-level';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { isSet } from '@holdfast/api/import-rule';
@@ -16,7 +19,7 @@ const FOLDER = 'policies/acl/';
 const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control-group'];
 const FEATURE = 'policy-settings';
 const REVISION = ['modified', 'version'];
-/** Every node then answers 200. */
+/** With this query, sys/health answers 200 on a standby node too. */
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
 
 export function* policies(context: ImportContext): Iterable<Section> {
@@ -48,7 +51,10 @@ export function* policies(context: ImportContext): Iterable<Section> {
   yield namedSection(context, sysPoliciesPasswordName);
 }
 
-/** The semantics are no part of `content`, so a policy that an older version imported stays as it is until the source changes it. */
+/**
+ * Returns the item for an ACL policy. The semantics are not part of `content`, so a policy that an older version imported stays
+ * as it is until the source changes it.
+ */
 async function itemOf(
   context: ImportContext,
   name: string,
@@ -81,20 +87,26 @@ async function itemOf(
   };
 }
 
-/** A server that is pinned to the first API level shows no version of an ordinary policy. */
+/**
+ * Whether the target enforces a policy's `expiration` and `cas_required`. A server that reports the oldest API level shows no
+ * version of an ordinary policy, so its features are read instead.
+ */
 async function obeysSettings(target: Server): Promise<boolean> {
   if ((await target.read(`${ACL}default`))?.has('version') !== false) return true;
   const features = await target.root().visible('sys/features');
   return mapOf(features.get('in_use')).has(FEATURE) || textsOf(features.get('available')).includes(FEATURE);
 }
 
-/** A policy without settings looks as older versions showed it, so that their journals still match. */
+/**
+ * Returns the fields of a policy that are compared. A policy without settings looks as older versions showed it, so that their
+ * journals still match.
+ */
 function chosen(policy: TreeMap): TreeMap {
   const unset = [...policy.keys()].filter((name) => policy.get(name) === false);
   return without(policy, policy.has('semantics') ? REVISION : [...REVISION, ...unset]);
 }
 
-/** Unlike `fromHoldfast`, also for release 0.1.0 and for a token without sudo. */
+/** Whether the source is Holdfast. Unlike `fromHoldfast`, it also detects release 0.1.0, and works for a token without sudo. */
 export async function isSourceHoldfast({ fromHoldfast, source }: ImportContext): Promise<boolean> {
   return (
     fromHoldfast ||
@@ -103,7 +115,7 @@ export async function isSourceHoldfast({ fromHoldfast, source }: ImportContext):
   );
 }
 
-/** Undefined when the server does not show which product it is. */
+/** Returns the policy semantics of the source. Undefined when the server does not show which product it is. */
 async function semanticsOf(source: Server): Promise<PolicySemantics | undefined> {
   const version = textOf((await source.read('sys/seal-status'))?.get('version'));
   try {

@@ -1,4 +1,7 @@
-/** SSH roles, and the CA of Vault or the issuers of OpenBao. Only sys/raw shows their private keys. */
+/**
+ * Imports an SSH mount from the source server: roles, and the CA of Vault or the issuers of OpenBao. Only sys/raw shows their
+ * private keys. A section is the items of one kind.
+ */
 import { randomUUID } from 'node:crypto';
 import { sshConfigCa, sshConfigIssuers, sshRole, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
 import type { Tree } from '../../../../output/tree.ts';

@@ -1,4 +1,7 @@
-/** Imports the settings below sys/, and reports what no import can copy. */
+/**
+ * Imports the settings below sys/ from a Vault or OpenBao server (the source), and reports what no import can copy. A section is
+ * the items of one kind.
+ */
 import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
 import { sysConfigCors } from '@holdfast/api/endpoints/sys-config';
 import { sysQuotasConfig, sysQuotasLeaseCount, sysQuotasRateLimit } from '@holdfast/api/endpoints/sys-quotas';
@@ -8,7 +11,7 @@ import { type ImportContext, isExcluded, type Run, type Section, type Sections }
 import type { Server } from '../server.ts';
 import { namedSection, singleSection } from '../settings.ts';
 
-/** Lists of things that Holdfast lacks. */
+/** List endpoints of features that Holdfast lacks. */
 const LACKING: readonly string[] = [
   'sys/policies/egp',
   'sys/policies/rgp',
@@ -21,7 +24,7 @@ const LACKING: readonly string[] = [
 const NEW_SALT =
   'the device gets a new salt, so its hashes differ; searching earlier audit logs needs sys/audit-hash of the source server';
 
-/** Server-wide settings are imported only from one root namespace to the other. */
+/** Returns the sections of server-wide settings. They are imported only from one root namespace to the other. */
 export function settingsOf({ source, target, report }: Run): Sections {
   if (source.namespace === '') return target.namespace === '' ? serverSettings : leaveServerSettings;
   report.note(
@@ -134,7 +137,7 @@ function auditDevices(context: ImportContext): Section {
   };
 }
 
-/** For items that have no list and no read of their own. */
+/** Returns a section for items that have no list and no read of their own, and that all come from one response. */
 function inOneRead(
   { source, target }: ImportContext,
   folder: string,

@@ -1,4 +1,4 @@
-/** TOTP keys, which only sys/raw shows. */
+/** Imports TOTP keys from a Vault or OpenBao server. Only its sys/raw shows them, so they are skipped without it. */
 import { totpKey } from '@holdfast/api/endpoints/totp';
 import { pick } from '../fields.ts';
 import type { ImportContext, Section } from '../section.ts';

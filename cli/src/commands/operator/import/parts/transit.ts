@@ -1,4 +1,7 @@
-/** Transit keys. Each is imported as a key backup: read from sys/raw, taken by the source, or assembled from its exports. */
+/**
+ * Imports transit keys from a Vault or OpenBao server (the source). Each is restored from a key backup, which is read from
+ * sys/raw, taken by the source, or assembled from its exports.
+ */
 
 import { transitCacheConfig, transitConfigKeys, transitKey } from '@holdfast/api/endpoints/transit-keys';
 import { parseBody } from '../../../../client/secret.ts';
@@ -8,7 +11,7 @@ import { plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
 import { namedSection, readListed, restricting, singleSection } from '../settings.ts';
 
-/** A backup notes its time in the key. */
+/** Fields that a backup or restore itself changes in a key, and that are therefore not compared. */
 const EVENTS = ['backup_info', 'restore_info'];
 /** The scheme of every convergent key since Vault 0.10.2. */
 const CONVERGENT_VERSION = 3;
@@ -20,7 +23,7 @@ export function* transit(context: ImportContext): Iterable<Section> {
   yield singleSection(context, transitCacheConfig);
   yield {
     ...keys,
-    // The folder holds the source's wrapping key.
+    // Skip folders: one holds the source's wrapping key.
     names: async () => (await keys.names()).filter((name) => !name.endsWith('/')),
     load: (name) => keyOf(context, name),
     async present(name) {
@@ -75,7 +78,7 @@ async function backupOf(context: ImportContext, name: string, key: TreeMap): Pro
     Buffer.from(
       compactJson({ ...backup, migrated: { restore_info: key.get('restore_info') ?? null } }),
     ).toString('base64');
-  // By its name: Vault and OpenBao give some numbers to different types.
+  // The key type is given by name, because Vault and OpenBao use some numbers for different types.
   if (raw)
     return encoded({
       policy: plus(await raw.json(`policy/${name}`), { type: key.get('type') }),

@@ -205,7 +205,7 @@ function serverLines(server: Tree): readonly string[] {
   return lines.map(([title, text]) => `      ${`${title}:`.padEnd(19)}${text}`);
 }
 
-/** What Vault does not report. A healthy node has a complete store, and prints exactly as with Vault's command. */
+/** Returns the fields that only Holdfast reports. A healthy node has a complete store, and prints exactly as with Vault's command. */
 function ownFields(server: Tree): readonly (readonly [title: string, text: string])[] {
   if (member(server, 'healthy') === true) return [];
   const store = mapOf(member(server, 'store'));

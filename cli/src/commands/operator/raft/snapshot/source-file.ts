@@ -21,7 +21,7 @@ export function sourceFile(path: string): Promise<SourceFile> {
   });
 }
 
-/** Uploads it, with progress under `label`. */
+/** Uploads the snapshot file, with progress under `label`. */
 export function sendFile(
   host: Host,
   client: Client,
