@@ -1,4 +1,7 @@
-/** The pages of the Replication area, in the order of its navigation. Search offers the same pages. Pure. */
+/**
+ * The pages of the Replication section, and the conditions under which each is shown. `ENTRY_GROUPS` sets the order of the
+ * navigation. Search offers the same pages. An `Area` describes the API access that a page needs. Pure.
+ */
 import type { Area } from './api/reach.ts';
 import type { Screen } from './cluster/screen.ts';
 
@@ -65,15 +68,18 @@ export function sudoArea(type: ReplicationPage['type'], can: 'read' | 'update', 
   return { path: `sys/replication/${type}/${path}`, can, sudo: true };
 }
 
+/** The access to each list of the Lost writes page. */
 export function lostWritesAreas(type: ReplicationPage['type']): readonly Area[] {
   const lists = ['put-back', 'revived', 'stranded', ...(type === 'dr' ? ['grace'] : [])];
   return lists.map((path) => sudoArea(type, 'read', path));
 }
 
+/** The access needed to generate an activation token. */
 export function addSecondaryArea(type: ReplicationPage['type']): Area {
   return sudoArea(type, 'update', 'primary/secondary-token');
 }
 
+/** The access to each way of enabling replication. */
 export function enableAreas(type: ReplicationPage['type']): readonly Area[] {
   const modes = ['primary', 'secondary', ...(type === 'dr' ? ['source'] : [])];
   return modes.map((mode) => ({ path: `sys/replication/${type}/${mode}/enable`, can: 'update' }));

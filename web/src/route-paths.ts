@@ -43,7 +43,7 @@ export function mountRoute(mount: string): string {
   return `/secrets/mount/${mountInUrl(mount)}`;
 }
 
-/** @param folder below the mount; empty for the mount itself. */
+/** The page that lists a KV folder. `folder` is below the mount, and empty for the mount itself. */
 export function folderRoute(mount: string, folder = ''): string {
   if (folder === '' && mountInUrl(mount) === 'cubbyhole') return '/cubbyhole';
   const route = `/secrets/kv/${mountInUrl(mount)}/list`;
@@ -55,7 +55,7 @@ export function createSecretRoute(mount: string, folder = ''): string {
   return folder === '' ? route : `${route}/${inUrl(folder)}`;
 }
 
-/** @param query numbers only: versions. */
+/** A page of a KV secret. `query` holds version numbers. */
 export function secretRoute(
   mount: string,
   path: string,
@@ -79,7 +79,7 @@ export function databaseRoute(mount: string, tab = 'connections'): string {
   return `/secrets/database/${mountInUrl(mount)}/${tab}`;
 }
 
-/** @param page a tab, or the kind of thing that `names` name. */
+/** A page of a PKI engine. `page` is a tab, or the kind of item that `names` identify. */
 export function pkiRoute(mount: string, page = 'issuers', ...names: readonly string[]): string {
   return [`/secrets/pki/${mountInUrl(mount)}`, page, ...names.map(segmentInUrl)].join('/');
 }
@@ -88,7 +88,7 @@ export function transitRoute(mount: string): string {
   return `/secrets/transit/${mountInUrl(mount)}`;
 }
 
-/** @param tool such as `hash`. */
+/** The page of a transit operation that needs no key, such as `hash`. */
 export function transitToolRoute(mount: string, tool: string): string {
   return `${transitRoute(mount)}/tools/${tool}`;
 }
@@ -101,7 +101,7 @@ export function keyRoute(mount: string, name: string): string {
   return `${transitRoute(mount)}/key/${segmentInUrl(name)}`;
 }
 
-/** @param action such as `encrypt`. */
+/** The page of an operation with a transit key, such as `encrypt`. */
 export function keyUseRoute(mount: string, name: string, action: string): string {
   return `${transitRoute(mount)}/use/${segmentInUrl(name)}/${action}`;
 }
@@ -123,8 +123,8 @@ export function totpKeyRoute(mount: string, name: string): string {
 }
 
 /**
- * @param mount below auth/, with its slash.
- * @param tab a list of the method, `config` or `settings`; the first one when absent.
+ * The page of an auth method. `mount` is below auth/, with its slash. `tab` is one of the method's lists, `config` or `settings`.
+ * The default is the first tab.
  */
 export function authMountRoute(mount: string, tab?: string): string {
   const route = `/auth/mount/${mountInUrl(mount)}`;
@@ -151,12 +151,12 @@ export function createIdentityRoute(kind: IdentityKind): string {
   return `/identity/${kind}/create`;
 }
 
-/** @param id of the entity or group. */
+/** The page of an entity or a group. */
 export function memberRoute(kind: IdentityKind, id: string): string {
   return `/identity/${kind}/show/${segmentInUrl(id)}`;
 }
 
-/** @param name of an enforcement, or the ID of a method. */
+/** The page of an MFA enforcement, by its name, or of an MFA method, by its ID. */
 export function mfaRoute(kind: 'methods' | 'enforcements', name: string): string {
   return `/mfa/${kind}/edit/${segmentInUrl(name)}`;
 }
@@ -165,7 +165,7 @@ export function backupRoute(name: string): string {
   return `/backups/settings/${segmentInUrl(name)}`;
 }
 
-/** @param id of a performance secondary. */
+/** The page of a performance secondary's mount filter. */
 export function filterRoute(id: string): string {
   return `/replication/performance/secondaries/filter/${segmentInUrl(id)}`;
 }
@@ -191,7 +191,7 @@ export function roleRoute(name: string): string {
   return `/tokens/roles/edit/${segmentInUrl(name)}`;
 }
 
-/** @param prefix of lease ids, with its slash; empty for all. */
+/** The list of the leases below `prefix`, which ends with a slash. An empty prefix lists all. */
 export function leasesRoute(prefix = ''): string {
   return prefix === '' ? '/leases' : `/leases/list/${inUrl(prefix)}`;
 }

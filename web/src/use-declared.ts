@@ -7,7 +7,7 @@ import { mountType } from './mount-types.ts';
 /** The empty declarations of a type that the Web UI does not know. */
 const NOTHING: Declared = declaredBy({});
 
-/** @param type undefined while it is not known. */
+/** Loads the endpoint declarations of a secrets engine or auth method. `type` is undefined while it is not known. */
 export function useDeclared(type: string | undefined): {
   readonly declared: Declared | undefined;
   readonly error: unknown;

@@ -24,7 +24,7 @@ export function ranked<T extends Named>(all: readonly T[], typed: string): reado
     .map(({ item }) => item);
 }
 
-/** "fail over" is the page "Failover", and "secret" the mount "secret/". */
+/** Strips spaces and a trailing slash, so that "fail over" matches the page "Failover", and "secret" the mount "secret/". */
 function bare(name: string): string {
   return name.replace(/ |\/$/g, '');
 }

@@ -1,6 +1,6 @@
 /**
- * Lets a key ceremony outlive a reload, in the session storage of its tab. No key share and no token is stored, nor both of the
- * two values that make a token.
+ * Lets a key ceremony survive a reload, in the tab's session storage. It stores no key share and no token, and never both the
+ * one-time password and the encoded token, which together yield the token.
  */
 import { type SecretName, secretsStore } from './secrets.ts';
 
@@ -21,7 +21,10 @@ export function storableSecrets(secrets: Secrets): Secrets {
   );
 }
 
-/** Acts once, when the role of the cluster is first known. `isPossible`: it has ceremonies in that role. */
+/**
+ * Restores the stored secrets, and keeps the storage up to date from then on. Only the first call has an effect, when the
+ * cluster's role is first known. `isPossible` says whether that role has key ceremonies.
+ */
 export function resumeCeremony(isPossible: boolean): void {
   if (isResumed) return;
   isResumed = true;

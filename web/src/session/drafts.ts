@@ -7,7 +7,7 @@ import { createStore, type Store } from './store.ts';
 export type Draft = {
   /** Path of the page. */
   readonly path: string;
-  /** Tells what is typed on one page apart. */
+  /** Distinguishes the drafts on one page. */
   readonly name: string;
   readonly value: unknown;
   /** Whether it differs from what is saved. */

@@ -23,7 +23,7 @@ export const initialKeysStore: Store<InitialKeys | undefined> = createStore<Init
 /** Whether initialisation is in progress. The cluster has keys a moment before this page does, and the page waits for them. */
 export const initialisingStore: Store<boolean> = createStore(false);
 
-/** The names tell the files of two clusters apart. */
+/** Returns the name of the download. It includes the cluster's name, to tell the files of two clusters apart. */
 export function keysFileName(cluster: string): string {
   const safe = cluster.replace(/[^A-Za-z0-9.-]+/g, '-').slice(0, CLUSTER_CHARS_MAX);
   const name = safe.replace(/^[.-]+|[.-]+$/g, '');
@@ -33,7 +33,7 @@ export function keysFileName(cluster: string): string {
 /** Leaves space for the rest of a file name, which has at most 255 bytes. */
 const CLUSTER_CHARS_MAX = 100;
 
-/** The beginning of a sentence. */
+/** Says how many of the keys are needed, as the beginning of a sentence. */
 export function neededText({ keys, threshold }: Pick<InitialKeys, 'keys' | 'threshold'>): string {
   if (keys.length === 1) return 'The key is needed';
   return threshold === keys.length

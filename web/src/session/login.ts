@@ -30,8 +30,8 @@ export async function loginWithToken(token: string, keep: boolean): Promise<void
 }
 
 /**
- * @param mount path of the auth method with `auth/` and its slash, e.g. `auth/userpass/`.
- * @param endpoint where its type logs in.
+ * Logs in at an auth method. `mount` is its path with `auth/` and a trailing slash, such as `auth/userpass/`, and `endpoint` is
+ * the login endpoint of its type.
  */
 export async function loginAt(
   mount: string,
@@ -41,6 +41,7 @@ export async function loginAt(
   return outcomeOf(await call(endpoint, 'update', values, { mount, token: null }));
 }
 
+/** Extracts the token or the MFA requirement from a login response. Throws if it has neither. */
 export function outcomeOf({ auth, status }: ApiResponse): LoginOutcome {
   const { client_token: token, mfa_requirement: requirement } = auth ?? {};
   // The server's own response has this shape.

@@ -3,10 +3,10 @@ import { createStore, type Store } from './store.ts';
 
 const PARAMETER = 'namespace';
 
-/** Follows the address. Requests go there unless they name another one. */
+/** The current namespace, which follows the URL. Requests go there unless they name another one. */
 export const namespaceStore: Store<string> = createStore('');
 
-/** That of the session's token. It outlives the session, so that the next login is offered there. */
+/** The namespace of the session's token. It outlives the session, so that the next login is offered there. */
 export const homeStore: Store<string> = createStore('');
 
 /** The listener's `chroot_namespace`. The page names namespaces from the real root, as the server's responses do. */
@@ -48,6 +48,7 @@ export function namespaceLabel(namespace: string): string {
   return namespace || 'root';
 }
 
+/** Returns the full path of the namespace at `path` below `parent`. */
 export function childOf(parent: string, path: string): string {
   return parseNamespace(`${parent}/${path}`);
 }

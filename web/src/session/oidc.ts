@@ -23,14 +23,17 @@ export type OidcCallbackParams = {
   readonly error?: string;
 };
 
-/** @param mount below auth/. The same address as in Vault's interface, so that issuers know it already. */
+/**
+ * Returns the redirect URI for the auth method at `mount` (below auth/). It is the same as in Vault's UI, so that issuers know it
+ * already.
+ */
 export function oidcRedirectUri(mount: string): string {
   return `${location.origin}/ui/vault/auth/${encodePath(mount.replace(/\/+$/, ''))}/oidc/callback`;
 }
 
 export type PendingOidcLogin = { readonly url: string; readonly state: string; readonly nonce: string };
 
-/** @param mount with `auth/` and its slash. */
+/** Requests the issuer's authorization URL. `mount` includes `auth/` and its trailing slash. */
 export async function beginOidc(mount: string, role: string, signal: AbortSignal): Promise<PendingOidcLogin> {
   const nonce = [...crypto.getRandomValues(new Uint8Array(16))]
     .map((byte) => byte.toString(16).padStart(2, '0'))

@@ -1,7 +1,7 @@
 /**
- * One session for all tabs of a browser, when the user asks for it. The token passes from tab to tab over a channel of this
- * origin, so it ends with the last tab. Local storage holds only a random mark of the shared session: a logout removes it, and
- * a tab that slept through that finds its mark gone.
+ * One session for all tabs of a browser, when the user asks for it. The token passes from tab to tab over a same-origin channel,
+ * so it is gone with the last tab. Local storage holds only the "mark": a random ID of the shared session. A logout removes it,
+ * so a tab that was suspended meanwhile notices the logout.
  */
 import { beginSession, forgetSession, type Session, sessionStore, updateSession } from './session.ts';
 import { createStore, type Store } from './store.ts';
@@ -33,7 +33,7 @@ export function watchTabs(): void {
 /** Resolves when another tab has given its session, or none does. */
 export async function joinTabs(): Promise<void> {
   if (sessionStore.get().session !== undefined) return;
-  // The mark of a session that did not outlive the reload must not share the next login.
+  // Remove the mark of a session that did not survive the reload, or the next login would be shared too.
   sessionStorage.removeItem(MARK);
   sharedStore.set(false);
   if (localStorage.getItem(MARK) === null) return;
@@ -53,7 +53,7 @@ export function shareSession(): void {
   beginSession(session, true);
 }
 
-/** The other tabs log out. */
+/** Stops sharing the session, which logs the other tabs out. */
 export function stopSharing(): void {
   setMark(null);
   localStorage.removeItem(MARK);
@@ -80,7 +80,7 @@ function offer(): void {
     channel?.postMessage({ mark, session });
 }
 
-/** A tab with a login of its own keeps it. */
+/** Adopts a session that another tab has broadcast. A tab with a login of its own keeps it. */
 function take({ mark, session }: Exclude<Message, 'ask'>): void {
   const own = sessionStore.get().session;
   if (own === undefined && mark !== leftMark) {

@@ -10,11 +10,16 @@ export const hardenedStore: Store<boolean> = createStore(false);
 const STATUS = /^(?:replication\/|health$|seal-status$)/;
 const CEREMONY = /\/(?:generate-operation-token|lost-rekey)\//;
 
+/** Returns the token to send: the operation token, else the session's, else one that was kept across a role change. */
 export function statusToken(): string | undefined {
   const secrets = secretsStore.get();
   return secrets['operation-token'] || currentToken() || secrets['status-token'];
 }
 
+/**
+ * Whether a request that is normally unauthenticated should carry `statusToken`: always for key ceremonies, and for status
+ * endpoints once the listener is known to be hardened.
+ */
 export function needsStatusToken({ backend, path, operations }: Endpoint, operation: OperationName): boolean {
   const declaration = operations[operation];
   if (backend !== 'sys' || !declaration || accessIn(declaration, 'dr-secondary') !== 'unauthenticated')

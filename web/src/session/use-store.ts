@@ -1,3 +1,4 @@
+/** React hooks that return the current value of a store, and re-render when it changes. */
 import { useSyncExternalStore } from 'react';
 import { namespaceStore } from './namespace.ts';
 import { type SecretName, secretsStore } from './secrets.ts';

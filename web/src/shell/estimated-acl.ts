@@ -1,6 +1,7 @@
 /**
- * Rules for a token that may not read its own, from what every token may ask: the mounts that it reaches, and the secrets that
- * it can list. They assume that it uses its engines and does not manage them. Administrative pages are probed.
+ * Estimates the ACL of a token that may not read its own rules. It uses what every token may query: the mounts that it can
+ * access, and the secrets that it can list. It assumes that the token uses those engines but does not manage them, and probes its
+ * access to the administrative pages.
  */
 
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
@@ -73,7 +74,7 @@ function assumedRules(mount: Mount, matches: Matches): readonly Grant[] {
   );
 }
 
-/** With their slashes; the mount itself is empty. */
+/** Returns the topmost folders of a mount that contain search matches, each with its trailing slash. The mount itself is ''. */
 function topmostFolders(mount: Mount, matches: Matches): readonly string[] {
   const folders = new Set(
     matches

@@ -8,7 +8,7 @@ import { useAclReading } from './use-acl-reading.ts';
 import { useOffered } from './use-offered.ts';
 
 type Props = {
-  /** On a phone. */
+  /** Whether the sidebar is expanded. It applies only on a phone. */
   readonly isOpen: boolean;
   readonly onLeave: () => void;
 };

@@ -1,6 +1,6 @@
 /**
- * Finds out which areas a token reaches when it may not read its rules. It asks sys/capabilities-self, or else tries each area with
- * a GET. So no area may be one whose reading changes something or returns a secret.
+ * Finds out which API paths (areas) a token can access when it may not read its ACL rules. It queries sys/capabilities-self, or
+ * else tries each area with a GET. So reading an area must neither change anything nor return a secret.
  */
 import { sysCapabilitiesSelf } from '@holdfast/api/endpoints/sys-capabilities';
 import { call, callPath } from '../api/call.ts';
@@ -54,7 +54,7 @@ async function tried(area: Area): Promise<readonly string[]> {
     (error: unknown) => error instanceof ServerError && [400, 404, 405].includes(error.status),
   );
   if (!isAllowed) return [];
-  // A write cannot be tried, so the buttons for it stay.
+  // A write cannot be tried safely, so it is assumed to be allowed, and its buttons stay.
   const assumed = area.can ? [area.can] : ['read', 'list', 'delete', ...CHANGING];
   return area.sudo ? [...assumed, 'sudo'] : assumed;
 }

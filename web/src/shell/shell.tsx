@@ -30,7 +30,7 @@ import { UnreachableNotice } from './unreachable-notice.tsx';
 import { useArrival } from './use-arrival.ts';
 import { useOffered } from './use-offered.ts';
 
-/** `standIn` takes the place of a part whose code cannot be fetched. */
+/** Loads a component lazily. `standIn` replaces it if its code cannot be fetched. */
 function part<P extends object>(
   load: () => Promise<{ default: ComponentType<P> }>,
   standIn: ComponentType<P> = () => null,
@@ -38,13 +38,13 @@ function part<P extends object>(
   return lazy(() => loadWithRetry(load).catch(() => ({ default: standIn })));
 }
 
-/** Not needed before login; without it one can log out. */
+/** Loaded after the login. If that fails, a plain logout button replaces it. */
 const SessionMenu = part(() => import('./session-menu.tsx'), LogOut);
 const NamespaceSwitch = part(() => import('./namespace-switch.tsx'), NamespaceName);
 const AutoFailoverBanner = part(() => import('./auto-failover-banner.tsx'));
 const PerformanceBanner = part(() => import('./performance-banner.tsx'));
 const SummaryWatch = part(() => import('../cluster/summary-watch.ts'));
-/** Fetched as soon as there is something to lose; without a server the browser asks. */
+/** Fetched as soon as a page has something to lose. If the server is unreachable, the browser's own prompt is used. */
 const LeaveDialog = lazy<ComponentType>(() =>
   import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({ default: PlainQuestion })),
 );

@@ -7,8 +7,9 @@ import { useOwnRights } from '../api/use-own-rights.ts';
 import { useStore } from '../session/use-store.ts';
 
 /**
- * Fills `aclStore`, and returns whether it is filled. A token may have few uses, so the rules are read only in each namespace and
- * on each return to the overview. An estimate leaves refusals in the audit log, so it is not repeated.
+ * Reads the token's ACL rules into `aclStore`, and returns whether they are there. A token may have a use limit, so they are read
+ * only once per namespace, and on each return to the overview. If the token may not read them, they are estimated. That leaves
+ * denied requests in the audit log, so it is not repeated.
  */
 export function useAclReading(): boolean {
   const { answer, error, again } = useOwnRights(sysInternalUiResultantAcl);

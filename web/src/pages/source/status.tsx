@@ -1,4 +1,7 @@
-/** Shows the status of a warm standby's source. It needs no token, and neither do the key holders. */
+/**
+ * Shows the status of a warm standby's source: the Vault or OpenBao cluster whose snapshots it pulls. Neither this page nor the
+ * entry of key shares needs a token.
+ */
 import { sysReplicationDrSourceKey } from '@holdfast/api/endpoints/sys-replication-source';
 import type { SourceState, SourceStatus } from '@holdfast/api/warm-standby';
 import type { ReactNode } from 'react';
@@ -80,7 +83,7 @@ export default function WarmStandbyDetails({ source }: SourceProps) {
   );
 }
 
-/** The state and the RPO, below whatever has stopped the updates. */
+/** Shows the state and the RPO, below a notice of whatever has stopped the updates. */
 export function SourceProgress({ source, children }: SourceProps & { readonly children?: ReactNode }) {
   const { state, snapshot, activity } = source;
   const lagSeconds = useCluster().dr?.lagSeconds;

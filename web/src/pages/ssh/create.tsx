@@ -25,7 +25,7 @@ const TYPES = [
   },
 ];
 
-/** A short login with a terminal. */
+/** The initial values: short-lived user certificates that permit a terminal. */
 const USUAL = { allow_user_certificates: true, ttl: '30m', default_extensions: { 'permit-pty': '' } };
 
 export default function CreateRole() {

@@ -54,7 +54,7 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
   const [chosen, setChosen] = useState('');
   const [made, setMade] = useState<ApiResponse>();
   const acl = useAcl();
-  // Many may use a role that they may not read, so its type may be unknown.
+  // A token may be allowed to use a role but not to read it, so the role's type may be unknown.
   const fitting = OPERATIONS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
   const granted = fitting.filter(({ value }) =>
     reaches(acl, { path: `${mount}${value}/${role}`, can: 'update' }),

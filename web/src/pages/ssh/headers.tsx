@@ -1,3 +1,4 @@
+/** The titles and tabs of the pages of an SSH engine and of its roles. */
 import { listing } from '../../api/reach.ts';
 import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
 import { sshRoleRoute, sshRoute } from '../../route-paths.ts';

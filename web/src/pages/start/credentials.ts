@@ -4,7 +4,7 @@ import { fieldLabel } from '../../forms/labels.ts';
 
 export type Credentials = Readonly<Record<string, string>>;
 
-/** What may be left out, by the type of the method. */
+/** The optional login fields, by type of auth method. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
   'aws-auth': ['aws_session_token', 'role', 'server_id', 'sts_region'],
   cert: ['name'],
@@ -25,7 +25,7 @@ export function sentCredentials(endpoint: Endpoint, values: Credentials): Creden
   );
 }
 
-/** Why it cannot be sent yet. */
+/** Returns a prompt for the required fields that are still empty, or undefined if there are none. */
 export function missingCredential(endpoint: Endpoint, values: Credentials): string | undefined {
   const sent = sentCredentials(endpoint, values);
   const missing = Object.keys(sent).filter((name) => !isOptional(endpoint, name) && sent[name] === '');

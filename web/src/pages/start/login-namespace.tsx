@@ -21,7 +21,7 @@ const TROUBLE = {
 type Props = {
   /** The auth methods of the namespace. */
   readonly listing: Pick<ReadResult, 'answer' | 'error'>;
-  /** No other one can be typed. */
+  /** If set, the login is restricted to this namespace, and the field is read-only. */
   readonly fixed: string | undefined;
 };
 
@@ -38,7 +38,7 @@ export function LoginNamespace({ listing, fixed }: Props) {
     setTyped(text);
     namespaceStore.set(parseNamespace(text));
   };
-  /** Browsers limit the rate of URL changes. */
+  /** Writes the namespace to the URL. It runs on blur only, because browsers limit the rate of URL changes. */
   const note = (): void => {
     if (namespace === namespaceOfQuery(location.search)) return;
     setSearch(search, { replace: true });

@@ -1,3 +1,4 @@
+/** The login page, for a token or any auth method. */
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
@@ -118,7 +119,10 @@ function LoginForm({
   readonly method: LoginMethod;
   readonly last: LastLogin | undefined;
   readonly hasListed: boolean;
-  /** A listing that arrives later must not replace the fields that are being filled. */
+  /**
+   * Called when the user types, to pin the method. A list of auth methods that arrives later must not replace the fields that are
+   * being filled.
+   */
   readonly onTyping: (login: LastLogin) => void;
   readonly children: ReactNode;
 }) {

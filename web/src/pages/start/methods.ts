@@ -41,8 +41,8 @@ export function loginMethods(listing: Json | undefined): readonly LoginMethod[] 
 }
 
 /**
- * The one that was chosen by its key, else that of the last login, else the first. A type that was chosen before the listing came
- * leads to the first listed one of it: what is being typed stays.
+ * Returns the method to show: the one that `key` names, else that of the last login, else the first. A type that was chosen
+ * before the server's list arrived maps to the first listed mount of that type, so that typed input is kept.
  */
 export function chosenMethod(
   methods: readonly LoginMethod[],
@@ -60,7 +60,7 @@ export function chosenMethod(
   );
 }
 
-/** The same mount, or its type at a path that is named again; a token when this server has no such type. */
+/** Returns the method of the last login: the same mount if it is listed, else its type with a typed path, else the token. */
 function methodOf(methods: readonly LoginMethod[], { type, mount }: LastLogin): LoginMethod {
   const ofType = methods.filter((method) => method.type === type);
   return (

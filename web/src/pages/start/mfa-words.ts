@@ -2,7 +2,7 @@
 import type { MfaChoice, MfaRequirement } from '@holdfast/api/mfa';
 import { ServerError } from '../../api/server-error.ts';
 
-/** The server has Vault's texts, which are written for programs. */
+/** Explanations for the server's error messages, which are Vault's and are written for programs. */
 const MEANINGS: readonly (readonly [RegExp, string])[] = [
   [/maximum TOTP validation attempts.* in (\d+)s/s, 'Too many wrong passcodes. Try again in $1 seconds.'],
   [/failed to validate TOTP passcode/, 'The passcode is wrong, has expired or was already used.'],
@@ -18,7 +18,7 @@ export function choiceName({ id, name }: MfaChoice): string {
   return name ?? `TOTP ${id.slice(0, 8)}`;
 }
 
-/** By enforcement: the method that was picked, or else its first. */
+/** Returns, for each enforcement, the MFA method that the user picked, or else its first. */
 export function chosenMethods(
   { mfa_constraints: constraints }: MfaRequirement,
   picked: Readonly<Record<string, string>>,
@@ -31,6 +31,7 @@ export function chosenMethods(
   );
 }
 
+/** Adds a plain explanation to a known MFA error. Other errors are returned unchanged. */
 export function plainRefusal(error: unknown): unknown {
   if (!(error instanceof ServerError)) return error;
   for (const [words, meaning] of MEANINGS) {

@@ -6,7 +6,7 @@ export type SealedTexts = {
   readonly lead: string;
   readonly keyLabel: string;
   readonly keyHelp: string;
-  /** Keys are taken only for a recovery: otherwise the key service unseals this node. */
+  /** The node is waiting for its key service. Keys are accepted only to unseal it without that service. */
   readonly waits: boolean;
 };
 

@@ -88,7 +88,7 @@ function KeyEntry({ words, purpose }: { readonly words: SealedTexts; readonly pu
         { ...body, ...purpose, reject_wrong_key: true },
         { token: null },
       );
-      // The server counts a key once, and says no more than that.
+      // The server ignores a repeated key without saying so. Unchanged progress reveals it.
       setRepeated(
         body.key !== undefined && data['sealed'] === true && data['progress'] === before && before > 0,
       );
@@ -98,7 +98,7 @@ function KeyEntry({ words, purpose }: { readonly words: SealedTexts; readonly pu
     }
     await refresh();
     setBusy(false);
-    // For the next holder, who may have come by keyboard alone.
+    // Return the focus to the field for the next key holder, who may use only the keyboard.
     field.current?.focus();
   };
   const submit = (event: FormEvent): void => {

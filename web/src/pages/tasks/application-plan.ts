@@ -53,7 +53,7 @@ export function applicationTask({ mounts, wanted }: Start): TaskSetup<Applicatio
   };
 }
 
-/** A new mount is of version 2. */
+/** Returns the application's KV folder. A mount that does not exist yet will be of version 2. */
 export function folderOf(mounts: Mounts, { mount, folder }: ApplicationValues): Folder {
   return { mount, folder, version: mountAt(mounts.secret, mount)?.version ?? 2 };
 }
@@ -151,7 +151,10 @@ function firstSecret(target: Folder, name: string): Action {
   };
 }
 
-/** A deleted secret passes: the server answers 404 only to a token that may read it. */
+/**
+ * Logs in, reads the secret, and revokes the test token. A 404 for a deleted secret counts as success, because the server returns
+ * it only to a token that may read the path.
+ */
 async function tryLogin(login: Login, { auth, secret }: ApplicationValues, target: Folder): Promise<void> {
   const answer = await call(approleLogin, 'update', login, { mount: `auth/${auth}/`, token: null });
   const token = String(answer.auth?.['client_token'] ?? '');

@@ -63,7 +63,7 @@ function planOf(values: CertificateValues, namespace: string): Plan<ApiResponse>
   const mount = `${path}/`;
   const write = (endpoint: string, body: Json) => call(pki(endpoint), 'update', body, { mount });
   const findIssuer = () => presenceOf(call(pki('issuers'), 'list', { limit: 1 }, { mount }));
-  /** The settings of a mount that may have a CA in service are kept. */
+  /** Treats a setting as already present if the mount has an issuer, so that the settings of a CA in service are kept. */
   const beforeIssuer = (find: () => Promise<Presence>) =>
     inMount('secret', path, async () => {
       const issuer = await findIssuer();

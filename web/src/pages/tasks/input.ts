@@ -1,4 +1,4 @@
-/** Proposals and checks that the tasks share. Pure. */
+/** Default values and input validation that the guided tasks share. Pure. */
 import type { Mount } from '../secrets/mounts.ts';
 
 export type Values = Readonly<Record<string, string>>;

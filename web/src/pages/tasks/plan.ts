@@ -1,6 +1,7 @@
 /**
- * The plan of a task: a list of actions. A plan is surveyed before it runs: what exists is either kept, or replaced after the
- * user has agreed. What an earlier attempt created is the task's own, so it never blocks a retry.
+ * The plan of a guided task: a list of API writes (actions). Before it runs, a survey checks which of their targets already
+ * exist. Those are either kept, or replaced after the user has agreed. What an earlier attempt of the same task created never
+ * blocks a retry.
  */
 import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
@@ -18,7 +19,7 @@ export type Action = {
   /** The API path, which also identifies the action. */
   readonly path: string;
   readonly title: string;
-  /** What it sets up; true only if it runs. */
+  /** What the action sets up. It does not apply if the existing item is kept. */
   readonly detail?: string;
   /** The page of what it creates. */
   readonly to?: string;
@@ -34,7 +35,7 @@ export type Action = {
 /** Its last action gives the result. */
 export type Plan<Result> = readonly [...Action[], Action & { readonly run: () => Promise<Result> }];
 
-/** By the paths of actions. */
+/** Whether the target of each action exists, by the action's path. */
 export type Survey = ReadonlyMap<string, Presence>;
 
 export type Effect = 'create' | 'keep' | 'replace';
@@ -47,6 +48,7 @@ export function mountAt(mounts: readonly Mount[], path: string): Mount | undefin
   return mounts.find((mount) => mount.path === `${path}/`);
 }
 
+/** Checks which of the actions' targets already exist. */
 export async function survey(actions: readonly Action[]): Promise<Survey> {
   const mounts = mountsOf(await call(sysInternalUiMounts, 'read'));
   const found = actions.map(
@@ -55,14 +57,17 @@ export async function survey(actions: readonly Action[]): Promise<Survey> {
   return new Map(await Promise.all(found));
 }
 
-/** @param isOwn an earlier attempt has written it. */
+/** Returns what an action would do. `isOwn` means that an earlier attempt of this task wrote the item. */
 export function effectOf({ existing }: Action, presence: Presence, isOwn: boolean): Effect {
   if (presence === 'absent') return 'create';
   if (existing?.replacing === undefined) return 'keep';
   return isOwn ? 'create' : 'replace';
 }
 
-/** @param counts whether a response shows that the item exists; by default any response does. */
+/**
+ * Derives from a read whether an item exists. `counts` decides that from the response data. By default any successful response
+ * means that it exists.
+ */
 export async function presenceOf(
   reading: Promise<ApiResponse>,
   counts: (data: Json) => boolean = () => true,
@@ -76,12 +81,13 @@ export async function presenceOf(
   }
 }
 
-/** A mount that is still to be enabled holds nothing. */
+/** Wraps `find` so that an item is absent if its mount is not enabled yet. */
 export function inMount(kind: keyof Mounts, path: string, find: () => Promise<Presence>) {
   return async (mounts: Mounts): Promise<Presence> =>
     mountAt(mounts[kind], path) === undefined ? 'absent' : find();
 }
 
+/** The action that enables a secrets engine or an auth method, unless it exists. */
 export function mounting(
   kind: keyof Mounts,
   path: string,

@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import type { Task } from './catalog.ts';
 import { useTasks } from './use-tasks.ts';
 
-/** @param where selects among them. */
+/** `where` filters the tasks. */
 export function TaskCards({ where = () => true }: { readonly where?: (task: Task) => boolean }) {
   const tasks = useTasks().filter(where);
   if (tasks.length === 0) return null;

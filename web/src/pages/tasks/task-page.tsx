@@ -109,7 +109,7 @@ export function TaskForm<V extends Values, Result>({
   );
 }
 
-/** Takes the place of the form, and with it the focus. */
+/** Shows the result in place of the form, and takes the focus. */
 export function TaskResult({
   title,
   lines,

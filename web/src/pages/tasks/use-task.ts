@@ -1,4 +1,7 @@
-/** The state of a task: what is typed, what its plan would change, and how far the plan has run. */
+/**
+ * The state of a guided task: what is typed, what its plan would change, and how far the plan has run. A survey checks which of
+ * the plan's items already exist on the server.
+ */
 import { useEffect, useState } from 'react';
 import { useDraft } from '../../leaving/use-draft.ts';
 import type { Faults, Values } from './input.ts';
@@ -60,7 +63,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
   const plan = setup.plan(values);
   const [refusals, setRefusals] = useState(0);
   const [found, setFound] = useState<Survey>(new Map());
-  // As they ran: the values may have changed since.
+  // The actions that this task has already run, as they were then. The values may have changed since.
   const [own, setOwn] = useState<ReadonlyMap<string, Action>>(new Map());
   const [current, setCurrent] = useState<{ readonly path: string; readonly state: 'running' | 'failed' }>();
   const [agreed, setAgreed] = useState('');
@@ -71,7 +74,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
   useEffect(() => {
     if (surveyed === '') return;
     let isWanted = true;
-    // This survey only informs. The one before the run decides, and reports its failure.
+    // This survey is only for display. The one just before the run decides, and reports its failure.
     const refreshSurvey = () =>
       survey(plan).then(
         (now) => isWanted && setFound(now),
@@ -114,7 +117,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
         throw error;
       });
       setOwn((before) => new Map(before).set(path, action));
-      // What is replaced by now needs no second agreement.
+      // An item that has been replaced needs no second agreement on a retry.
       setAgreed((before) =>
         pathsOf(plan.filter((each) => each !== action && before.split('\n').includes(each.path))),
       );

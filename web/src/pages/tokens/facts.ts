@@ -20,7 +20,7 @@ export type TokenFacts = {
   readonly metadata: Readonly<Record<string, string>>;
 };
 
-/** @param data of a response to lookup, lookup-self or lookup-accessor. */
+/** Parses the response data of lookup, lookup-self or lookup-accessor. */
 export function parseToken(data: Json): TokenFacts {
   const created = data['creation_time'];
   const policies = [data['policies'], data['identity_policies']].flatMap((list) =>

@@ -37,7 +37,7 @@ export default function LookUp() {
     event.preventDefault();
     if (!busy && why === undefined) void ask();
   };
-  // The buttons of a result act on its token, so it does not stay below another one.
+  // Typing clears the result. Its buttons act on the old token, so it must not stay below a different one.
   const retype = (text: string): void => {
     setTyped(text);
     setFound(undefined);

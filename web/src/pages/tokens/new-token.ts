@@ -1,6 +1,6 @@
 /** The initial values of the form for a new token, and whether it would create a root token. Pure. */
 
-/** A working day. The token can be renewed, and the field can be changed. */
+/** The initial values of the form. The TTL is a working day. */
 export const FIRST_VALUES: Readonly<Record<'policies' | 'ttl', string>> = { policies: 'default', ttl: '8h' };
 
 export type RootRisk =
@@ -10,7 +10,10 @@ export type RootRisk =
   | 'asked'
   | undefined;
 
-/** @param policies as typed: names between commas or line ends. */
+/**
+ * Returns how the form would create a root token, or undefined if it would not. `policies` is the typed text, with names
+ * separated by commas or whitespace.
+ */
 export function rootRisk(policies: string, role: string, ownPolicies: readonly string[]): RootRisk {
   const named = policies.split(/[\s,]+/).filter((name) => name !== '');
   if (named.some((name) => name.toLowerCase() === 'root')) return 'asked';

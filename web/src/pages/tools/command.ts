@@ -104,12 +104,12 @@ export function parseCommand(line: string): Command {
   };
 }
 
-/** A duration above zero. The server has the last word; this keeps other text out of the header. */
+/** Whether the text is a duration above zero. The server validates it fully. This check only keeps other text out of the header. */
 export function isWrapTtl(text: string): boolean {
   return /^(?:\d+|(?:\d+(?:\.\d+)?[smhd])+)$/.test(text) && /[1-9]/.test(text);
 }
 
-/** Every segment is encoded, so `%`, `?`, `#` and `\` are part of a name. */
+/** Builds the HTTP request. Every segment is encoded, so `%`, `?`, `#` and `\` are part of a name. */
 export function requestOf({ verb, path, pairs }: Pick<ApiCommand, 'verb' | 'path' | 'pairs'>): HttpRequest {
   const query = verb === 'list' ? [['list', 'true']] : verb === 'write' ? [] : pairs;
   const search = query.map((pair) => pair.map(encodeURIComponent).join('=')).join('&');
@@ -148,7 +148,10 @@ function nameIn(text: string, names: string): string | undefined {
   return new RegExp(`^(?:${names})(?!\\S)`).exec(text)?.[0];
 }
 
-/** Without the program. `kv-get PATH [-metadata]` is the spelling of Vault's own console. */
+/**
+ * Splits a line into words, without a leading `vault` or `holdfast`. It also accepts `kv-get PATH [-metadata]`, the spelling of
+ * Vault's own console.
+ */
 function commandWords(line: string): readonly string[] {
   const all = splitWords(line);
   const words = all[0] === 'vault' || all[0] === 'holdfast' ? all.slice(1) : all;

@@ -15,9 +15,8 @@ export type Output =
   | { readonly kind: 'success'; readonly text: string };
 
 /**
- * Throws Error when the response lacks the field.
- *
- * @param isVersioned the secret of a KV version 2 engine, which lies one level deeper.
+ * Converts a response body to the console's output. `isVersioned` marks a KV version 2 secret, whose data lies one level deeper.
+ * Throws Error when the response lacks the requested field.
  */
 export function outputOf(command: ApiCommand, body: string, isVersioned = false): Output {
   const { verb, path, field, format } = command;
@@ -39,15 +38,20 @@ export function outputOf(command: ApiCommand, body: string, isVersioned = false)
   return { kind: 'fields', fields: asFields(values) };
 }
 
+/** Returns the fields of a response body as pairs of name and text. */
 export function fieldsOf(body: string): readonly Field[] {
   return asFields(valuesOf(parse(body) ?? {}, false));
 }
 
+/** Returns the fields of a response body as JSON. */
 export function payloadText(body: string): string {
   return jsonText(valuesOf(parse(body) ?? {}, false));
 }
 
-/** Which values are secret cannot be known, so only names and the settings and status below sys/ count as public. */
+/**
+ * Whether the output must be masked. Which values are secret cannot be known, so only lists of names, and the settings and status
+ * below sys/, count as public.
+ */
 export function mayHoldSecrets({ verb, path, wrapTtl }: ApiCommand): boolean {
   if (wrapTtl !== undefined) return true;
   const isSetting =

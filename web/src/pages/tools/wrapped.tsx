@@ -35,7 +35,7 @@ export function Wrapped({ info, reset }: { readonly info: Json; readonly reset: 
   );
 }
 
-/** @param ttl in seconds, from the creation. */
+/** Shows the properties of a wrapping token. `ttl` is in seconds, counted from its creation. */
 export function WrappingFacts({ info, ttl }: { readonly info: Json; readonly ttl: number | undefined }) {
   const created = text(info['creation_time']);
   const expires = new Date(Date.parse(created) + (ttl ?? Number.NaN) * 1000).toJSON();

@@ -21,7 +21,7 @@ import { useRouteParams } from '../../use-route-params.ts';
 type Named = { readonly mount: string; readonly name: string };
 
 const USUAL_PERIOD_S = 30;
-/** The page knows the server's clock to within a few seconds, so it reads again after them. */
+/** The page knows the server's clock only to within this many seconds, so it reads the code again that long after a period starts. */
 const CLOCK_DOUBT_S = 4;
 
 export default function KeyPage() {

@@ -147,7 +147,7 @@ export const TOOLS: readonly Action[] = [
   },
 ];
 
-/** @param key as the server shows it. */
+/** Returns the operations that a key supports. `key` is the key as the server returns it. */
 export function actionsOf(key: Json): readonly Action[] {
   return ACTIONS.filter(({ ability }) => ability === undefined || key[ability] === true);
 }

@@ -15,7 +15,7 @@ export default function UseKey() {
   const { mount, name, tab } = useRouteParams();
   const { answer, error, loading } = useRead(transitKey, { name }, { mount });
   const acl = useAcl();
-  // Many may use a key that they may not read.
+  // A token may be allowed to use a key but not to read it. All operations are then offered.
   const actions = isDenied(error) ? ACTIONS : answer === undefined ? [] : actionsOf(answer.data);
   const action = actions.find((one) => one.name === tab);
   const tabs = actions.map((one) => ({
