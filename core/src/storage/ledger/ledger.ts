@@ -1,5 +1,6 @@
 /**
  * The ledger: the WAL and the state that results from it. Everything here is ciphertext. Identifiers call a WAL entry a "record".
+ * A generation is one complete copy of the data; a staged one is filled beside the current one in order to replace it.
  *
  * Invariants
  *   R1  `commit` resolves only after the WAL entry and all before it are durable.
@@ -257,9 +258,9 @@ export interface Committing {
   idleSequence(): number | undefined;
   /** Whether this node's own disk, if it has one, has free space for `bytes` more; by default for a client's write. */
   hasFreeSpace(bytes?: number): Promise<boolean>;
-  /** As `StateMachine.wasRefused`. */
+  /** Whether the storage has refused a write for lack of space since the last successful write test. */
   wasRefused(): boolean;
-  /** As `StateMachine.diskWait`. */
+  /** Defined while a commit waits for this node's own disk or for the Raft log. The number changes whenever that makes progress. */
   diskWait(): number | undefined;
   writerAccess(): WriterAccess;
   /** Opens a new epoch at the head, as a promotion does. The writes of `transaction` are in the same WAL entry. */
@@ -360,7 +361,10 @@ export interface Repairing {
    * intact.
    */
   repairIndex(progress: Progress): Promise<void>;
-  /** Rebuilds the Merkle index from the data as it is, and so adopts any damage. Damaged values that are useless are deleted. */
+  /**
+   * Rebuilds the Merkle index from the data as it is, and so accepts any damaged values as correct. Damaged values that are
+   * useless are deleted.
+   */
   reindex(progress: Progress, isUseless?: (entry: Entry) => boolean): Promise<void>;
 }
 

@@ -1,4 +1,7 @@
-/** The ledger of one node over a storage that several nodes share. It follows their WAL, and writes once its node has taken over. */
+/**
+ * The ledger of one node on a storage that several nodes share (PostgreSQL or etcd). It follows the active node's WAL, and writes
+ * once this node has taken over. If the database has lost its last commits, it then writes them again from memory.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import { sameValue } from '../../base/bytes.ts';
@@ -29,6 +32,7 @@ export class SharedLedger extends EngineLedger<IndexRows> {
     machine.catchUp = () => (machine.reads ? this.follow() : this.#follower.compare());
   }
 
+  /** Returns the interface that the node uses. */
   forVault(): StandbyLedger {
     return {
       ...this.parts,

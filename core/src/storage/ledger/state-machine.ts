@@ -1,6 +1,7 @@
 /**
  * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners for those changes. A
- * draft comes from this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
+ * commit is "noted" once its keys are recorded for conflict detection, which happens before it is durable. A draft comes from
+ * this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
  *
  * Invariants
  *   R1  The content advances, and listeners are notified, only after the commit is durable.

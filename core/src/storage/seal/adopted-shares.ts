@@ -15,14 +15,14 @@ export type AdoptedShares = { readonly shares: number; readonly threshold: numbe
 );
 
 /**
- * Returns the seal entries for the adopted shares. Without `rootKey` they become strict recovery keys. A configuration with
- * `keyFingerprint` needs the storage feature `adopted-recovery-keys`.
+ * Returns the seal entries for the adopted shares. Without `rootKey` they become strict recovery keys, which cannot decrypt the
+ * root key. A configuration with `keyFingerprint` needs the storage feature `adopted-recovery-keys`.
  */
 export function adoptShares(env: Env, adopted: AdoptedShares, rootKey: Bytes | undefined): ShareEntries {
   const { threshold } = adopted;
   const key = 'key' in adopted ? adopted.key.slice() : unsealKeyOf(adopted.quorum);
   assert(key !== undefined, 'verified shares combine to a key');
-  // The coordinates of the absent holders are unknown, so every share that can exist is recognised.
+  // It is unknown which shares the absent holders have, so fingerprints of all 255 possible shares are stored.
   const shares = threshold === 1 ? [key] : 'quorum' in adopted ? allShares(adopted.quorum) : [];
   const config: SealConfig = {
     ...sealConfig(env.crypto, { shares, threshold, nonce: uuid(env.entropy), strict: rootKey === undefined }),

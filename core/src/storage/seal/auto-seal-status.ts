@@ -1,4 +1,7 @@
-/** The auto seal status that sys/seal-status reports, and why a node is sealed. */
+/**
+ * Computes the auto seal status that sys/seal-status reports, including why a node is sealed. A slot is an enabled seal with its
+ * stored copy of the root key. Strict recovery keys cannot decrypt the root key.
+ */
 import type { AutoSealStatus } from './control.ts';
 import { problemOf } from './seal-calls.ts';
 import type { SealEntries } from './seal-entries.ts';

@@ -107,7 +107,7 @@ export class AutoSeal {
     await wait.end();
   }
 
-  /** The next round brings the metrics up to date. */
+  /** Wraps the root key again with every enabled seal. The next round updates the metrics. */
   rewrapAll(): Promise<void> {
     return this.rewrapper.rewrapAll().finally(() => this.wake());
   }
@@ -119,7 +119,7 @@ export class AutoSeal {
     if (!isDue || !this.#deps.isSealed() || memory.sealedByOperator || !opener.opensByItself(entries))
       return false;
     const rootKey = await opener.unwrap(entries, signal).catch((error: unknown) => {
-      // The checks keep the reason.
+      // The failure is recorded in the seal's check result.
       if (!(error instanceof Refusal)) throw error;
     });
     if (rootKey) await this.#deps.open(rootKey).finally(() => wipe(rootKey));
@@ -141,7 +141,10 @@ export class AutoSeal {
     );
   }
 
-  /** A rotation during a check leaves it with a copy of the retired key, which is no fault of the seal. */
+  /**
+   * Whether the slot's wrapped root key has been replaced since. A check that overlaps a root key rotation unwraps the retired
+   * key, which is no fault of the seal.
+   */
   async #isReplaced({ copy }: SealSlot): Promise<boolean> {
     const { copies } = this.#deps.opener.plan(await this.#deps.readEntries());
     return (
@@ -149,7 +152,10 @@ export class AutoSeal {
     );
   }
 
-  /** A recovery and an approval end when the configured seal opens the storage, whichever node brought that about. */
+  /**
+   * Updates the seal metrics. Once the configured seal can unseal, whichever node arranged that, it also clears the "unsealed
+   * with recovery keys" state and any migration approval.
+   */
   #report(entries: SealEntries | undefined): void {
     const { env, opener, memory } = this.#deps;
     const health = opener.health(entries);

@@ -1,4 +1,7 @@
-/** The seal as the layers above see it: init, unseal and seal, which decide when this node holds the root key. */
+/**
+ * The seal as the layers above see it: init, unseal and seal, which decide when this node holds the root key. Strict recovery
+ * keys cannot decrypt the root key. Rows below `own/` are never replicated.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
@@ -82,12 +85,12 @@ export type NewShares = {
   readonly config: SealConfig;
   /** Raw, or OpenPGP messages. Wipe after use. */
   readonly shares: readonly Bytes[];
-  /** As `SealControl.installShares`. `verified`: a quorum has submitted them. */
+  /** Puts the shares into effect, as `SealControl.installShares` does. `verified` means that a quorum has submitted them. */
   install(extra: (tx: Tx) => void, verified?: boolean): Promise<readonly string[]>;
 };
 
 export type RotationOptions = {
-  /** The retired keys can forge batch tokens for as long as the existing ones are accepted. */
+  /** Also invalidates the existing batch tokens. As long as those are accepted, the retired keys can forge new ones. */
   readonly revokesBatchTokens?: boolean | undefined;
   /** Runs in the transaction of the rotation. */
   readonly alsoWrite?: ((tx: Tx) => Promise<void>) | undefined;

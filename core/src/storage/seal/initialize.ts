@@ -21,7 +21,7 @@ import { generateShareSet } from './share-set.ts';
 /** `wrappedRootKey` is undefined under a Shamir seal. */
 export type FirstKeys = { readonly rootKey: Bytes; readonly wrappedRootKey: Bytes | undefined };
 
-/** A warning, because Vault's command line does not say this and its users expect otherwise. */
+/** Logged at init, because Vault's CLI does not say this and its users expect otherwise. */
 const CAN_DECRYPT =
   'a quorum of the recovery keys can decrypt the data without the key service: protect them like unseal keys';
 

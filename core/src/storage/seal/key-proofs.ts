@@ -6,7 +6,7 @@
 /** `nonce` names the set of shares, as in the seal's configuration. `time` is ms since 1970. */
 export type KeyProof = { readonly nonce: string; readonly time: number };
 
-/** A restore may bring an earlier set back. */
+/** Several sets of shares are remembered, because a restore may bring an earlier one back. */
 const SETS_MAX = 8;
 
 export class KeyProofs {

@@ -1,4 +1,7 @@
-/** A restore in place keeps the cluster's root key, so its nodes, secondaries and key services need nothing new. */
+/**
+ * Re-encrypts the keyring of restored data under the cluster's current root key. An in-place restore keeps that key, so the
+ * cluster's nodes, secondaries and key services need no change.
+ */
 import { assert } from '../../base/assert.ts';
 import { wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';

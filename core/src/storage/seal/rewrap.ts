@@ -90,7 +90,10 @@ export async function rewrap(
   }
 }
 
-/** The recovery keys become unseal keys. Strict ones get the root key back in the same commit. */
+/**
+ * Migrates from an auto seal to a Shamir seal: the recovery keys become unseal keys. Strict recovery keys cannot decrypt the root
+ * key, so the same commit encrypts it to them.
+ */
 export function migrateToShamir(
   { env, barrier }: RewrapDeps,
   entries: SealEntries,

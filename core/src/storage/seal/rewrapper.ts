@@ -1,4 +1,7 @@
-/** Decides when the active node changes the stored copies of the root key. `rewrap.ts` makes the change. */
+/**
+ * Decides when the active node rewraps the root key. Each enabled auto seal (a slot of the plan) stores its own encrypted copy of
+ * the key. `rewrap.ts` makes the change.
+ */
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Log, Signal } from '../../base/env.ts';
@@ -122,7 +125,7 @@ export class Rewrapper {
     });
   }
 
-  /** A seal that failed to wrap at its last check waits for the next one. */
+  /** Returns the seals that need a new copy. One that failed to wrap at its last check waits for the next check. */
   #stale({ slots }: SealPlan): readonly SealSlot[] {
     return slots.filter((slot) => {
       const check = this.#deps.memory.checks.of(slot);

@@ -46,6 +46,7 @@ export class RootKeyOpener {
     this.#attempt = new UnsealAttempt(env);
   }
 
+  /** Compares the stored and the configured seals, and returns how this node unseals. */
   plan(entries: SealEntries | undefined): SealPlan {
     return planOf(entries, this.settings(), (slot) => this.#memory.checks.mayOpen(slot));
   }
@@ -149,7 +150,7 @@ export class RootKeyOpener {
     }
   }
 
-  /** Remembers the public key of shares that an earlier release made, so that the root key can be rotated. */
+  /** Remembers the public key of the shares if an earlier release did not store it. A root key rotation needs it. */
   learn({ unsealKey, rootKey }: Quorum, { config }: SealEntries): void {
     const { crypto } = this.#env;
     if (rootKey !== undefined && config.sealingKey === undefined)
@@ -185,14 +186,14 @@ export class RootKeyOpener {
   ): Promise<Bytes> {
     const plan = this.plan(entries);
     if (plan.kind === 'auto' && !migrate && !recover) return this.unwrap(entries, signal);
-    // A recovery must work while the configured seal does not.
+    // Test the target seal before a migration. A recovery skips this, because it must work while the configured seal does not.
     if (migrate && !recover) await this.#tryTarget(plan, signal);
     const mayDecrypt = entries.wrappedRootKey === undefined || !this.settings().strictRecovery;
     const rootKey =
       (mayDecrypt ? quorum.rootKey?.slice() : undefined) ??
       (await this.unwrapAny(plan.copies, this.#verify, signal));
     if (plan.kind === 'shamir') return rootKey;
-    // Only a check from now on can end the recovery.
+    // Discard earlier check results, so that only a later successful check of a seal clears the `recovered` state.
     if (recover) this.#memory.checks.forget();
     this.#memory.recovered = recover === true;
     if (migrate || plan.slots.length > 0)

@@ -71,14 +71,17 @@ export class RootRotation {
     );
   }
 
-  /** As `SealControl.installShares`. Returns the warnings. */
+  /**
+   * Puts new key shares into effect and rotates the root key, in one commit with the writes of `extra`. Returns a warning if the
+   * root key could not be replaced.
+   */
   installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
     const { env, barrier, hooks, rewrapper, signal } = this.#deps;
     const write = async (tx: Tx, rootKey: Bytes) => {
       await extra(tx);
       const { config, sealedRootKey } = this.#resealed(shares, rootKey);
       const before = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
-      // The rekey of another cluster already names its predecessors.
+      // A rekey that comes from another cluster already lists the share sets that it replaces.
       putShareEntries(tx, {
         config: config.replaces ? config : replacing(config, before, env.clock.now()),
         sealedRootKey,
@@ -112,7 +115,10 @@ export class RootRotation {
     });
   }
 
-  /** One seal of several may fail, as at an initial sync: replication must not wait for it. */
+  /**
+   * Switches a secondary to its primary's new root key. One of several seals may fail, as at an initial sync, so that it does not
+   * block replication.
+   */
   follow<T>(rootKey: Bytes, signal: Signal, commit: (rows: readonly Entry[]) => Promise<T>): Promise<T> {
     const { barrier, rewrapper, handOver } = this.#deps;
     return rewrapper.withNewKey(rootKey, { failuresMax: 1, signal }, async (wrapped) =>
@@ -155,7 +161,10 @@ export class RootRotation {
     }
   }
 
-  /** A role change does not wait for these requests, and the swap of a restore would discard their acknowledged commit. */
+  /**
+   * Throws Refusal 503 if the root key or the node's role has changed. A role change does not wait for these requests, and a
+   * restore that replaces the data would discard their acknowledged commit.
+   */
   #mustStillServe(id: string): void {
     const { barrier, hooks } = this.#deps;
     if (barrier.rootKeyInfo().id !== id || hooks.writeAccess?.() === 'none')

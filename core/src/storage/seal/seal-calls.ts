@@ -37,8 +37,8 @@ export async function unwrapRootKey(
 }
 
 /**
- * Checks a seal with the calls that the next start and the next rewrap will make. A seal without a copy unwraps what it has just
- * wrapped.
+ * Checks a seal with the calls that the next start and the next rewrap will make. A seal without a stored copy of the root key
+ * unwraps what it has just wrapped.
  */
 export async function checkSeal(
   env: Env,
@@ -84,6 +84,7 @@ export async function wrapVerified(
   return { type: wrapper.type, name: wrapper.name, keyId, ciphertext };
 }
 
+/** Decrypts a value that the seal of a Vault or OpenBao cluster encrypted. */
 export function unwrapForeign(
   env: Env,
   wrapper: KeyWrapper,
@@ -99,6 +100,7 @@ export function asSealError(error: unknown): SealError {
   throw error;
 }
 
+/** Formats a seal's failure for operators, with the seal's name. */
 export function problemOf(
   { name }: Pick<KeyWrapper, 'name'>,
   { message }: { readonly message: string },

@@ -1,6 +1,7 @@
 /**
- * The result of the last check of each seal. A result belongs to one wrapper and one stored copy, so after a reload or a
- * rewrap the seal counts as unchecked.
+ * The result of the last health check of each auto seal. A result belongs to one configured seal and its stored copy of the root
+ * key (together a slot), so after a reload or a rewrap the seal counts as unchecked. A metered seal is one whose service bills
+ * each call.
  */
 import { equalConstantTime } from '../../base/bytes.ts';
 import type { Env, Log } from '../../base/env.ts';

@@ -15,9 +15,12 @@ export type SealConfig = {
   readonly nonce: string;
   /** Fingerprint of every share, base64. */
   readonly fingerprints: readonly string[];
-  /** Replaces `fingerprints` for adopted shares that this cluster has never seen: the fingerprint of the key that they combine to. */
+  /**
+   * Replaces `fingerprints` for shares taken over from Vault or OpenBao, which this cluster has never seen: the fingerprint of
+   * the key that they combine to.
+   */
   readonly keyFingerprint?: string;
-  /** The shares are strict recovery keys: a verifier is stored in place of the sealed root key. */
+  /** The shares are strict recovery keys, which cannot decrypt the root key. A verifier is stored in place of the sealed root key. */
   readonly strict?: true;
   /** A self-initialization has discarded the shares, so the first rekey needs none. */
   readonly unissued?: true;

@@ -21,6 +21,7 @@ export type AutoSealHealth = {
   readonly kind: 'auto';
   /** The configured type: "shamir" while a migration to it is pending. */
   readonly type: string;
+  /** The recovery keys cannot decrypt the root key. */
   readonly strict: boolean;
   /** The node runs on a root key that recovery keys decrypted. */
   readonly recovered: boolean;
@@ -36,6 +37,7 @@ export type AutoSealHealth = {
 
 export type SealHealth = { readonly kind: 'shamir' } | AutoSealHealth;
 
+/** Summarizes the last check of each seal. A slot of `plan` is an enabled seal with its stored copy of the root key. */
 export function healthOf(
   entries: SealEntries | undefined,
   plan: SealPlan,

@@ -11,7 +11,10 @@ import type { SealedShares } from './sealed-shares.ts';
 export type MigrationApproval = {
   /** The seals that were enabled when it was given, as `targetOf` names them. */
   readonly target: string;
-  /** From strict recovery keys to Shamir: the same shares as unseal keys. */
+  /**
+   * Set for a migration from strict recovery keys, which cannot decrypt the root key, to Shamir: the entries that make the same
+   * shares unseal keys.
+   */
   readonly unsealing?: SealedShares;
 };
 
@@ -24,7 +27,7 @@ export class SealMemory {
   recovered = false;
   /** Submitted to this standby node during a restore. They unseal it once the data is replaced. */
   readonly restoreShares: Bytes[] = [];
-  /** Learned from the last quorum, for a seal configuration that lacks it. */
+  /** The encrypted public key of the shares, derived from the last quorum, if the seal configuration lacks it. */
   sealingKey: string | undefined;
   approval: MigrationApproval | undefined;
   /** When this process committed a migration, ms since 1970. */

@@ -86,7 +86,7 @@ export function otherOwnersOf({ slots }: SealPlan): readonly (readonly [SealSlot
     );
 }
 
-/** A seal that was renamed takes a copy of its type that no other seal has. */
+/** Pairs each enabled seal with its copy, by priority. A seal that was renamed takes a copy of its type that no other seal has. */
 function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]): readonly SealSlot[] {
   const unclaimed = new Set(copies.filter((copy) => !wrappers.some((wrapper) => isOf(copy, wrapper))));
   const rivals = wrappers.filter(

@@ -1,7 +1,8 @@
 /**
- * The root key as it is stored: under the key that the shares combine to. Strict recovery keys have a verifier in its place,
- * which encrypts nothing. It has a version of its own, so that a release without auto-unseal refuses it. A rotation has no shares
- * at hand, and encrypts to their public key (docs/formats/wrapped-root-key.md).
+ * The stored forms of the root key, which is encrypted under the unseal key that the shares combine to. Strict recovery keys must
+ * not decrypt it, so they store a verifier instead, which encrypts nothing. The verifier has its own version, so that a release
+ * without auto-unseal refuses it. A rotation has no shares at hand, so it encrypts to a public key that is derived from the
+ * unseal key (docs/formats/wrapped-root-key.md).
  */
 
 import { type Bytes, concat, EMPTY, utf8, wipe } from '../../base/bytes.ts';
@@ -103,7 +104,7 @@ function decrypt(crypto: Crypto, key: Bytes, body: Bytes): Bytes | undefined {
   return crypto.aeadKey(key).open(body.subarray(0, NONCE_BYTES), body.subarray(NONCE_BYTES), AAD);
 }
 
-/** Each step holds the key of the next. */
+/** Decrypts the chain that `bridged` builds, in which each key decrypts the next. */
 function openBridge(crypto: Crypto, unsealKey: Bytes, body: Bytes): Bytes | undefined {
   if (body.length === 0 || body.length % STEP_BYTES !== 0) return undefined;
   let key: Bytes | undefined = unsealKey.slice();

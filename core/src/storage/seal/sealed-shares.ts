@@ -1,5 +1,6 @@
 /**
- * Seals another root key to a set of key shares without having them, through their public key.
+ * Encrypts a new root key for a set of key shares without having them, through their public key. Strict recovery keys cannot
+ * decrypt the root key, and have no public key.
  *
  * The seal configuration stores that key as `sealingKey`, encrypted under the root key and bound to the shares' fingerprints.
  * Whoever can only write to the storage can therefore neither substitute a key of theirs, nor seal a root key of theirs. A leaked

@@ -40,6 +40,7 @@ export function isInitializing(ledger: Pick<Reading, 'features'>): boolean {
   return ledger.features().includes(UNFINISHED_FEATURE);
 }
 
+/** Throws Fault if another process has left a self-initialization unfinished. */
 export async function mustBeFinishedOrOwn(tx: ReadTx, processId: string): Promise<void> {
   const marker = await getJson<{ readonly processId: string }>(tx, KEY);
   if (marker !== undefined && marker.processId !== processId) throw new Fault(UNFINISHED);

@@ -77,8 +77,9 @@ export function newUnsealKey(entropy: Entropy, { shares, threshold }: ShareNumbe
 }
 
 /**
- * Every quorum must give the same key, and fewer shares must not. The key and `threshold - 1` shares fix the polynomials, so a
- * further share lies on them exactly if it gives that key together with those.
+ * Validates shares that the caller generated: every quorum must combine to the same key, and fewer shares must not. The key and
+ * `threshold - 1` shares determine the polynomials, so each further share is valid exactly if it yields that key together with
+ * those shares.
  */
 async function checkPrepared(
   env: Env,

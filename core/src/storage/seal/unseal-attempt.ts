@@ -16,7 +16,10 @@ export class UnsealAttempt {
   readonly #collection: ShareCollection;
   /** '' exactly while the progress is 0. */
   #nonce = '';
-  /** The options of the shares that count. Each key holder consents to one purpose. */
+  /**
+   * Whether the collected shares came with `migrate` or `recover`. Each key holder consents to one purpose, so a share with other
+   * options restarts the attempt.
+   */
   #purpose = '';
 
   constructor(env: Env) {

@@ -1,13 +1,14 @@
 /**
- * The files of a generation's WAL. A commit is one frame, and the sync of that frame.
+ * The segment files of the embedded store's WAL. A commit appends one frame and syncs it.
  *
  *   frame   4 bytes length | 4 bytes checksum of the payload | 4 bytes checksum of these 8 and the frame's offset | payload
  *
  * An empty frame ends a segment. Frames are synced one by one, so only the last can be torn: damage before an intact frame is a
  * loss of commits, and a start that has to replay them refuses it.
  *
- * A member of a Raft cluster has its commits in the commit log too, so it defers the sync. Then any frame after the sync mark can
- * be torn, and a start cuts the WAL at the first. A segment is always synced before the next one begins.
+ * A member of a Raft cluster has its commits in the Raft log too, so it defers the sync. Then any frame after the sync mark (the
+ * stored position of the last sync) can be torn, and a start cuts the WAL at the first. A segment is always synced before the
+ * next one begins.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -71,7 +72,7 @@ export class Segments {
     for (const stray of numbers) if (stray < oldest) await volume.remove(segments.#pathOf(stray));
     await segments.#readToEnd(numbers, redo);
     if (mark?.position && isBefore(segments.#end, mark.position)) throw segments.#damaged(segments.#end);
-    // The last process may have only written the frame that ends a segment.
+    // The previous process may have written the frame that ends a segment without syncing it.
     if (segments.#end.offset === 0 && segments.#end.segment > from.segment)
       await segments.#sync(segments.#end.segment - 1);
     await segments.#cutTornFrame();
@@ -276,7 +277,10 @@ export class Segments {
     }
   }
 
-  /** The kernel may drop the pages of a sync that failed, and reports that once. Their commits cannot be refused any more. */
+  /**
+   * Syncs deferred writes. A failure is fatal: the kernel may have dropped the pages and reports that only once, and their
+   * commits have already succeeded.
+   */
   async #syncDeferred(file: VolumeFile | undefined): Promise<void> {
     this.checkWritable();
     await file?.sync().catch((error: unknown) => {
@@ -341,7 +345,7 @@ export class Segments {
     }
   }
 
-  /** Also syncs the last frame, which the last process may have only written. */
+  /** Truncates the WAL after its last intact frame. That also syncs the frame, which the previous process may have left unsynced. */
   async #cutTornFrame(): Promise<void> {
     const file = await this.#volume.open(this.#pathOf(this.#end.segment));
     this.#file = file;

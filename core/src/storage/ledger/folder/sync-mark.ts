@@ -1,5 +1,5 @@
 /**
- * The file that says how far a member's WAL is synced. A power loss may tear any frame after that position. Tables and
+ * The file that says how far a Raft member's WAL is synced. A power loss may tear any frame after that position. Tables and
  * checkpoints hold only commits before it, so a WAL that ends earlier is damaged.
  *
  *   8 bytes segment | 8 bytes offset | 4 bytes checksum

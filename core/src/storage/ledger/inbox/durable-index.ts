@@ -1,4 +1,7 @@
-/** The durable position of a ledger, which is ahead of its head while its inbox holds a backlog. */
+/**
+ * The durable position of a ledger. A secondary first stores received WAL entries in an inbox, so this can be ahead of the last
+ * applied entry.
+ */
 import type { Ledger } from '../ledger.ts';
 
 /** Index of the last WAL entry on this disk, applied or not. */

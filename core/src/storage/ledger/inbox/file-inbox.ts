@@ -21,7 +21,10 @@ import type { StateMachine } from '../state-machine.ts';
 import type { WalEntry } from '../wal/record.ts';
 import { type InboxFile, InboxFiles, type Run } from './files.ts';
 
-/** The keyrings, the seal configuration, the epochs and the mount tables are directly in `shared/core/`. */
+/**
+ * Keys whose WAL entries bypass the inbox: the features, and the keyrings, seal configuration, epochs and mount tables, which are
+ * directly in `shared/core/`.
+ */
 const APPLIED_AT_ONCE = /^shared\/core\/(features\/|[^/]*$)/;
 /** While the primary has more to send, applying waits until nothing has arrived for this long, ms. */
 const QUIET_MS = 50;
@@ -215,7 +218,10 @@ export class FileInbox implements Inbox {
     });
   }
 
-  /** Every operation waits for the inbox, also those that would repair the index. */
+  /**
+   * Applies a file, and rebuilds damaged index pages itself if needed. No other repair could run, because every operation waits
+   * for the inbox.
+   */
   async #applyDespiteDamage(file: InboxFile): Promise<void> {
     await this.#apply(file).catch(async (error: unknown) => {
       if (!(error instanceof DamagedPage)) throw error;

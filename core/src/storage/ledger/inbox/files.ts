@@ -1,4 +1,7 @@
-/** The files of an inbox, oldest first. Only the newest takes appends. Calls that change them must not overlap. */
+/**
+ * The files of an inbox, oldest first. The inbox holds WAL entries that a secondary has received but not yet applied. Only the
+ * newest file takes appends. Calls that change the files must not overlap.
+ */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { GenerationFolder, VolumeFile } from '../../engine/volume.ts';
 import type { EncodedRecord, Head, Position } from '../ledger.ts';

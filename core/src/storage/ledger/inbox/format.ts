@@ -1,4 +1,7 @@
-/** The names and bytes of inbox files, as docs/formats/inbox.md describes them. */
+/**
+ * The names and encoding of inbox files, which hold WAL entries that a secondary has received but not yet applied
+ * (docs/formats/inbox.md).
+ */
 import { assert } from '../../../base/assert.ts';
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';

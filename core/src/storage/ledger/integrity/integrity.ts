@@ -12,11 +12,14 @@ export type DamageFinding = {
   /** Hex. */
   readonly keyHash: string;
   readonly key: Key | undefined;
-  /** A scan has missed it, or has found it although the index lacks it. */
+  /** A scan did not find the entry although the index has it, or found it although the index lacks it. */
   readonly isMisplaced?: boolean;
 };
 
-/** The result of a full check that passed. `adoptedAt` is the WAL index at which an operator last adopted damage; 0 for never. */
+/**
+ * The result of a full check that passed. `adoptedAt` is the WAL index at which an operator last accepted damaged data as
+ * correct, with a forced reindex; 0 for never.
+ */
 export type PassedCheck = { readonly adoptedAt: number };
 
 /** More damage than this is repaired in several rounds. */

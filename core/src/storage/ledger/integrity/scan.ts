@@ -1,4 +1,7 @@
-/** Tries computed from the stored rows, and the comparison of what is stored with what is in memory. */
+/**
+ * Scans the stored rows page by page, and builds Merkle tries from them for comparison with the index in memory. There is one
+ * trie for each replicated key class, `shared/` and `local/`.
+ */
 
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import { type Pace, runPaced } from '../../../base/pace.ts';

@@ -22,7 +22,10 @@ export const PROGRESS_LOG_MS = 60_000;
 
 export type ScrubPace = { readonly step: CheckStep; pauseMs(atLeastMs?: number): number };
 
-/** Creates the throttle for one scrub. */
+/**
+ * Creates the throttle for one scrub. It runs faster while `isAwaited` says that somebody is waiting for the result. `pauseMs`
+ * returns the time until the next scrub.
+ */
 export function scrubPace(
   env: Pick<Env, 'budget' | 'clock' | 'timers' | 'log'>,
   isAwaited: () => boolean,

@@ -2,9 +2,10 @@
  * Checks every entry against the Merkle index in constant memory, while commits go on. `verify` also names what differs, but
  * holds a second index in memory to do so.
  *
- * The balance starts as the sum of the index, which is checked against its own hashes. Commits keep it up to date for the rows
- * that the scan has not reached, and each row is subtracted. A row that is written while its page is read counts as the index
- * has it. Where the index is stored in rows, these are checked in the same way.
+ * A sum is an order-independent checksum of entries. The balance starts as the sum of the index, which is checked against its own
+ * hashes. Commits keep it up to date for the rows that the scan has not reached, and each row is subtracted. A row that is
+ * written while its page is read counts as the index has it. Where the index is stored in rows, these are checked in the same
+ * way.
  */
 
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';

@@ -149,6 +149,7 @@ function* hashesBelow(
     ];
 }
 
+/** Returns the trie paths at which two Merkle indexes differ, such as `shared/3f`. */
 export function differingPaths(found: Tries, expected: Tries, machine: StateMachine): readonly string[] {
   return REPLICATED_CLASSES.flatMap((keyClass) =>
     differences(found[keyClass], expected[keyClass], machine.sha256).map((path) => `${keyClass}/${path}`),

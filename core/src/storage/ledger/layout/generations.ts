@@ -1,6 +1,7 @@
 /**
- * Generations of a ledger in one engine. One row names the current one, so that changing it is one commit;
- * every other generation is staged or obsolete, and obsolete ones are deleted in small steps.
+ * Manages the generations of a ledger in one engine. A generation is one complete copy of the data. One row names the current
+ * one, so that changing it is one commit; every other generation is staged (being filled to replace it) or obsolete, and obsolete
+ * ones are deleted in small steps.
  */
 
 import { assert } from '../../../base/assert.ts';

@@ -1,6 +1,7 @@
 /**
  * How a ledger is laid out in its engine: as rows only (`row-layout.ts`), or in the folders of the embedded store
- * (`pages/paged-layout.ts`). `layoutOf` chooses, and no other code of the ledger depends on which it is.
+ * (`pages/paged-layout.ts`). `layoutOf` chooses, and no other code of the ledger depends on which it is. A generation is one
+ * complete copy of the data. The inbox holds WAL entries that were received but not yet applied.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';

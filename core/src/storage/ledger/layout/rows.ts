@@ -1,5 +1,6 @@
 /**
- * The keys and formats of a ledger's rows in the engine. docs/formats/ledger-rows.md shows them.
+ * The keys and formats of a ledger's rows in the engine. docs/formats/ledger-rows.md shows them. A generation is one complete
+ * copy of the data.
  *
  *   current                     which generation is the current one
  *   copy                        how far a copy into this storage is; no server starts on it

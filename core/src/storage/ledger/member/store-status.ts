@@ -1,14 +1,17 @@
-/** The status of its store that a Raft member reports to the others. It is sent as JSON. */
+/**
+ * The status of its store that a Raft member reports to the others, as JSON. The commit log is the Raft log. A swap replaces all
+ * data at once, as in a restore: each member first prepares the new files. `own/` is the cluster's unreplicated data.
+ */
 
 /** A position in the commit log. `bytes` is the size of all commits up to it. */
 export type LogMark = { readonly sequence: number; readonly bytes: number };
 
 export type StoreState =
-  /** The log continues it, and no damage is known. Only such a store adds failure tolerance. */
+  /** The store can apply the next commit of the log, and no damage is known. Only such a store adds failure tolerance. */
   | 'complete'
   /** It follows the log, but has damaged entries or another Merkle root. */
   | 'damaged'
-  /** The log does not continue it: it is empty, too old, or of another history. */
+  /** The store cannot apply the log: it is empty, too old, or from another history. */
   | 'incomplete';
 
 export type StoreStatus = {
@@ -28,7 +31,7 @@ export type StoreStatus = {
   readonly prepared?: string | undefined;
   /** The last swap that it has applied. */
   readonly swapped?: number | undefined;
-  /** It has compacted its files since this commit; 0 while it has another generation on disk. */
+  /** The commit after which it last compacted its files; 0 while it has a second copy of the data on disk. */
   readonly compacted: number;
   /** What no Merkle root covers: whether `own/` has passed its last check, and 'intact' if the retained WAL has too. */
   readonly unindexed?: 'own-damaged' | 'own-intact' | 'intact' | undefined;

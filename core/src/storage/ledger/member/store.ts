@@ -1,4 +1,7 @@
-/** The embedded store of a member of a Raft cluster, as its replica uses it. */
+/**
+ * The embedded store of a Raft member, as the code that applies the Raft log uses it. A generation is one complete copy of the
+ * data, and a swap makes another generation the current one on all members.
+ */
 
 import type { EmbeddedEngine, FencingToken, SpacePriority } from '../../engine/engine.ts';
 
@@ -18,7 +21,7 @@ export interface MemberStore {
   sync(generation: number): Promise<void>;
   /** Throws NoFreeSpace unless the disk accepts a commit of `bytes`. */
   checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
-  /** As `GenerationFolder.isDamaged`. */
+  /** Whether a table of the generation is too damaged to accept rows. */
   isDamaged(generation: number): boolean;
   /** The generation that waits for a swap, if any. A start opens it beside the current one. */
   prepared(): Prepared | undefined;

@@ -1,6 +1,7 @@
 /**
- * Maintains the pages of a ledger's Merkle index: writes checkpoints while commits go on, and rebuilds damaged pages from the
- * data. A failure here costs memory and start time, never data.
+ * Maintains the on-disk pages of a ledger's Merkle index. It writes the changes to them (a checkpoint) while commits continue,
+ * and rebuilds damaged pages from the data. A backlog is a burst of WAL entries that a secondary applies to catch up. A failure
+ * here costs memory and start time, never data.
  */
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';
@@ -36,7 +37,10 @@ export class Checkpointer {
   #retryAt = 0;
   #backlogUntil = Number.NEGATIVE_INFINITY;
   #deadline = Number.POSITIVE_INFINITY;
-  /** The index with a damaged page. It is `hopeless` when the data is damaged too, until that is repaired or adopted. */
+  /**
+   * The index with a damaged page. It is `hopeless` when the data is damaged too, until the data is repaired or a reindex accepts
+   * it.
+   */
   #damaged: { readonly pages: PagedIndex; readonly kind: 'rebuilding' | 'hopeless' } | undefined;
 
   constructor(machine: StateMachine<IndexPages>) {

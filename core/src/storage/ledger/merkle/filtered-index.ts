@@ -1,5 +1,6 @@
 /**
- * The Merkle index of a selection of the shared entries. It is derived from the ledger's index, and no value is read.
+ * The Merkle index of a selection of the shared entries, such as those that a paths filter lets through. It is derived from the
+ * ledger's index, and no value is read.
  *
  * A selection that leaves out little is derived again after each change, and shares its memory with the ledger's index. Any other
  * is derived once, and then updated for the keys that change.

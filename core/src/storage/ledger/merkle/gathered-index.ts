@@ -1,4 +1,7 @@
-/** Collects the entries of one key class in key order, and builds a Merkle index from them. */
+/**
+ * Collects the entries of one key class (`shared/` or `local/`) in key order, and builds a Merkle index from them. A bucket holds
+ * the entries with the same first byte of the key hash. An `arrival` is the sequence number with which an entry was added.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { type Pace, runPaced, type Steps } from '../../../base/pace.ts';
@@ -54,6 +57,7 @@ export class GatheredIndex {
     return this.#trie;
   }
 
+  /** Builds the trie, and writes it to a new page file of `index`. */
   async pages(index: PagedIndex, keyClass: ReplicatedClass, pace: Pace): Promise<PagedClass> {
     const trie = await this.trie(pace);
     const keys = this.#keysInHashOrder();

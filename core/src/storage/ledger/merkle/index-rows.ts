@@ -1,4 +1,7 @@
-/** The Merkle index of a generation as one row for each entry, which is in the same commit as the entry. */
+/**
+ * Stores the Merkle index as one row per entry, written in the same commit as the entry. The index is held in memory, so the
+ * hooks that only paged indexes need do nothing here.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { EMPTY, equalConstantTime, text, toHex } from '../../../base/bytes.ts';

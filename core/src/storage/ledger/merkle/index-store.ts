@@ -1,6 +1,6 @@
 /**
- * Where one generation stores its Merkle index: in rows beside its data (`index-rows.ts`), or in the pages of the embedded store
- * (`pages/index-pages.ts`). The engine's `Layout` makes one for each generation.
+ * Where one generation (a complete copy of the data) stores its Merkle index: in rows beside its data (`index-rows.ts`), or in
+ * the pages of the embedded store (`pages/index-pages.ts`). The engine's `Layout` creates one for each generation.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** Checks a directory that came from another server. The entries of its pages are left to `isIntact`. */
+/**
+ * Validates a page directory of the Merkle index that came from another server. The directory has the file position and the hash
+ * of each page. The pages' entries are verified later, by `isIntact`.
+ */
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { Steps } from '../../../base/pace.ts';
 import { ENTRY_BYTES, innerHash, LEAF_ENTRIES_MAX } from '../merkle/trie.ts';

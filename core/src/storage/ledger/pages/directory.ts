@@ -1,6 +1,6 @@
 /**
- * The directory of the pages of one key class, in flat shared memory. A slot is a prefix of `depth` hex digits of the key hash,
- * and has one page unless it is empty. A directory is immutable once it is in use.
+ * Locates the on-disk pages of one Merkle trie and holds the trie's upper hashes, in flat shared memory. A slot is a prefix of
+ * `depth` hex digits of the key hash, and has one page unless it is empty. A directory is immutable once it is in use.
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import { HASH_BYTES } from '../merkle/trie.ts';

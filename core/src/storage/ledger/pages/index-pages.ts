@@ -1,4 +1,7 @@
-/** The Merkle index of a generation in pages. The WAL has its changes, so a commit needs no row for it. */
+/**
+ * Stores the Merkle index of the embedded store in page files. Changes since the last checkpoint are replayed from the WAL, so a
+ * commit writes no index row.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';

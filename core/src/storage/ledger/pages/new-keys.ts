@@ -1,6 +1,6 @@
 /**
- * The keys that no page has yet, by their hash. A backlog brings a hundred thousand between two checkpoints, so they are in flat
- * memory, where they cost the garbage collector nothing.
+ * A map from key hash to key, for keys that are not yet in the on-disk pages of the Merkle index. A secondary that is catching up
+ * adds a hundred thousand between two checkpoints, so they are in flat memory, where they cost the garbage collector nothing.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** Supplies the keys for pages that are being written, because a trie has only their hashes. */
+/**
+ * Supplies the keys for pages of the Merkle index that are being written, because a trie has only their hashes. `entries` are
+ * packed pairs of key hash and value hash.
+ */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
@@ -16,6 +19,7 @@ export type PageKeys = (pages: readonly Bytes[], pace: Pace) => Promise<KeyWrite
 /** Returns the keys of one page's entries. It is called in the order of the key hashes. */
 export type KeySource = (entries: Bytes) => Promise<readonly Bytes[]>;
 
+/** Takes the keys of each page from `keysOf`. */
 export function listedKeys(keysOf: KeySource): PageKeys {
   return async (pages, pace) => {
     const lists: (readonly Bytes[])[] = [];

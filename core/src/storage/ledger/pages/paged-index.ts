@@ -1,6 +1,7 @@
 /**
- * The Merkle index of a generation in the embedded store: its page files, their checkpoints, and the keys that are new since the
- * last one.
+ * The on-disk Merkle index of the embedded store. A checkpoint writes the changes since the last one to page files, one for each
+ * replicated key class, and records its WAL position. Until then the new keys are kept here, and changed keys are marked for the
+ * threads that read the pages.
  */
 import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';

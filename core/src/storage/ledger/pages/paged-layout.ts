@@ -1,4 +1,7 @@
-/** A ledger in the embedded store: a folder for each generation, with the pages of its Merkle index and its inbox. */
+/**
+ * The layout of a ledger in the embedded store. Each generation (a complete copy of the data) has a folder, with the pages of its
+ * Merkle index and its inbox of WAL entries that are not yet applied.
+ */
 
 import type { EmbeddedEngine, Write } from '../../engine/engine.ts';
 import type { HeadDocument } from '../content.ts';

@@ -1,6 +1,7 @@
 /**
- * The Merkle index of one key class as a checkpoint left it: a directory, and pages in a file that only grows. It never changes,
- * so every trie that was built on it stays valid, and other threads read it without a lock.
+ * The Merkle index of one key class as a checkpoint left it: pages in an append-only file, and a directory that locates the page
+ * of each slot (key hash prefix). It never changes, so every trie that was built on it stays valid, and other threads read it
+ * without a lock.
  *
  * Entries that were read stay in flat shared memory, as far as they are within its budget.
  */

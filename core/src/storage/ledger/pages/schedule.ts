@@ -1,4 +1,7 @@
-/** When the pages of a Merkle index get their next checkpoint (docs/decisions/0105-applying-a-backlog.md). */
+/**
+ * When the pages of a Merkle index get their next checkpoint (docs/decisions/0105-applying-a-backlog.md). A checkpoint writes the
+ * changed pages to disk. A backlog is a burst of WAL entries that a secondary applies to catch up.
+ */
 
 import { ENTRY_BYTES } from '../merkle/trie.ts';
 import { Directory } from './directory.ts';

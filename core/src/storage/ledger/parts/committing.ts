@@ -1,4 +1,4 @@
-/** The `Committing` part of a ledger. */
+/** Builds the part of the `Ledger` interface that commits this cluster's own writes and truncates the WAL. */
 
 import { Committer } from '../commit/committer.ts';
 import { Transaction } from '../commit/transaction.ts';

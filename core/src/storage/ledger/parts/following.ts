@@ -1,4 +1,7 @@
-/** The `Following` part of a ledger. */
+/**
+ * Builds the part of the `Ledger` interface that replicates another ledger: by applying its WAL entries, or by a repair (Merkle
+ * sync). The inbox holds WAL entries that were received but not yet applied.
+ */
 
 import { Mutex } from '../../../base/mutex.ts';
 import { applyWalEntries, patch, patchFromWal } from '../apply/from-primary.ts';

@@ -1,4 +1,4 @@
-/** The `Reading` part of a ledger. */
+/** Builds the part of the `Ledger` interface that reads the data, the WAL and the Merkle index. */
 
 import { Transaction } from '../commit/transaction.ts';
 import { fetchEntries, scanEntries, settledScan } from '../copy/fetch.ts';

@@ -1,4 +1,4 @@
-/** The `Repairing` part of a ledger. */
+/** Builds the part of the `Ledger` interface that verifies the stored data and repairs damage. */
 
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';

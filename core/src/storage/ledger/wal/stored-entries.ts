@@ -1,4 +1,4 @@
-/** WAL entries from the rows of any generation. Each is checked against the hash in its row. */
+/** Reads stored WAL entries directly from the engine's rows. Each is checked against the hash in its row. */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { StorageEngine } from '../../engine/engine.ts';
 import { decodeLogRow, type RowKeys } from '../layout/rows.ts';
@@ -24,7 +24,7 @@ export async function storedHashAt(from: Source, rows: RowKeys, index: number): 
   return row && decodeLogRow(index, row, from.sha256)?.hash;
 }
 
-/** Throws Divergence at a WAL entry that is missing or damaged. */
+/** Yields the WAL entries of a span in batches. Throws Divergence at one that is missing or damaged. */
 export async function* storedBatches(
   from: Source,
   rows: RowKeys,

@@ -24,12 +24,12 @@ export class StoredLog {
     this.#hole = { index: 0 };
   }
 
-  /** As `Ledger.unbrokenFrom`. */
+  /** Returns the index from which the retained WAL has no known damage. */
   unbrokenFrom(): number {
     return Math.max(this.#machine.content.oldest, this.#hole.index + 1);
   }
 
-  /** As `Ledger.read`. */
+  /** Returns WAL entries from `index` on, up to `bytesMax` and up to the first damaged one. Empty if `index` is not retained. */
   async read(index: number, bytesMax: number): Promise<readonly EncodedRecord[]> {
     const { engine, content, tail, sha256 } = this.#machine;
     const { rows, head, oldest } = content;

@@ -17,16 +17,19 @@ import { Refusal } from '../../../base/refusal.ts';
 /** Counts one request from `address`. Throws Refusal 429 if there were too many in this window. */
 export type AddressLimit = (address: string) => void;
 
+/** Limits the submission of wrong key shares. */
 export function wrongShareLimit(clock: Clock): AddressLimit {
   const text = (seconds: number) => `too many wrong key shares; try again in ${seconds} seconds`;
   return addressLimit(clock, WRONG_SHARES_PER_ADDRESS_MAX, WRONG_SHARES_MAX, text);
 }
 
+/** Limits how often attempts are started. */
 export function startLimit(clock: Clock): AddressLimit {
   const text = (seconds: number) => `too many attempts were started; try again in ${seconds} seconds`;
   return addressLimit(clock, ATTEMPTS_PER_ADDRESS_MAX, ATTEMPTS_MAX, text);
 }
 
+/** Limits cancellations that do not give the attempt's nonce. */
 export function cancelLimit(clock: Clock): AddressLimit {
   const text = (seconds: number) =>
     `too many attempts were cancelled without their nonce; try again in ${seconds} seconds`;

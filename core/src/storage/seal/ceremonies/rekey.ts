@@ -174,7 +174,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     try {
       return await issue(attempt);
     } catch (error) {
-      // No share could continue this attempt.
+      // Nobody holds a share that could continue this attempt.
       cancel();
       throw error;
     }
@@ -252,7 +252,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  /** If the root key cannot be replaced, the key services wrap it again. */
+  /** Rotates the root key, and returns warnings. If it cannot be replaced, the key services wrap the current one again. */
   async function rotate(): Promise<readonly string[]> {
     const keep = async ({ message }: Refusal) => {
       await deps.seal.rewrap();
