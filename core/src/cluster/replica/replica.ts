@@ -105,8 +105,8 @@ export class Replica implements ReplicaService {
   }
 
   /**
-   * Returns why this node must not lead, if so. Damaged data is better than none, so a damaged store leads when a majority has
-   * reported and none is intact.
+   * Returns why this node must not become active, or undefined if it may. Damaged data is better than none, so a node with a
+   * damaged store may become active once a majority has reported, and none of them is intact.
    */
   whyNotLead(): string | undefined {
     const [status, follower] = [this.status(), this.#parts?.follower];

@@ -1,6 +1,8 @@
 /**
- * The journal of what each item read, wrote and reported when it was last converted: one encrypted row `i/<rank>` for each. A run
- * walks the journal beside the source. An item's row and its versions in the output change together, so a run may stop anywhere.
+ * The journal of an incremental conversion from Vault or OpenBao. An item is one converted entry, and its rank is its position in
+ * the order of a run. The journal records what each item read, wrote and reported when it was last converted: one encrypted row
+ * `i/<rank>` for each. A run reads the journal in step with the snapshot. An item's row and its versions in the output change
+ * together, so a run may stop anywhere.
  */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -63,6 +65,7 @@ export class JournalWalk {
     return undefined;
   }
 
+  /** Replaces an item's journal entry and its writes in the output. An undefined `after` removes the item. */
   async replace(
     rank: string,
     before: JournalEntry | undefined,

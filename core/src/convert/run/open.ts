@@ -1,4 +1,7 @@
-/** A conversion: the output and the journal in a scratch storage, and the runs over them. */
+/**
+ * Opens a conversion of Vault or OpenBao data. It keeps its output and its journal in scratch storage, and each `convert` call is
+ * one run over a snapshot.
+ */
 import { isolationOf } from '../../backup/isolation.ts';
 import { assert } from '../../base/assert.ts';
 import { utf8, wipe } from '../../base/bytes.ts';

@@ -1,4 +1,4 @@
-/** Whether this node could run the plugin of a mount or connection. */
+/** Checks, during a conversion from Vault or OpenBao, whether this node could run the plugin of a mount or database connection. */
 import { absentType } from '@holdfast/api/absent';
 import { originOf } from '@holdfast/api/known-plugins';
 import {

@@ -1,4 +1,7 @@
-/** Adds up the findings of all items, in bounded memory. */
+/**
+ * Builds the report of a conversion from Vault or OpenBao, in bounded memory. A blocker is an entry that cannot be converted, and
+ * stops the restore. A closed item is one that is kept instead, but grants nothing.
+ */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Product } from '../contract/converter.ts';
 import { exclusionOf } from './exclusions.ts';

@@ -1,8 +1,9 @@
 /**
- * One pass over a source: the defaults, the tables, the items of each mount, then what is kept closed.
+ * One pass of a conversion over a Vault or OpenBao snapshot (the source): the defaults, the mount tables, the entries of each
+ * mount, then what is kept closed (stored unconverted, granting nothing).
  *
- * Items come in the order of their ranks. A rank is made of the source's own names, so it is the same in every run, whatever is added
- * or moved. An item depends only on lower ranks, so one pass brings all up to date.
+ * Each step is an item, and items run in the order of their ranks. A rank is a sort key made of the source's own names, so it is
+ * the same in every run, whatever is added or moved. An item depends only on lower ranks, so one pass brings all up to date.
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import type { Bytes } from '../../base/bytes.ts';
@@ -196,7 +197,10 @@ export class Run {
     }
   }
 
-  /** Each entry is an item, so a closed namespace of any size takes no more memory than an open one. */
+  /**
+   * Stores the original entries of the closed items that no converter reads. Each entry is its own item, so that a large closed
+   * namespace needs little memory.
+   */
   async #keepRemainders(): Promise<void> {
     const ranked = this.#remainders.map((one) => ({
       ...one,
@@ -219,7 +223,7 @@ export class Run {
     }
   }
 
-  /** Last, so that no item depends on it. */
+  /** Closes the mounts that closed items may have restricted. This runs last, so that no item depends on it. */
   #closeMounts(): Promise<void> {
     const { writer, pace } = this.#deps;
     return this.#item(CLOSED_MOUNTS_RANK, SYSTEM, async (attempt) => {

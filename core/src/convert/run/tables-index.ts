@@ -1,6 +1,6 @@
 /**
- * The namespaces and mounts of the source, as items look them up. Each lookup is a named input, so that a change of one mount
- * reconverts only the items that looked it up.
+ * An index of the namespaces and mounts of a Vault or OpenBao snapshot, for the entries (items) that are being converted. Each
+ * lookup is a named input, so that a change of one mount reconverts only the items that looked it up.
  */
 
 import { assert } from '../../base/assert.ts';

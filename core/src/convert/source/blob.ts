@@ -21,6 +21,7 @@ export const BLOB = { ciphertext: [1, 'bytes'], iv: [2, 'bytes'], keyInfo: [5, (
 const MULTI_SEAL_MARK = 'multiwrapvalue:1';
 const MULTI_SEAL = { blobs: [2, () => BLOB, 'repeated'] } as const;
 
+/** Parses the stored value at `key`. Throws Refusal 400 if it is damaged, or encrypted by several seals. */
 export function blobOf(key: string, value: Bytes = EMPTY): Blob {
   try {
     const [blob, second] =
@@ -35,7 +36,7 @@ export function blobOf(key: string, value: Bytes = EMPTY): Blob {
   }
 }
 
-/** Rejects with SealError. Wipe the result after use. */
+/** Decrypts a blob with an auto seal. Rejects with SealError. Wipe the result after use. */
 export async function unwrapBlob(env: Env, wrapper: KeyWrapper, blob: Blob, signal: Signal): Promise<Bytes> {
   if (blob.dataKey.length === 0) return unwrapForeign(env, wrapper, blob, signal);
   const key = await unwrapForeign(

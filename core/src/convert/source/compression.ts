@@ -1,6 +1,6 @@
 /**
- * Vault marks a compressed entry by its first byte. A random value such as a salt may begin with the same bytes, so this is only for
- * entries that hold JSON or a bucket of the identity store.
+ * Decompresses Vault's storage entries. Vault marks a compressed entry by its first byte. A random value such as a salt may begin
+ * with the same bytes, so this is only for entries that hold JSON or a bucket of the identity store.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -11,7 +11,7 @@ import { Unconvertible } from './storage.ts';
 /** Vault's entries have at most 1 MiB by default, and mount tables compress about tenfold. */
 const UNPACKED_BYTES_MAX = 128 * 1024 * 1024;
 
-/** An entry without a mark is returned as it is. */
+/** Decompresses an entry. One without a compression marker is returned unchanged. */
 export async function decompress(
   env: Pick<Env, 'libraries' | 'clock' | 'timers'>,
   bytes: Bytes,

@@ -85,7 +85,7 @@ export function rootKeyIn(unwrapped: Bytes): Bytes {
   return key;
 }
 
-/** Nonce, ciphertext and tag without associated data, as a Shamir seal writes them. */
+/** Decrypts what a Shamir seal has written: nonce, ciphertext and tag, without associated data. Undefined for a wrong key. */
 export function decryptWith(crypto: Crypto, key: Bytes, sealed: Bytes): Bytes | undefined {
   return key.length === KEY_BYTES ? openGcm(crypto.aeadKey(key), sealed, EMPTY) : undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Which keyring decrypts which namespace. In OpenBao a namespace may have a Shamir seal and a keyring of its own. Any other uses
- * its parent's. A parent lists its children under its own keyring, so those of a closed namespace are unknown.
+ * Tracks which keyring decrypts which namespace of a snapshot. In OpenBao a namespace may have a Shamir seal and a keyring of its
+ * own. Any other uses its parent's. A parent lists its children under its own keyring, so the children of a closed (still sealed)
+ * namespace are unknown.
  */
 
 import type { Spool } from '../../backup/spool.ts';

@@ -1,4 +1,7 @@
-/** A snapshot with its keys. An entry is decrypted when it is read, and only in memory. Of `core/keyring` it shows only the settings. */
+/**
+ * Read access to a Vault or OpenBao snapshot (the source) whose keys are known. An entry is decrypted when it is read, and only
+ * in memory. Of `core/keyring` it shows only the settings.
+ */
 
 import type { Spool } from '../../backup/spool.ts';
 import { assert } from '../../base/assert.ts';
@@ -108,7 +111,7 @@ export class OpenSource implements SourceStorage {
     return keyring;
   }
 
-  /** Opening one may add its sealed children. */
+  /** Returns the namespaces that are still sealed. Opening one may add its sealed children. */
   closedNamespaces(): readonly ClosedNamespace[] {
     return [...this.#keyrings.closed().values()];
   }

@@ -41,7 +41,7 @@ const KEYS: ReadonlySet<string> = new Set([
 /** Key terms on their way to standby nodes, and the parts of a large write that Raft has not applied yet. */
 const FOLDERS: readonly string[] = ['core/upgrade/', 'raftchunking/'];
 
-/** Whether it holds the keys of the barrier, or lies outside it. No converter sees such an entry. */
+/** Whether the entry holds the barrier's own keys, or is stored outside the barrier. No converter sees such an entry. */
 export function isBelowBarrier(key: string): boolean {
   const name = key.slice(namespacePrefixOf(key).length);
   return (name.startsWith('core/') && KEYS.has(name)) || FOLDERS.some((folder) => name.startsWith(folder));
@@ -81,6 +81,7 @@ export function damaged(key: string): Refusal {
   return badRequest(`the snapshot is damaged: ${key} is missing or malformed`);
 }
 
+/** Returns the refusal for a snapshot that was taken during a seal migration or rekey. `sign` says what shows that. */
 export function inMigration(sign: string): Refusal {
   return badRequest(
     `the snapshot was taken during a seal migration or rekey, or is damaged (${sign}): complete that operation on the source cluster, and take a new snapshot`,

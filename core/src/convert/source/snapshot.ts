@@ -40,7 +40,10 @@ type ReceiveOptions = {
   }) => void;
 };
 
-/** It is written once, at the initialization, and Vault never encrypts an entry again. */
+/**
+ * The entry from which the cluster ID is derived. It is written once, at the initialization, and Vault never re-encrypts an
+ * entry.
+ */
 const TOKEN_SALT = 'sys/token/salt';
 /** Nonce, a JSON array with 32 bytes in base64, and tag. Among auto seals only pkcs11 gives this length, with a colon in its key ID. */
 const SHAMIR_CIPHERTEXT_BYTES = 12 + 48 + 16;
@@ -99,7 +102,10 @@ export async function receiveSnapshot(
   }
 }
 
-/** A seal migration writes the recovery key, the root key and the two configurations one after another. */
+/**
+ * Determines the snapshot's seal, and refuses an inconsistent one: a seal migration writes the recovery key, the root key and the
+ * two configurations one after another.
+ */
 function sealOf(spool: Spool): SourceSeal {
   if (spool.get(KEYRING) === undefined)
     throw badRequest(`the file is not a snapshot of Vault or OpenBao: it has no ${KEYRING}`);

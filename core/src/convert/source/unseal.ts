@@ -1,4 +1,4 @@
-/** Decrypts the keyring, given the key of a seal, in the root namespace or a sealed one. */
+/** Decrypts the keyring of a Vault or OpenBao snapshot, for the root namespace or a sealed one. */
 
 import type { Spool } from '../../backup/spool.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
@@ -22,7 +22,7 @@ export function unsealShamir(
   return Keyring.open(crypto, unsealKey, prefix + KEYRING, spool.get(prefix + KEYRING));
 }
 
-/** `unwrapped` is the plaintext of the wrapped root key, and is wiped. */
+/** Opens the keyring with the root key. `unwrapped` is the plaintext of the wrapped root key, and is wiped. */
 export function keyringUnder(crypto: Crypto, spool: Spool, prefix: string, unwrapped: Bytes): Keyring {
   const rootKey = rootKeyIn(unwrapped);
   const keyring = Keyring.open(crypto, rootKey, prefix + KEYRING, spool.get(prefix + KEYRING));

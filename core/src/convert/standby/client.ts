@@ -1,8 +1,8 @@
 /**
- * The HTTP API of the source.
+ * A warm standby's HTTP client for the Vault or OpenBao cluster that it follows (the source).
  *
- * Invariant: the credential goes only to a node whose sys/health has named the source's cluster, with the configured TLS trust, and
- * never over a redirect from https to http.
+ * Invariant: the credential goes only to a node whose sys/health has named the source's cluster, with the configured TLS trust,
+ * and never over a redirect from https to http.
  */
 
 import { isObject, messageOf } from '@holdfast/api/values';
@@ -122,8 +122,9 @@ export class SourceClient {
   }
 
   /**
-   * Vault's standby nodes forward a snapshot without its end, so it is requested from the active node: the one that they name, or
-   * the one that a load balancer eventually picks. Abort `signal` to close the connection. Throws Stopped.
+   * Finds the active node, and connects to it. Vault's standby nodes truncate a forwarded snapshot, so it must be requested from
+   * the active node: the one that they name, or the one that a load balancer eventually picks. Abort `signal` to close the
+   * connection. Throws Stopped.
    */
   async leaderOf(node: SourceNode, signal: Signal): Promise<ConnectedNode> {
     const isTriedFirst = node.kind === 'active' || this.#hasLed.has(node.address);
@@ -171,6 +172,7 @@ export class SourceClient {
     return mustBeUnsealed(await this.health(next, signal, clusterId));
   }
 
+  /** Calls sys/health at `address`, and classifies the node. It never throws. */
   async health(
     address: string,
     signal: Signal,

@@ -1,6 +1,7 @@
 /**
- * The loops of a warm standby. One pulls a snapshot at each interval, and has the mirror convert and apply it. One sends
- * heartbeats, renews the credential and, during a cut-over, watches the source's Raft index. One looks for the source's other nodes.
+ * The background loops of a warm standby, which follows a Vault or OpenBao cluster (the source). One pulls a snapshot at each
+ * interval, and has `Mirror` convert and apply it. One sends heartbeats, renews the credential and, during a cut-over (a planned
+ * move off the source), watches the source's Raft index. One discovers the source's other nodes.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -69,7 +70,7 @@ export class Follower implements SourceFollower {
   #session: SourceSession;
   #status: Status = { state: 'starting', activity: 'waiting' };
   #cutOver: (CutOver & { readonly since: number; readonly until: number }) | undefined;
-  /** New keys or exclusions may let the snapshot at hand pass, even if the source is lost by now. */
+  /** Set when new keys or exclusions may let the latest snapshot be converted, even if the source is gone by now. */
   #isRetryDue = false;
   #isJustFilled = false;
   /** The session's count of writes before the last download, and before the one before. */
@@ -172,6 +173,10 @@ export class Follower implements SourceFollower {
     this.#retry();
   }
 
+  /**
+   * Waits until the source has been down for long enough to count as stopped, or a node of it may be serving. Returns the last
+   * observation.
+   */
   async confirmStop(signal: Signal): Promise<ObservedNode> {
     const { clock, timers } = this.#deps.env;
     for (let waited = 0; ; await timers.sleep(PAUSE_MS_MIN, signal)) {
@@ -192,6 +197,7 @@ export class Follower implements SourceFollower {
     }
   }
 
+  /** Checks the source's health now, and updates the status. */
   async sight(signal: Signal, others: readonly string[] = this.#nodes.view().watched): Promise<ObservedNode> {
     const { clock } = this.#deps.env;
     const seen = await this.#session.client.observe(signal, others);

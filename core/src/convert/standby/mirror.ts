@@ -1,9 +1,10 @@
 /**
- * Opens and converts the source's snapshots, and makes this cluster's data equal to the result.
+ * Opens and converts the snapshots that a warm standby pulls from Vault or OpenBao (the source), and makes this cluster's data
+ * equal to the result.
  *
  * Invariants
  *   - It holds two snapshots: the latest, and the one that was converted last, from which the changes count.
- *   - Only a conversion without blockers is applied, together with the key shares of its snapshot.
+ *   - Only a conversion without blockers (entries that cannot be converted) is applied, together with the key shares of its snapshot.
  *   - Nothing here is durable. After a restart, or an update that failed, the whole output is compared with the data.
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
@@ -251,7 +252,10 @@ export class Mirror {
     return toHex(fingerprint(this.#deps.env.crypto, terms.get(Math.min(...terms.keys())) ?? EMPTY));
   }
 
-  /** The record and the report of the snapshot, and its key shares if they are new. */
+  /**
+   * Builds the final writes of an update: the snapshot's metadata and report, and its seal entries if the key shares have
+   * changed.
+   */
   #lastWrites({ snapshot, keys, requested }: Pulled, rootKey: Bytes): readonly PlainWrite[] {
     const { env, seals, keyProofs } = this.#deps;
     const report = this.#report;

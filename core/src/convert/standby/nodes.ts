@@ -1,6 +1,6 @@
 /**
- * The nodes of the source beyond the configured addresses. Behind a load balancer, or with one address of three, an election looks
- * like a source that has stopped.
+ * Discovers the nodes of a warm standby's source cluster beyond the configured addresses. Otherwise, behind a load balancer or
+ * with only one address of three, an election would look like an outage.
  */
 import type { Signal } from '../../base/env.ts';
 import { type FollowerHost, type FollowerView, isUnsealed } from '../../replication/dr/source/follower.ts';

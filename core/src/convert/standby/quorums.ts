@@ -1,7 +1,7 @@
 /**
- * The key shares that open the source's snapshots: one quorum for its seal, and one for each sealed namespace. They are stored
- * under this cluster's barrier until the promotion, so that no restart needs the holders. Storing only their key would protect no
- * more, because the source accepts any shares that are split from it.
+ * Stores the key shares with which a warm standby opens the snapshots of its Vault or OpenBao source: one quorum for its seal,
+ * and one for each sealed namespace. They are stored under this cluster's barrier until the promotion, so that no restart needs
+ * the holders. Storing only the combined key would be no safer, because the source accepts any shares that are split from it.
  */
 import { type Bytes, EMPTY, fromBase64, toBase64, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
@@ -25,7 +25,7 @@ export async function useStoredQuorums(store: Store, keys: SourceKeys): Promise<
   }
 }
 
-/** Whether `quorum` is the one that `keys` need next. */
+/** Submits `quorum`, and returns whether it opened what `keys` needed next. */
 export async function opensNext(keys: SourceKeys, quorum: readonly Bytes[]): Promise<boolean> {
   const wanted = keys.wanted();
   if (wanted?.threshold !== quorum.length) return false;

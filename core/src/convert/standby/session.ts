@@ -1,4 +1,4 @@
-/** A session with the source: it keeps a token alive, and requests snapshots with it. */
+/** A warm standby's session with its Vault or OpenBao source: it keeps a token alive, and requests snapshots with it. */
 import { isObject } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Clock, Signal } from '../../base/env.ts';
@@ -18,6 +18,7 @@ const LOOKUP_MS_MAX = 3_600_000;
 
 export class SourceSession {
   readonly client: SourceClient;
+  /** The lifetime of the credential, as last seen. */
   life: CredentialLifetime | undefined;
   /** Logins and renewals, which change the data of the source as a client's write does. */
   writes = 0;

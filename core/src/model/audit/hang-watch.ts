@@ -16,7 +16,10 @@ export class Hung extends Fault {
   }
 }
 
-/** Emptied at its end, or the outgrown tables of the set would keep its request alive: see `base/pending-calls.ts`. */
+/**
+ * A waiting call. Its fields are cleared when it ends, or the set's old hash tables would keep its request in memory: see
+ * `base/pending-calls.ts`.
+ */
 type Call = { reject: ((error: unknown) => void) | undefined; mayGiveUp: (() => boolean) | undefined };
 
 export class HangWatch {

@@ -61,12 +61,15 @@ export async function parseSelection(
   };
 }
 
-/** Whether a version that does not know these options would write more than they allow. */
+/** Whether the options filter lines or exclude fields, so that a version that ignores them would log more than they allow. */
 export function selects(options: Options): boolean {
   return isFallbackDevice(options) || `${options['filter'] ?? ''}${options['exclude'] ?? ''}`.trim() !== '';
 }
 
-/** Vault's documentation writes a mount point without its slash, and `kv-v2` for a type that lines show as `kv`. */
+/**
+ * Returns the values that a filter tests for a request. Some have two spellings: Vault's documentation writes a mount point
+ * without its slash, and `kv-v2` for a type that lines show as `kv`.
+ */
 export function filterInput({ request, mount, operation }: AuditRecord): FilterInput {
   const point = mount === undefined ? '' : mountRequestPath(mount);
   const type = mount === undefined ? '' : publicType(mount);

@@ -1,7 +1,10 @@
-/** The state of a node after a stop that ends its service. */
+/** The state that a node enters when it stops serving. */
 export type StoppedState = 'sealed' | 'dr-secondary';
 
-/** How a planned stop of the active role treats clients while it waits for calls to external systems. */
+/**
+ * Options for a planned stop of the active role, which first waits for running calls to external systems. They say how clients
+ * are treated meanwhile.
+ */
 export type Drain = {
   /** If set, no new external call may begin. Otherwise new ones may begin until the calls that were running have ended. */
   readonly closesAtOnce?: boolean;
@@ -11,7 +14,7 @@ export type Drain = {
   readonly announce?: () => Promise<unknown>;
   /** It also waits for long requests that call no external system. */
   readonly waitsForRequests?: boolean;
-  /** After `announce`, calls have only REQUESTS_DRAIN_MS_MAX. */
+  /** After `announce`, running calls get only REQUESTS_DRAIN_MS_MAX to finish. */
   readonly isBrief?: boolean;
 };
 

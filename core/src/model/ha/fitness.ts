@@ -1,8 +1,8 @@
 /**
- * Whether this node can serve clients (docs/decisions/0123-node-fitness.md). It outlives the node's `Vault` instances.
- * `node/self-tests.ts` supplies the outcomes, and `cluster/election/candidacy.ts` compares the nodes.
+ * Tracks whether this node is fit to serve clients (docs/decisions/0123-node-fitness.md). It outlives the node's `Vault`
+ * instances. `node/self-tests.ts` supplies the outcomes, and `cluster/election/candidacy.ts` compares the nodes.
  *
- * Invariant: only this node's own tests make it unfit. A failed request merely starts one, so no client can.
+ * Invariant: only this node's own tests make it unfit. A failed request only starts a test, so no client can make a node unfit.
  */
 import type { Env } from '../../base/env.ts';
 
@@ -64,7 +64,10 @@ const RECOVERING_MS = 6000;
 const DISTRUST_MS = { first: 60_000, factor: 4, max: 3_600_000 } as const;
 
 type Failure = { readonly since: number; isConfirmed: boolean };
-/** `isReproduced`: the test has failed on the standby too, so it will also show the repair. */
+/**
+ * A cause for which this node gave up the active role, and which keeps counting against it until `until`. `isReproduced` means
+ * that the test has also failed on the standby node, so that a passing test will show the repair.
+ */
 type Distrust = { readonly until: number; readonly ms: number; isReproduced: boolean };
 
 export class Fitness {
@@ -102,7 +105,10 @@ export class Fitness {
     return this.#now() < (this.#distrust.get(cause)?.until ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** What may keep this node from serving if it became active. */
+  /**
+   * Returns the causes that might keep this node from serving if it became active: those that are failing, distrusted or only
+   * just ended.
+   */
   doubts(): readonly Cause[] {
     const isRecovering = (cause: Cause) =>
       this.#now() - (this.#recoveredAt.get(cause) ?? Number.NEGATIVE_INFINITY) < RECOVERING_MS;

@@ -22,7 +22,7 @@ export type Membership = {
   readonly directIds: readonly string[];
 };
 
-/** How often one chain of nested groups may lead into another namespace, in the mode `any`. */
+/** How often one chain of nested groups may cross from one namespace into another, in the group policy mode `any`. */
 export const CROSSINGS_MAX = 16;
 
 /** Those of `memberships` whose policies apply in `namespace`, outermost first. */
@@ -39,7 +39,10 @@ export function groupCount(memberships: readonly Membership[]): number {
   return memberships.reduce((sum, { groups }) => sum + groups.length, 0);
 }
 
-/** Undefined when no group in the namespace of `tx` has one of `members`. */
+/**
+ * Returns the groups in the namespace of `tx` that contain one of `members`, directly or through nesting. Undefined if there are
+ * none.
+ */
 export async function membershipIn(
   tx: ReadTx,
   members: readonly GroupMember[],
@@ -77,7 +80,7 @@ export async function membershipIn(
   return { namespace, policies, groups: all.map(templateGroup), directIds };
 }
 
-/** Filters out most of the `members` that no group of another namespace has. */
+/** A cheap prefilter: drops most of the `members` that are in no group of another namespace. */
 export async function possiblyIndexed(
   tx: ReadTx,
   members: readonly GroupMember[],
@@ -90,7 +93,10 @@ export async function possiblyIndexed(
   return kept;
 }
 
-/** The identity's entities, its own groups, and those of `memberships`. */
+/**
+ * Returns everything through which the identity can be a group member: its entities, its own groups, and the groups of
+ * `memberships`.
+ */
 export function membersOf(
   identity: NamespacedIdentity,
   memberships: readonly Membership[],

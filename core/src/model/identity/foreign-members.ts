@@ -42,7 +42,7 @@ export const GROUPS_FOLDER = '+/';
 /** The limit for one group, so that their index entries fit in one WAL entry. */
 const FOREIGN_MEMBERS_MAX = 1000;
 
-/** The limit for one write. No index leads from an ID to its namespace. */
+/** The most namespaces that one write searches for new members. No index leads from an ID to its namespace. */
 const SEARCH_READS_MAX = 100_000;
 
 const KEY_OF = { entity: entityKey, group: groupKey } as const;
@@ -59,8 +59,8 @@ export function memberFolder(member: GroupMember): string {
 
 /**
  * Resolves the member IDs that a client gives to their namespaces. An ID keeps the meaning that it has in `before`. A new one is
- * looked for in the namespace of `tx`, then upward, then in all that the `writer`'s token reaches, or in the mode `any`
- * everywhere. Refusal 400 for one that is found nowhere; without namespaces that is left to `saveGroup`.
+ * looked for in the namespace of `tx`, then upward, then in all that the `writer`'s token reaches, or, in the group policy mode
+ * `any`, everywhere. Refusal 400 for one that is found nowhere; without namespaces that is left to `saveGroup`.
  */
 export async function resolveMembers(
   tx: ReadTx,
@@ -123,14 +123,20 @@ export async function storedAmong(
   return stored;
 }
 
-/** Whether some members get nothing from the group, because they would need the mode `any`. */
+/**
+ * Whether some members get no policies from the group, because they are not from an ancestor namespace and the group policy mode
+ * is not `any`.
+ */
 export async function hasIdleMembers(tx: ReadTx, { ancestorMembers }: GroupMembers): Promise<boolean> {
   if (ancestorMembers === undefined || (await isAnyMode(tx))) return false;
   const above = new Set((await inAncestors(tx)).map(({ namespace }) => namespaceId(namespace)));
   return ancestorMembers.some((member) => !above.has(member.namespaceId));
 }
 
-/** The IDs that the group's members from other namespaces have now. */
+/**
+ * Returns the current IDs of the group's members from other namespaces. A merged entity is replaced by its successor, and a
+ * deleted member is left out.
+ */
 export async function foreignMemberIds(
   tx: ReadTx,
   { ancestorMembers = [] }: GroupMembers,

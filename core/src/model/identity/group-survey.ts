@@ -1,6 +1,7 @@
 /**
- * All groups that an entity or a group is in through other namespaces. A survey is informational, and no access is granted by it.
- * It spends a fixed budget on each child namespace, so no tenant delays it without bound or crowds out a sibling.
+ * Lists all groups of other namespaces that an entity or a group is in. Such a listing is called a survey. It is informational,
+ * and grants no access. It spends a fixed budget of reads on each child namespace, so that no tenant can delay it without bound
+ * or crowd out a sibling; `isComplete` is false if something was skipped.
  */
 
 import { namespaceId, namespacePath } from '../../base/namespace.ts';

@@ -145,7 +145,10 @@ export async function groupByFactors(
   return id === undefined ? undefined : getGroup(tx, id);
 }
 
-/** False when one of the names is the alias of a shared mount, such as a disabled one. */
+/**
+ * Whether every external group that `groupAliases` match on the mount has a local alias. False if one is the alias of a shared
+ * mount, such as a disabled one.
+ */
 export async function namesLocalAliases(
   tx: ReadTx,
   {
@@ -459,7 +462,10 @@ function rowsOf({ joined, left }: Change): number {
   return joined.length + left.length;
 }
 
-/** The feature starts only with a write that cannot fit otherwise, so none that 0.3.0 accepts needs the version gate. */
+/**
+ * Whether the group's members must move into shards. The feature `large-groups` starts only with a write that cannot fit
+ * otherwise, so no write that 0.3.0 accepts needs the version gate.
+ */
 async function needsShards(tx: ReadTx, { entities, capacity, sharding }: Storing): Promise<boolean> {
   const spare = sharding?.isUnbounded ? Number.POSITIVE_INFINITY : Math.max(0, capacity) - rowsOf(entities);
   if (spare < 0) return true;
@@ -495,7 +501,7 @@ async function storeSharded(
   if (rowsOf(entities) > 0) await writeShards(tx, group.id, entities.after, pace);
 }
 
-/** Only the transaction knows `max_entry_size`. */
+/** Stores the group, and returns false if it is too large for one entry. Only the transaction knows `max_entry_size`. */
 function putIfItFits(tx: Tx, group: Group): boolean {
   try {
     putJson(tx, groupKey(group.id), group);

@@ -99,7 +99,10 @@ function keptOf(aliases: readonly Alias[], { keptAliasIds }: Owner): readonly Al
   );
 }
 
-/** An entity that is brought back must not claim a name whose user has got another entity meanwhile. */
+/**
+ * Removes the alias with the index key `key` from the row of another, absent entity. If that entity is recovered, it must not
+ * claim a name whose user has a new entity by now.
+ */
 async function takeFromAbsent(tx: Tx, key: string, takerId: string): Promise<void> {
   const id = await getJson<string>(tx, localKey(key));
   if (id === undefined || id === takerId) return;

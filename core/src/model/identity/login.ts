@@ -108,9 +108,9 @@ export async function syncExternalGroups(
 }
 
 /**
- * The aliases on a mount of the external groups that the entity of `token` is in. They are those of its latest login, which a
- * renewal keeps unless it asks the provider again. An alias that may have replaced one of the token's own is left out: it names
- * other users.
+ * Returns the aliases, on one mount, of the external groups that the token's entity is in now. They reflect its latest login, and
+ * a renewal keeps them unless it asks the identity provider again. A group alias that was changed after the token's creation, and
+ * may have replaced one of the token's own, is left out: it names other users.
  */
 export async function presentGroups(
   tx: ReadTx,
@@ -195,8 +195,9 @@ async function firstLogin(
 }
 
 /**
- * The jobs of a pipeline often share an alias and differ in their metadata. A login that runs again, and finds that another has
- * written the metadata meanwhile, counts as the earlier of the two and writes nothing. One that changes groups is the later.
+ * Updates the alias's metadata from a login. The jobs of a CI pipeline often share an alias, and differ in their metadata. If a
+ * retried login finds that another one has written the metadata meanwhile, it counts as the earlier of the two and writes
+ * nothing, unless it has changed groups.
  */
 async function refreshMetadata(
   { tx, env, attempts }: LoginCall,

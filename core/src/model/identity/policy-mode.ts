@@ -1,4 +1,8 @@
-/** The group policy application mode. Storing `any` needs the feature `group-policy-any`, for a group's policy may deny. */
+/**
+ * The group policy application mode. By default a group's policies apply only to members from its own namespace and its
+ * ancestors; in the mode `any`, to members from all namespaces. Storing `any` needs the feature `group-policy-any`, because an
+ * older version would ignore a group's deny policy.
+ */
 import type { ReadTx } from '../../storage/barrier/store.ts';
 
 /** Present in the mode `any`. */

@@ -1,7 +1,11 @@
 /**
- * Finds the groups of other namespaces that apply to a request: those in its namespace and its ancestors. The result must be
- * complete, because a policy may deny. It reads only these namespaces and those whose groups they have as members, so another
- * tenant cannot delay it by adding the entity to groups.
+ * Finds the groups that apply to a request, and that are outside the namespace of the caller's entity. A group applies if it is
+ * in the request's namespace or an ancestor of it. By default the entity's namespace must be an ancestor of the group's; in the
+ * group policy mode `any`, it may be any namespace.
+ *
+ * The result must be complete, because a group's policy may deny. The search reads only the request's namespace, its ancestors,
+ * and the namespaces whose groups are members of groups there. So another tenant cannot slow it down by adding the entity to its
+ * own groups.
  */
 
 import { isWithin, namespaceId, namespacePath, relativeTo, sameNamespace } from '../../base/namespace.ts';
@@ -29,7 +33,10 @@ import { isAnyMode } from './policy-mode.ts';
 const WITHHELD =
   'permission denied: a paths filter withholds a namespace from this cluster whose groups may apply to this request';
 
-/** The memberships in the namespace of `tx` and its ancestors, outermost first. Refusal 400 for too many groups. */
+/**
+ * Returns the entity's memberships in the namespace of `tx` and its ancestors, outermost first. Throws Refusal 400 if it is in
+ * too many groups.
+ */
 export async function applicableMemberships(
   tx: ReadTx,
   identity: NamespacedIdentity,
@@ -50,20 +57,24 @@ export async function applicableMemberships(
   return found;
 }
 
-/** Groups may nest in any direction, even in a cycle, so the search repeats until it finds no new one. */
+/**
+ * Finds the memberships in the mode `any`. Groups may be nested across namespaces in any direction, even in a cycle. So the
+ * search repeats, following one more step between namespaces each time, until it finds no new group.
+ */
 async function fromAnywhere(
   tx: ReadTx,
   identity: NamespacedIdentity,
   pace: Pace,
 ): Promise<readonly Membership[]> {
-  // A lock also keeps the tokens of a namespace out of the others.
+  // A token from a locked namespace gets no groups outside that namespace.
   if (
     (await liveChain(tx, identity.namespace))?.some(({ lock }) => lock) &&
     !isWithin(tx.namespace, identity.namespace)
   )
     return [];
   const { sources, lacksOne } = await sourcesOf(tx, pace);
-  // The index of members is replicated whole, so a survey tells whether the entity has groups that are not here.
+  // A paths filter withholds a relevant namespace from this cluster. The membership index is replicated in full, so a listing of
+  // all memberships shows whether the entity has groups there.
   if (lacksOne && !(await surveyMemberships(tx, identity, pace)).isComplete) throw new Refusal(403, WITHHELD);
   let found: readonly Membership[] = [];
   if (sources.length === 0) return found;
@@ -74,14 +85,18 @@ async function fromAnywhere(
       const membership = await membershipIn(source, members, pace);
       if (membership !== undefined) next.push(membership);
     }
-    // The groups of one namespace reach each other without a crossing.
+    // With only one namespace, the first pass has found all nested groups.
     if (sources.length === 1 || groupCount(next) === groupCount(found)) return next;
     found = next;
   }
   throw badRequest(`the groups of the entity are nested across namespaces more than ${CROSSINGS_MAX} times`);
 }
 
-/** The namespaces with foreign members that can lead to a group in the namespace of `tx` or an ancestor. */
+/**
+ * Returns the namespaces to search (`sources`): those that have groups with members from other namespaces, and whose groups can
+ * lead to a group in the namespace of `tx` or an ancestor. `lacksOne` is true if a paths filter withholds a candidate namespace
+ * from this cluster.
+ */
 async function sourcesOf(
   tx: ReadTx,
   pace: Pace,
@@ -105,6 +120,7 @@ async function sourcesOf(
   return { sources, lacksOne };
 }
 
+/** Whether the namespace of `tx` has a group with members from other namespaces. */
 async function hasOpenGroups(tx: ReadTx): Promise<boolean> {
   return (await tx.list(OPEN_GROUPS, { limit: 1 })).length > 0;
 }

@@ -59,7 +59,7 @@ export async function takeReserved(
   return entity;
 }
 
-/** A merged entity has a tombstone too. */
+/** Whether the entity was deleted. A tombstone alone does not tell, because a merged entity has one too. */
 async function wasDeleted(tx: Tx, id: string): Promise<boolean> {
   return (await hasTombstone(tx, 'entity', id)) && (await entityOfToken(tx, id)) === undefined;
 }

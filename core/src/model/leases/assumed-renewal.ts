@@ -1,4 +1,7 @@
-/** The renewals that a promoted cluster assumes (`tokens/assumed-renewal.ts`), for the leases of secrets and for the expiry job. */
+/**
+ * Applies assumed renewals to the leases of secrets, and stores them for the expiry job. After an automatic failover the new
+ * primary may lack a lease's last renewal, so it assumes that one was granted (`tokens/assumed-renewal.ts`).
+ */
 import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
@@ -15,7 +18,10 @@ import type { TokenEntry } from '../tokens/token.ts';
 import { type DueLease, type LeaseRow, mountOfLease, putSecretLease, type SecretLease } from './lease.ts';
 import { EXPIRED_PER_BATCH_MAX } from './token-cleanup.ts';
 
-/** Undefined for a lease that cannot be renewed. A lease has `attempts` once its revocation has been requested. */
+/**
+ * Returns the times from which a renewal is assumed, or undefined for a lease that cannot be renewed. A lease has `attempts` once
+ * its revocation has been requested.
+ */
 export async function lifetimeOfLease(tx: ReadTx, lease: SecretLease): Promise<Lifetime | undefined> {
   if (!lease.renewable || lease.attempts !== undefined || lease.unconfirmed) return undefined;
   const ofMount = (await mountOfLease(tx, lease))?.config.maxLeaseTtlMs;

@@ -1,7 +1,8 @@
 /**
- * The grace period after a crash failover. A renewal in the loss window is lost, and no holder could renew during the outage. So
- * a renewable secret gets back the time that it had left when the window began, less a reserve for its revocation. It therefore
- * never outlives its lease by more than the outage.
+ * The grace period of leases after an unplanned failover. The loss window is the time before the crash whose writes were not
+ * replicated. A renewal in it is lost, and no client could renew during the outage. So a renewable secret gets back the time that
+ * it had left when the window began, less a reserve for its revocation. It therefore never outlives its lease by more than the
+ * outage.
  */
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -21,7 +22,10 @@ function reserveMs(leftMs: number): number {
   return Math.min(RESERVE_MS_MAX, RESERVE_MS_MIN + Math.floor(leftMs / 4));
 }
 
-/** Until when a failover keeps a lease alive beyond its stored end: by an assumed renewal, and then by the grace. */
+/**
+ * Returns until when a failover keeps a lease alive beyond its stored expiry, or undefined if it does not. That is the end of the
+ * renewal that the new primary assumes was lost, extended by the grace period.
+ */
 export async function graceEnd(
   tx: ReadTx,
   lease: Lease | LeaseRow | undefined,

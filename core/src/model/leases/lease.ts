@@ -120,7 +120,10 @@ export function mountOfLease(tx: ReadTx, { storage }: SecretLease): Promise<Moun
   return mountByUuid(tx, id, id.uuid);
 }
 
-/** Whether a live secret's mount or namespace is absent. A request about it reaches its namespace whenever that is served. */
+/**
+ * Whether a live secret's lease is retained although its mount or namespace is missing. If the lease's namespace were served, the
+ * request would be running in it, so a different namespace in `tx` means that it is missing.
+ */
 export async function isRetained(tx: ReadTx, lease: Lease | undefined): Promise<boolean> {
   if (lease?.kind !== 'secret' || lease.revoked) return false;
   return !sameNamespace(lease.namespace, tx.namespace) || (await mountOfLease(tx, lease)) === undefined;

@@ -1,4 +1,7 @@
-/** The leases of one mount or namespace, among those that are stored below a path (tokens/owner.ts). */
+/**
+ * Finds the leases below a path that belong to one owner, a mount or a namespace (tokens/owner.ts). One path may also hold the
+ * leases of others, such as a mount that was there before.
+ */
 
 import { type Namespace, namespaceSuffixOf } from '../../base/namespace.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
@@ -28,7 +31,7 @@ export async function owns(tx: ReadTx, owner: LeaseOwner, id: string): Promise<b
   return token !== undefined && ownsToken(owner, token);
 }
 
-/** Whether `owner` has a lease below `folder`; undefined when too many of others come first. */
+/** Whether `owner` has a lease below `folder`. Undefined if the search gives up after too many leases of other owners. */
 export async function ownsAnyBelow(
   tx: ReadTx,
   owner: LeaseOwner,
@@ -91,7 +94,10 @@ export async function needsStorage(tx: ReadTx, storage: string, path: string): P
   return (await leaseOfStorage(tx, storage, path)) !== undefined;
 }
 
-/** The last namespace below the root that got the mount while it had such secrets. Its configuration may be that tenant's. */
+/**
+ * Returns the last non-root namespace that the mount was moved to while it still had secrets to revoke. The mount's configuration
+ * may be that tenant's.
+ */
 export function lastTenant(tx: ReadTx, uuid: string): Promise<Namespace | undefined> {
   return getJson<Namespace>(tx, tenantKey(uuid));
 }

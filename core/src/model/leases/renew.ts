@@ -1,4 +1,7 @@
-/** Renewal of tokens and leases. Nothing here extends an expiry beyond the issue time plus the maximum TTL (R26). */
+/**
+ * Renewal of tokens and leases. Nothing here extends an expiry beyond the issue time plus the maximum TTL (guarantee R26 in
+ * docs/internals/guarantees.md).
+ */
 
 import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';

@@ -18,7 +18,10 @@ const WITH_NAMESPACE = /\/[0-9A-Za-z]{24,65}\.[0-9A-Za-z]{5,6}$/;
 /** Maximum names that the search for the path of an absent namespace reads. */
 const SEARCHED_NAMES_MAX = 2000;
 
-/** Refusal 400 for a lease that another namespace manages. An ID that no lease has is taken as one of this namespace. */
+/**
+ * Returns the stored form of a lease ID. Refusal 400 for a lease that another namespace manages. An unknown ID is taken as one of
+ * this namespace.
+ */
 export async function storedLeaseId(tx: ReadTx, given: string): Promise<string> {
   const here = namespacePath(tx.namespace);
   const id = await findStored(tx, given);
@@ -27,7 +30,10 @@ export async function storedLeaseId(tx: ReadTx, given: string): Promise<string> 
   throw badRequest('invalid lease: it belongs to another namespace; send the request there');
 }
 
-/** Refusal 400 when it leads into a child namespace, unless this one has leases there too. */
+/**
+ * Returns the stored form of a lease prefix. Refusal 400 if it leads into a child namespace, unless this namespace has leases
+ * there too.
+ */
 export async function storedLeasePrefix(tx: ReadTx, given: string): Promise<string> {
   const stored = await storedLeaseId(tx, given);
   const child = await servedChildAt(tx, given);

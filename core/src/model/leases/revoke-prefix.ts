@@ -1,4 +1,7 @@
-/** Revokes all leases below a prefix: a first part at once, and the rest through the expiry job. */
+/**
+ * Revokes all leases below a prefix: a first part at once, and the rest through the expiry job. To release a lease is to delete
+ * it without revoking its secret.
+ */
 
 import { toHex, utf8 } from '../../base/bytes.ts';
 import { sameJson } from '../../base/json.ts';

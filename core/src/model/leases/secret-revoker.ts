@@ -69,7 +69,10 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   let overlapped = 0;
   let spentArrivals = 0;
 
-  /** Each new lease lets one revocation skip the wait for its commit. Otherwise more clients than tasks would outrun a role. */
+  /**
+   * Whether the next revocation may start before this one's commit has finished. Each newly created lease allows that once, so
+   * that revocations keep up when more clients create leases than tasks revoke them.
+   */
   function mayOverlap(): boolean {
     const { count } = deps.arrivals;
     if (spentArrivals === count || overlapped === OVERLAPPED_MAX) return false;

@@ -2,8 +2,9 @@
  * Closed items: what a conversion of Vault's data has kept without converting it (docs/formats/closed-items.md). Storing any of
  * it needs the feature `closed-items`.
  *
- * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute, or by the row of a mount.
- * So deleting one grants nothing, and a performance secondary needs no copy.
+ * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute that the conversion wrote,
+ * such as a disabled entity, or by a mount that is marked as closed. So deleting one grants nothing, and a performance secondary
+ * needs no copy.
  */
 import { type Bytes, toHex, utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
@@ -32,7 +33,7 @@ export function shownType(mount: MountEntry): string {
   return mount.typeAlias ?? publicType(mount);
 }
 
-/** Undefined unless a mount or database connection with this plugin waits for its registration. */
+/** Returns why the plugin of a mount or database connection cannot run, if it is not registered yet. */
 export async function whyUnregistered(tx: ReadTx, id: PluginId | undefined): Promise<string | undefined> {
   if (id === undefined || (await resolvePlugin(tx, id)) !== undefined) return undefined;
   return notRegistered(await withPin(tx, id));

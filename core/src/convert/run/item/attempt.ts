@@ -1,8 +1,9 @@
 /**
- * One conversion of one item: its transaction, its inputs, its parts and its findings.
+ * One attempt to convert one item (an entry of Vault or OpenBao): its transaction, its inputs and its findings. A part is a piece
+ * of the item with its own API path, which is converted, excluded or rejected as a whole.
  *
- * Whatever a converter throws is a blocker, which the operator may exclude. A failure of a storage must never be excluded, so it ends
- * the run, even when a converter has caught it.
+ * Whatever a converter throws becomes a blocker: it stops the restore unless the operator excludes its path. A storage failure
+ * must never be excluded, so it ends the run, even when a converter has caught it.
  */
 import { type Bytes, utf8 } from '../../../base/bytes.ts';
 import type { MacKey } from '../../../base/crypto.ts';
@@ -80,7 +81,10 @@ export class Attempt {
     return failure;
   }
 
-  /** Here and below, `path` is relative to the root, and begins with the path `namespace`. */
+  /**
+   * Converts one part unless it is excluded, and returns whether it was converted. Here and below, `path` is relative to the
+   * root, and begins with the path `namespace`.
+   */
   async part(path: string, namespace: string, work: () => Promise<void>): Promise<boolean> {
     if (this.findings.converted > 0) await this.#deps.pace().catch(this.#abort);
     if (!this.isExcluded(path, namespace)) {
@@ -140,12 +144,12 @@ export class Attempt {
 
   readonly #unreadable = (error: unknown): never => {
     if (!(error instanceof Unconvertible)) this.#abort(error);
-    // The shares of a sealed namespace make it readable, and change no entry.
+    // Convert it again in every run: key shares can make a sealed namespace readable without changing any entry.
     this.inputs?.addUntracked();
     throw error;
   };
 
-  /** The messages of other errors may quote stored values. */
+  /** Returns the reason to report. Only expected errors keep their message, because others may quote stored values. */
   #reasonOf(error: unknown): string {
     if (error instanceof Unconvertible || error instanceof Refusal) return error.message;
     const { name, message, stack = '' } = error instanceof Error ? error : new Error();

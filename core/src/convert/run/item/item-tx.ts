@@ -1,4 +1,7 @@
-/** The transaction of one item over the output. */
+/**
+ * The transaction in which one Vault or OpenBao entry (an item) is converted. It buffers the item's writes, and reads the output
+ * of the items before it, as ordered by `rank`.
+ */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { PATH_BYTES_MAX } from '../../../base/limits.ts';
@@ -66,7 +69,7 @@ export class ItemTx implements Tx {
     this.#write(key, undefined);
   }
 
-  /** Effects wake jobs, log and count. None concerns data that no node serves yet. */
+  /** Does nothing. Commit callbacks wake jobs, log and count, none of which applies to data that is not served yet. */
   afterCommit(): void {}
 
   /** Undoes the writes of `work` when it throws. */

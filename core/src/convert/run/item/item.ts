@@ -1,4 +1,7 @@
-/** An attempt as a converter sees it. All that it can learn here is recorded as an input. */
+/**
+ * Builds the `Item` that a converter receives for one Vault or OpenBao entry. Everything that it reads through the item is
+ * recorded as an input, so that a later run knows whether to convert it again.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import { foldersAbove } from '../../../base/folders.ts';
@@ -113,6 +116,10 @@ export function itemOf(
   };
 }
 
+/**
+ * Makes a path relative to the root namespace. It is given relative to the mount, or with a leading slash to the mount's
+ * namespace.
+ */
 export function pathFromRoot({ entry }: SourceMount, path: string): string {
   return path.startsWith('/')
     ? namespacePath(entry.namespace) + path.slice(1)

@@ -1,6 +1,7 @@
 /**
- * Runs the handlers of the API in an item's transaction. Of the request matrix only the validation and the handler run: there is no
- * caller, audit, quota or job. Each write has mount instances of its own, so it depends on nothing but what it reads.
+ * Runs API write handlers for the conversion of Vault or OpenBao data, in the transaction of the entry being converted. Of the
+ * request pipeline only the validation and the handler run: there is no caller, audit, quota or job. Each write has mount
+ * instances of its own, so it depends on nothing but what it reads.
  */
 
 import { importedSettings } from '@holdfast/api/import-rule';
@@ -79,7 +80,7 @@ export class Writer {
     });
   }
 
-  /** Whoever adopts the output passes the version gate. */
+  /** Records the use of a storage feature. The version gate is checked later, when the output is installed. */
   useFeature(tx: Tx, feature: Feature): Promise<void> {
     return storeFirstUse({ env: this.#featureEnv, config: this.#core.config }, tx, feature);
   }

@@ -1,4 +1,4 @@
-/** Computes the writes that a ledger must commit to match the output. */
+/** Computes the writes that a ledger must commit to match the output of a conversion. */
 import { sameValue } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { inBatches, type Pace } from '../../../base/pace.ts';

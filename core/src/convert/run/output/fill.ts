@@ -1,4 +1,7 @@
-/** Turns the output into the data of a staged ledger. */
+/**
+ * Writes the output of a conversion into a staged ledger, with a new keyring and a first epoch, so that it can replace the
+ * cluster's data.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';

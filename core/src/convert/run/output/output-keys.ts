@@ -1,6 +1,6 @@
 /**
- * The keyring of the output. Entries are encrypted once, as the barrier of the new data expects them. The keyring is only in memory
- * until a ledger is filled, so nobody can decrypt a scratch storage that a crash leaves behind.
+ * The keyring that encrypts the output of a conversion. Entries are encrypted once, as the barrier of the new data expects them.
+ * The keyring is only in memory until a ledger is filled, so nobody can decrypt a scratch storage that a crash leaves behind.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
@@ -50,7 +50,7 @@ export class OutputKeys {
     return plaintext;
   }
 
-  /** Equal to that of a barrier with this keyring. */
+  /** Returns the same MAC as `lineageMac` of a barrier with this keyring. */
   lineageMac(message: Bytes): Bytes {
     return this.#opened().lineage.mac(message);
   }

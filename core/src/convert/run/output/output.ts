@@ -1,6 +1,7 @@
 /**
- * The converted entries. Each item has a rank, its position in the order of a run, and each of its writes is a version of a key.
- * An item reads the last version before its own rank. So it sees in a later run exactly what it would see in a run from scratch.
+ * The output of a conversion from Vault or OpenBao, in scratch storage. Each converted entry (an item) has a rank, its position
+ * in the order of a run, and each of its writes is a version of a key. An item reads the last version before its own rank. So it
+ * sees in a later run exactly what it would see in a run from scratch.
  *
  *   o/<key>                      the last version: the output
  *   v/<key length>/<key><rank>   earlier versions
@@ -103,7 +104,7 @@ export class Output {
     return order === 0 ? this.#newLast(key, row) : [{ key: earlierKey(key, rank), value: row }];
   }
 
-  /** The rows that remove that version. */
+  /** Returns the rows that remove the version of `key` at `rank`. */
   async retract(key: string, rank: string): Promise<readonly Write[]> {
     const last = await this.#rows.get(LAST + key);
     if (last === undefined || rankIn(last) !== rank)
