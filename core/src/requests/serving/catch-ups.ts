@@ -1,6 +1,6 @@
 /**
- * Lets concurrent reads share their catch-ups with the storage. One costs more than a cached read, most of all on Raft storage,
- * where it takes a round trip to a quorum.
+ * Batches the catch-ups of a standby node's reads. A catch-up brings the node up to date with the storage before a read. It costs
+ * more than a cached read, most of all on Raft storage, where it takes a round trip to a quorum, so concurrent reads share one.
  *
  * Invariant: `join` resolves with a catch-up that began after the call.
  */

@@ -43,7 +43,7 @@ export class EdgeSettings {
     if (keys.some(isSetting)) this.#reloader.invalidate();
   }
 
-  /** As `Reloader.current`. */
+  /** Returns the reload in progress, to wait for, or undefined if the settings are current. */
   current(): Promise<void> | undefined {
     return this.#reloader.current();
   }

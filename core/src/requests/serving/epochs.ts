@@ -1,4 +1,7 @@
-/** The ledger's epochs, with the snapshot restores that engines treat like a failover. */
+/**
+ * Returns a function that lists this cluster's epochs for the secrets engines. Snapshot restores are included, because engines
+ * treat them like a failover, and epochs that began with a planned switchover are marked.
+ */
 
 import { copyNote } from '../../replication/dr/restore-losses.ts';
 import { plannedEpochs, readRestores, withRestores } from '../../replication/dr/restores.ts';

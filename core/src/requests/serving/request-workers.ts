@@ -10,7 +10,10 @@ import type { ServingScope } from './serving-scope.ts';
 /** The source of a standby node's reads. One call of `catchUp` may cover several `reads`. */
 export type StandbySource = Pick<ReadSource, 'confirm'> & { catchUp(reads: number): Promise<void> };
 
-/** An active node, or a standby node that serves reads. */
+/**
+ * The main thread of a node that serves clients, as its request workers use it: an active node, or a standby node that serves
+ * reads.
+ */
 export type WriterNode = {
   readonly core: Core;
   readonly gate: Gate;

@@ -1,4 +1,4 @@
-/** The Acl of a token that is not the caller's. */
+/** Looks up a token other than the caller's and builds its ACL, for the sys/capabilities endpoints. */
 
 import { isWithin, namespacePath, relativeTo } from '../../base/namespace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';

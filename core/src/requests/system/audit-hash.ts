@@ -1,4 +1,4 @@
-/** sys/audit-hash/{path}. */
+/** sys/audit-hash/{path}: hashes an input as the audit device at that path would. */
 import { sysAuditHash } from '@holdfast/api/endpoints/sys-audit';
 import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';

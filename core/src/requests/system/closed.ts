@@ -1,4 +1,7 @@
-/** sys/closed: what the conversion of a Vault or OpenBao snapshot has kept closed. */
+/**
+ * sys/closed: lists the mounts, database connections and other items that the conversion of a Vault or OpenBao snapshot left
+ * closed (stored but unusable), with the reason for each.
+ */
 import { sysClosed } from '@holdfast/api/endpoints/sys-closed';
 import { paceOf } from '../../base/pace.ts';
 import type { Json, Response } from '../../model/logical/request.ts';

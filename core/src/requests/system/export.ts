@@ -1,3 +1,4 @@
+/** sys/export: prepares, shows and cancels an export of this cluster's data to Vault or OpenBao. */
 import { sysExport } from '@holdfast/api/endpoints/sys-export';
 import { fromBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';

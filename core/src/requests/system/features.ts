@@ -1,3 +1,4 @@
+/** sys/features: lists the storage features that are in use, available, or blocked by a node or secondary with an older version. */
 import { sysFeatures } from '@holdfast/api/endpoints/sys-status';
 import { rfc3339 } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';

@@ -1,4 +1,4 @@
-/** sys/locked-users: those of the namespace and its descendants. */
+/** sys/locked-users: lists the users who are locked out after failed logins, in this namespace and its descendants. */
 import { sysLockedUsers } from '@holdfast/api/endpoints/sys-locked-users';
 import { lockedUsers } from '../../backends/auth/lockout/locks.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';

@@ -1,4 +1,4 @@
-/** sys/monitor: the log of this node, line by line as it is written, for as long as the node knows the caller's token. */
+/** sys/monitor: streams this node's log line by line, for as long as the caller's token is valid here. */
 import { sysMonitor } from '@holdfast/api/endpoints/sys-watching';
 import { EMPTY } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';

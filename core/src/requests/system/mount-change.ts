@@ -1,4 +1,7 @@
-/** Enabling and tuning. An external plugin must start with the new version and options before they are stored. */
+/**
+ * The handler logic shared by enabling and tuning a mount. An external plugin must pass a test start (a trial) with the new
+ * version and options before they are stored.
+ */
 import { sameJson } from '../../base/json.ts';
 import { PluginFailure } from '../../base/plugins.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
@@ -26,6 +29,7 @@ export type MountChange = {
 
 type MountCall = Pick<SystemContext, 'tx' | 'core' | 'isGrantedByRoot' | 'sharesCredentials'>;
 
+/** Builds a handler that stores the change that `plan` returns, after a trial of its plugin if one is needed. */
 export function changingMount<Call extends MountCall>(
   plan: (call: Call) => Promise<MountChange>,
 ): (call: Call) => Promise<Response> {

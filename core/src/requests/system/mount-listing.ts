@@ -39,6 +39,7 @@ type ListingInput = { readonly listing: Listing; readonly request: Request };
 /** The number of characters that are encoded to bytes at a time. */
 const PART_CHARACTERS: number = 32 * 1024;
 
+/** Builds a handler that lists the mount tables that `listingOf` describes. */
 export function mountListing<E extends Endpoint>(listingOf: (call: Context<E>) => Listing): Handler<E> {
   return withExternalCall<E, ListingInput, Response>({
     tryLocal: (call) => smallResponse(call, listingOf(call)),

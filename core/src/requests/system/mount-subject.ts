@@ -29,7 +29,7 @@ export function subjectInTable(table: MountTable): (call: Enabling) => Promise<S
   };
 }
 
-/** The mount that serves `path`, as requests name it. */
+/** Returns the subject for the mount that serves the request path `path`. */
 export async function subjectAt(tx: ReadTx, path: string): Promise<Subject> {
   return subjectOfMounts((await findMount(tx, mountPath(path)))?.mount);
 }

@@ -1,6 +1,7 @@
 /**
- * Keeps the active node to the lease count quotas. Every commit passes this thread, so memory is enough: a request reserves its
- * leases before it commits, and the commit turns each reservation into a count in one step.
+ * Enforces the lease count quotas on the active node. Every commit passes through this thread, so the counts can live in memory:
+ * a request reserves its leases before it commits, and the commit turns each reservation into a count in one step. The "owner" of
+ * a quota is the namespace that defines it.
  *
  * Invariant: a reservation is granted only while the counted and the reserved leases of each quota stay within its limit.
  */
@@ -82,7 +83,7 @@ export class LeaseQuotas {
    */
   async reserve(leases: readonly NewLease[], before: readonly NewLease[], path: string): Promise<void> {
     const owners = await this.#ownersOf(leases);
-    // A lost namespace has returned.
+    // A namespace that was missing when its leases were counted has returned, so count them again.
     for (const owner of owners)
       if (owner && leases.some(({ id }) => this.#of(owner).isForeign(id))) this.#forget(owner.id);
     const claims = () => owners.flatMap((owner) => claimsOn(this.#of(owner), leases));

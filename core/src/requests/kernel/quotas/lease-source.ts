@@ -1,4 +1,4 @@
-/** The stored leases, as a tally reads them. */
+/** Reads lease IDs and login roles from storage, for counting leases against quotas (`lease-tally.ts`). */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';

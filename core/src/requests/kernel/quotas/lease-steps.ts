@@ -1,6 +1,6 @@
 /**
- * The steps of the request matrix that reserve quota for a request's leases. A refusal ends the transaction, so nothing is
- * stored.
+ * The request steps that reserve lease count quota for the leases that a request creates. A `Pass` is the state of one request. A
+ * refusal ends the transaction, so nothing is stored.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -15,7 +15,10 @@ import { mayHaveQuotas } from './in-use.ts';
 import type { NewLease } from './lease-quotas.ts';
 import { roleOfToken } from './lease-source.ts';
 
-/** Reserves quota for all leases that will follow a call that creates an external secret, or that the performance primary commits. */
+/**
+ * Reserves quota in advance, before an effect that cannot be rolled back: a call that creates an external secret, or a request
+ * that is forwarded to the performance primary.
+ */
 export function reserveAhead(pass: Pass): Promise<void> | undefined {
   const { intent, forwarding, request, target } = pass;
   const isLogin = forwarding !== undefined && target.declaration.access === 'login';
@@ -38,7 +41,7 @@ export function reserveLeases(pass: Pass): Promise<void> | undefined {
   const { core, request, intent, leaseId, newTokens } = pass;
   const secret = intent === undefined && leaseId !== '';
   if (!secret && newTokens.length === 0) return undefined;
-  // With a root token an operator can get in and recover.
+  // Root tokens are exempt, so that an operator can still get in when a quota is full.
   const tokens = newTokens.filter(({ policies }) => !policies.includes('root'));
   return reserve(pass, pass.response?.admitted?.path ?? request.path, async (tx) => {
     const leases: NewLease[] = secret ? [{ id: namespacePath(request.namespace) + leaseId, role: '' }] : [];

@@ -1,9 +1,10 @@
 /**
- * How many stored leases count against each lease count quota of one owner. It stores nothing: it scans the keys of the leases
- * once, and follows the WAL from then on (docs/decisions/0083-quotas.md).
+ * Counts the stored leases under each lease count quota of one namespace. It stores nothing: it scans the lease keys once, and
+ * follows the WAL from then on (docs/decisions/0083-quotas.md).
  *
- * Invariant: each lease is counted exactly once, under the rules in force for its key. A change of the rules moves through the
- * affected key ranges in order: the new rules hold up to a cursor, and the old ones behind it. Other quotas stay exact meanwhile.
+ * Invariant: each lease is counted exactly once, under the rules in force for its key. After a change of the rules the affected
+ * key ranges are recounted in order: the new rules apply up to a cursor, and the old ones after it. Other quotas stay exact
+ * meanwhile.
  */
 import type { Signal } from '../../../base/env.ts';
 import { namespaceSuffixOf } from '../../../base/namespace.ts';
@@ -38,6 +39,7 @@ const ROLES_AT_ONCE_MAX = 64;
 
 const NO_RULES: Rules = new QuotaIndex([]);
 
+/** Returns the namespace ID and request path in a lease ID, by which quotas are matched. */
 export function subjectOfLease(id: string): QuotaSubject {
   return { namespaceId: namespaceSuffixOf(id), path: id.slice(0, id.lastIndexOf('/')) };
 }

@@ -1,6 +1,7 @@
 /**
- * Determines which rate limits apply to a request: one of each namespace from the root down to its own. It reads storage only for
- * what a limit depends on, so a cluster without limits reads nothing.
+ * Determines which rate limits apply to a request: one of each namespace from the root down to its own. Each becomes a `Charge`,
+ * which names the limit and the client group to count the request under. It reads storage only for what a limit depends on, so a
+ * cluster without limits reads nothing.
  */
 
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';

@@ -1,4 +1,7 @@
-/** The requests that each client has sent in its current interval. A restart or a promotion begins the counts anew. */
+/**
+ * Counts, in memory, the requests that each client has sent in the current interval of each rate limit. A restart or a promotion
+ * resets the counts.
+ */
 import type { Clock, Labels } from '../../../base/env.ts';
 
 /** One request under one rate limit. It is plain data, so that a request worker can send it to the writer. */

@@ -1,4 +1,4 @@
-/** The audit lines of a request that is refused before it enters the matrix. */
+/** Writes the audit lines of a request that is refused before its regular steps run, for example by a rate limit. */
 import type { AuditRecord } from '../../../model/audit/broker.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { Store } from '../../../storage/barrier/store.ts';

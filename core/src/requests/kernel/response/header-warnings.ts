@@ -3,7 +3,7 @@ import { formatWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import type { Response } from '../../../model/logical/request.ts';
 import type { Pass } from '../matrix/pass.ts';
 
-/** The response as it leaves this cluster. Call it once, after the commit. */
+/** Returns the request's response, with the warnings of a 204 moved to a header. Call it once, after the commit. */
 export function withHeaderWarnings({ core, request, response }: Pass): Response | undefined {
   if (response?.status !== 204 || !response.warnings?.length) return response;
   const { warnings, ...rest } = response;

@@ -1,4 +1,4 @@
-/** Turns a finished pass, or a failure, into the HTTP response. */
+/** Turns the final state of a request (`Pass`), or a failure, into the HTTP response. */
 
 import { assert } from '../../../base/assert.ts';
 import { EMPTY, utf8 } from '../../../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** Gathers the facts for `routeRequest`, and throws for each result that ends a request on this thread. */
+/**
+ * Decides whether this thread serves a request. It collects the node state for `routeRequest`, and throws if the request must be
+ * refused or sent to another thread, node or cluster.
+ */
 
 import { NeedsWriter, NotActive, NotServing, Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { SuccessorPort } from '../../../replication/dr/forwarding.ts';
@@ -77,7 +80,10 @@ export function enforceRouting(core: Core, routing: Routing): Admitted {
   }
 }
 
-/** `admit` for a primary with `stop_reads`. */
+/**
+ * Like `admit`, for a primary with `stop_reads`, which refuses requests while its write lease has lapsed. It first waits briefly
+ * for a lease that is about to be granted.
+ */
 export async function admitUnderLease(
   core: Core,
   request: RoutedRequest,

@@ -1,5 +1,6 @@
 /**
- * Holds ordinary requests while the node changes its role. A change waits for the requests that are inside, then runs
+ * The gate holds ordinary requests while the node changes its role. A request is "inside" from `enter` until it leaves, and
+ * "aside" while it does long work that a change need not wait for. A change waits for the requests that are inside, then runs
  * alone. New requests wait too, so clients see a pause instead of an error.
  */
 import { assert } from '../../../base/assert.ts';

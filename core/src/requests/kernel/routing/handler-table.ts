@@ -1,4 +1,7 @@
-/** The handlers of a node. They are half of the program, so a new process answers its probes before it loads them. */
+/**
+ * Loads a node's request handlers lazily. They are half of the program's code, so a new process answers health probes before it
+ * loads the rest.
+ */
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { createRouter, type Router } from './path-router.ts';

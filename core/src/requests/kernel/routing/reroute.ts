@@ -1,8 +1,9 @@
 /**
- * Reroutes a request that turns out, in the matrix, to belong elsewhere: a step fails, and `reroute` names the destination.
+ * Reroutes a request whose steps reveal that it belongs on the main thread, the active node or the performance primary: a step
+ * throws, and `reroute` returns the destination. A `Pass` is the state of one request.
  *
- * Invariant: it leaves only while it has stored nothing here, and its `failed` column does not run. So it has one pair of audit
- * lines, and takes one use of its token.
+ * Invariant: a request is rerouted only while it has stored nothing here, and its failure steps do not run. So it has one pair of
+ * audit lines, and spends one use of its token.
  */
 import { WrongCredentials } from '../../../backends/auth/lockout/wrong-credentials.ts';
 import { EMPTY } from '../../../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** Matches the namespaces and mounts of a loaded snapshot with those of the live data, by ID and never by name. */
+/**
+ * Matches the namespaces and mounts of a loaded snapshot with those of the live data, by ID and never by name. A recovered mount
+ * gets a new UUID with the same beginning (stem), by which it is matched too.
+ */
 
 import { type Namespace, sameNamespace } from '../../../base/namespace.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
@@ -43,7 +46,7 @@ export async function tenantOf(
   return now && then?.path === now.path && isSameTenant(then, now) ? { past: then, now } : undefined;
 }
 
-/** The mount of `tx` that is the same as `mount`, in whichever namespace. Not for built-in mounts. */
+/** Finds the mount in `tx` that is the same as `mount` or shares its UUID stem, in any namespace. Not for built-in mounts. */
 export async function relativeOf(tx: ReadTx, mount: MountEntry): Promise<MountEntry | undefined> {
   const found =
     (await partMountBy(tx, mount, 'uuid', mount.uuid)) ??

@@ -1,7 +1,7 @@
 /**
- * The target of a request that names a loaded snapshot. It runs through the ordinary row of the matrix, so token, policies,
- * quotas and audit devices are the live ones. Only the handler differs, and only an authorized caller learns anything about the
- * snapshot.
+ * Routes a request that reads from, or recovers from, a loaded snapshot. It runs through the ordinary request steps, so the live
+ * token, policies, quotas and audit devices apply. Only the handler differs, and only an authorized caller learns anything about
+ * the snapshot.
  */
 
 import type { Endpoint, OperationDeclaration } from '@holdfast/api';
@@ -50,6 +50,7 @@ export async function snapshotTarget(
   }
 }
 
+/** Runs `work` in a read transaction of the loaded snapshot `id`. */
 export function readSnapshot<T>(core: Core, id: string, work: (past: ReadTx) => Promise<T>): Promise<T> {
   return core.backups.loaded.use(id, ({ store }) => store.read(work));
 }

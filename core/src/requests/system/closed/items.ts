@@ -1,3 +1,4 @@
+/** Deletes an item that the conversion of a Vault or OpenBao snapshot left closed (stored but unusable). */
 import { sysClosedItem } from '@holdfast/api/endpoints/sys-closed';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';

@@ -1,4 +1,4 @@
-/** Who may export. */
+/** The checks that the sys/export endpoints share. */
 import { badRequest, deniedByPolicy } from '../../../base/refusal.ts';
 import type { SystemContext } from '../../kernel/core.ts';
 import type { ExportControl } from '../../kernel/exports.ts';
@@ -10,6 +10,7 @@ export function operatorOf({ caller }: Pick<SystemContext, 'caller'>): string {
   return caller.token.id;
 }
 
+/** Returns this server's export controller. Throws Refusal 400 on an isolated copy, which has none. */
 export function exportsOf({ core: { exports } }: Pick<SystemContext, 'core'>): ExportControl {
   if (exports === undefined) throw badRequest('this server is an isolated copy: it exports nothing');
   return exports;

@@ -1,3 +1,4 @@
+/** sys/export/complete: marks an export to Vault or OpenBao as complete, and returns its progress. */
 import { sysExportComplete } from '@holdfast/api/endpoints/sys-export';
 import { systemRoute } from '../../kernel/core.ts';
 import { exportsOf, operatorOf } from './access.ts';

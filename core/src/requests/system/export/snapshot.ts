@@ -1,3 +1,4 @@
+/** sys/export/snapshot: downloads the snapshot that an export to Vault or OpenBao has produced. */
 import { sysExportSnapshot } from '@holdfast/api/endpoints/sys-export';
 import { EMPTY } from '../../../base/bytes.ts';
 import { systemRoute } from '../../kernel/core.ts';

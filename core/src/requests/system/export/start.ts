@@ -1,3 +1,4 @@
+/** sys/export/start: starts a prepared export to Vault or OpenBao, and returns its progress. */
 import { sysExportStart } from '@holdfast/api/endpoints/sys-export';
 import { systemRoute } from '../../kernel/core.ts';
 import { exportsOf, operatorOf } from './access.ts';

@@ -1,3 +1,4 @@
+/** sys/export/update: submits a key share for an export to Vault or OpenBao, and returns its progress. */
 import { sysExportUpdate } from '@holdfast/api/endpoints/sys-export';
 import { wipe } from '../../../base/bytes.ts';
 import { decodeShare } from '../../../storage/seal/share-text.ts';

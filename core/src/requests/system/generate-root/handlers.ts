@@ -1,4 +1,7 @@
-/** The calls of a token ceremony, the same for both kinds of token. */
+/**
+ * The handlers of the key ceremonies that generate a root token or a DR operation token. They require a token unless the
+ * configuration allows unauthenticated access to their `group`.
+ */
 import type {
   sysGenerateRootAttempt,
   sysGenerateRootUpdate,

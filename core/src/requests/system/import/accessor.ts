@@ -1,4 +1,4 @@
-/** sys/import/accessor. */
+/** sys/import/accessor: gives a mount the accessor that it had on the server being imported. */
 
 import { sysImportAccessor } from '@holdfast/api/endpoints/sys-import';
 import { sameNamespace } from '../../../base/namespace.ts';

@@ -1,4 +1,7 @@
-/** sys/import/aws-denied-tag. The usual write needs the role of the tag, which must not be here before its denials. */
+/**
+ * sys/import/aws-denied-tag: imports an entry of the AWS auth method's role tag deny list. The regular endpoint needs the tag's
+ * role to exist, but a role must not be imported before its denied tags.
+ */
 
 import { sysImportAwsDeniedTag } from '@holdfast/api/endpoints/sys-import';
 import { putDeniedTag } from '../../../backends/auth/aws/deny-list.ts';

@@ -1,4 +1,7 @@
-/** sys/import/aws-instance. Without it, any process on an instance could make its first login here. */
+/**
+ * sys/import/aws-instance: imports an entry of the AWS auth method's identity access list, with its client nonce. Without that
+ * entry, any process on the EC2 instance could log in here as if for the first time.
+ */
 
 import { sysImportAwsInstance } from '@holdfast/api/endpoints/sys-import';
 import { ACCESS_LIST, putAccessEntry } from '../../../backends/auth/aws/access-list.ts';

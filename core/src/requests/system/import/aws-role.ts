@@ -1,4 +1,7 @@
-/** sys/import/aws-role. The usual write would choose a new role ID, and bind to whoever has the names of the principals now. */
+/**
+ * sys/import/aws-role: imports an AWS auth role with its role ID and bound principal IDs. The regular endpoint would generate a
+ * new role ID, and bind to whichever principals have those names now.
+ */
 
 import { sysImportAwsRole } from '@holdfast/api/endpoints/sys-import';
 import { getRole, putRole } from '../../../backends/auth/aws/role.ts';

@@ -1,4 +1,7 @@
-/** sys/import/batch-tokens. */
+/**
+ * sys/import/batch-tokens: shows, sets or ends the period in which this cluster accepts the batch tokens that Vault or OpenBao
+ * issued.
+ */
 import { sysImportBatchTokens } from '@holdfast/api/endpoints/sys-import';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';

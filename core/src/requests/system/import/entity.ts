@@ -1,4 +1,4 @@
-/** sys/import/entity. */
+/** sys/import/entity: imports an entity and its aliases from another server, with their IDs and timestamps. */
 
 import { sysImportEntity } from '@holdfast/api/endpoints/sys-import';
 import { subjectOfAliases, withLocalFlags } from '../../../backends/engines/identity/alias-mounts.ts';
@@ -51,6 +51,7 @@ export function identityOf(
   );
 }
 
+/** Parses an alias in the form that the other server's API returns. */
 export function aliasOf(shown: unknown): Alias {
   const given = fieldsOf('an alias', shown, {
     id: 'string',

@@ -1,4 +1,7 @@
-/** sys/import/group. */
+/**
+ * sys/import/group: imports an identity group from another server, with its ID and members. If the response has `complete:
+ * false`, the request must be repeated to change the remaining members.
+ */
 
 import { sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import { subjectOfAliases, withLocalFlags } from '../../../backends/engines/identity/alias-mounts.ts';
@@ -21,7 +24,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { aliasOf, identityOf } from './entity.ts';
 
-/** Each takes two rows, and all must fit in one WAL entry. */
+/** The most members that one request adds or removes. Each takes two storage entries, and all must fit in one WAL entry. */
 const MOVED_MAX = 1000;
 
 export const groupRoute = withSubject(

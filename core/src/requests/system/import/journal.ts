@@ -1,4 +1,7 @@
-/** sys/import/journal. It is replicated, so an import can resume from any machine and after a promotion. */
+/**
+ * sys/import/journal: a key-value store in which an import records its progress. It is replicated, so an import can resume from
+ * any machine and after a promotion.
+ */
 import { sysImportJournal } from '@holdfast/api/endpoints/sys-import';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';

@@ -1,4 +1,4 @@
-/** sys/import/mfa-enforcement. */
+/** sys/import/mfa-enforcement: imports a login MFA enforcement from another server, with its ID. */
 import { sysImportMfaEnforcement } from '@holdfast/api/endpoints/sys-import';
 import { writeEnforcement } from '../../../backends/engines/identity/mfa/enforcement.ts';
 import { isIdentifier } from '../../../base/identifier.ts';

@@ -1,4 +1,4 @@
-/** sys/import/mfa-method. */
+/** sys/import/mfa-method: imports a login MFA method from another server, with its ID. */
 import { sysImportMfaMethod } from '@holdfast/api/endpoints/sys-import';
 import { writeMethod } from '../../../backends/engines/identity/mfa/method.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';

@@ -1,4 +1,4 @@
-/** sys/import/mfa-secret. */
+/** sys/import/mfa-secret: imports an entity's TOTP secret from another server. An empty key deletes it. */
 
 import { sysImportMfaSecret } from '@holdfast/api/endpoints/sys-import';
 import { totpSettingsOf } from '../../../backends/engines/identity/mfa/method.ts';
@@ -40,9 +40,10 @@ export const mfaSecretRoute = systemRoute(sysImportMfaSecret, {
     if (typeof bytes === 'number') throw badRequest('the key is not base32, or is too long');
     const secret = toBase64(bytes);
     const before = await getSecret(tx, entityId, methodId);
-    // Under the same ID its used passcodes stay used.
+    // An unchanged secret keeps its ID, so that passcodes that were already used stay refused.
     const id = before?.secret === secret ? before.id : uuid(env.entropy);
-    // The source server has accepted its passcodes too, so it is never the own secret of a drill's copy.
+    // Creation time 0 keeps a drill's isolated copy from treating this as a secret that it created: the source server accepts its
+    // passcodes too.
     const stored: MfaSecret = { id, secret, creationTime: 0, ...settings };
     putJson(tx, secretKey(entityId, methodId), stored);
     return NO_CONTENT;

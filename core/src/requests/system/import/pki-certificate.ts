@@ -1,4 +1,4 @@
-/** sys/import/pki-certificate. */
+/** sys/import/pki-certificate: imports an issued certificate, and its revocation time if it has one, into a PKI mount. */
 
 import { sysImportPkiCertificate } from '@holdfast/api/endpoints/sys-import';
 import { outdateLists } from '../../../backends/engines/pki/crl-store.ts';

@@ -1,4 +1,4 @@
-/** sys/import/pki-issuer. */
+/** sys/import/pki-issuer: imports a CA certificate into a PKI mount, with its issuer ID and CRL number. */
 
 import { sysImportPkiIssuer } from '@holdfast/api/endpoints/sys-import';
 import { findIssuer, getCatalog } from '../../../backends/engines/pki/catalog.ts';

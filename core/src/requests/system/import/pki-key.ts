@@ -1,4 +1,7 @@
-/** sys/import/pki-key. */
+/**
+ * sys/import/pki-key: imports a PKI key with its ID and name. Without `private_key` it stores a placeholder (`AwaitedKey`) until
+ * the private key is imported.
+ */
 
 import { sysImportPkiKey } from '@holdfast/api/endpoints/sys-import';
 import {

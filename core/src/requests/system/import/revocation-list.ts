@@ -1,4 +1,7 @@
-/** sys/import/revocation-list. Without it, the revoked certificates of the old server could log in here. */
+/**
+ * sys/import/revocation-list: imports the revoked serial numbers of a CRL into a cert auth mount. Without them, certificates that
+ * the old server refused could log in here.
+ */
 
 import { sysImportRevocationList } from '@holdfast/api/endpoints/sys-import';
 import { groupedSerials, putList } from '../../../backends/auth/cert/lists.ts';

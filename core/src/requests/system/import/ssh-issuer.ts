@@ -1,4 +1,4 @@
-/** sys/import/ssh-issuer. */
+/** sys/import/ssh-issuer: imports an SSH CA key with its ID and name. The private key is optional. */
 
 import { sysImportSshIssuer } from '@holdfast/api/endpoints/sys-import';
 import { submittedHalves, submittedLine } from '../../../backends/engines/ssh/authority.ts';

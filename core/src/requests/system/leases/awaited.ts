@@ -1,4 +1,4 @@
-/** Synchronous revocations, which a caller waits for. The expiry job revokes the secrets that are left. */
+/** Revokes dynamic secrets synchronously, while the caller waits, up to a limit. The expiry job revokes the rest. */
 
 import { createScope, orAborted } from '../../../base/scope.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';

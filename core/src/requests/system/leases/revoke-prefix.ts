@@ -32,7 +32,10 @@ async function prepare({ core, tx, fields: { prefix: given, sync = true } }: Cal
   return { core, prefix, force, owner, secrets: awaitedAmong(secrets) };
 }
 
-/** The secrets that would be below the prefix, had their IDs moved with their mount. */
+/**
+ * Returns the secrets that the mount issued before it was moved, and whose lease IDs would be below the prefix had they moved
+ * with it.
+ */
 async function leftBelow(tx: ReadTx, given: string): Promise<readonly SecretLease[]> {
   const found = await findMount(tx, given.replace(/\/?$/, '/'));
   if (found === undefined) return [];
@@ -91,6 +94,10 @@ async function handle(
   return { status, warnings: [warning] };
 }
 
+/**
+ * Builds the handler that revokes all leases below a prefix. With `force`, a lease is removed even if its engine fails to revoke
+ * it.
+ */
 export function revokeBelow({ force }: { readonly force: boolean }) {
   // The kernel passes a SystemContext to every sys route.
   return withExternalCall({

@@ -44,7 +44,7 @@ function idOf({ tx, fields }: Call): Promise<string> {
   return storedLeaseId(tx, id);
 }
 
-/** The secret that the caller waits for, and what revokes it. */
+/** Returns the secret to revoke synchronously, if the request asks for that and the lease has one. */
 async function prepare(call: Call) {
   const lease = await getLease(call.tx, tokenDeps(call.core), await idOf(call));
   const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;

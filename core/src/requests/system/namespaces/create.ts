@@ -48,6 +48,7 @@ export async function newNamespace(tx: ReadTx, env: Env, name: string): Promise<
   throw new Fault('the source of randomness gives namespace IDs that are taken');
 }
 
+/** Whether no namespace has the ID of `entry`, and no built-in mount of a former one is still being deleted. */
 export async function isIdFree(tx: ReadTx, entry: NamespaceEntry): Promise<boolean> {
   if ((await namespaceById(tx, entry.id)) !== undefined) return false;
   for (const type of ['system', 'identity', 'token'] as const)
@@ -64,6 +65,7 @@ export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry)
   await createDefaultPolicies(inNamespace(tx, entry));
 }
 
+/** Throws Refusal 400 if a mount conflicts with a new namespace called `name`. */
 export async function refuseMountAt(tx: ReadTx, name: string): Promise<void> {
   const used = await conflictingMount(tx, { table: 'mounts', local: false }, `${name}/`);
   if (used !== undefined)

@@ -1,4 +1,4 @@
-/** The namespace that a request below sys/namespaces names. */
+/** Resolves the namespace that a request names in its path or in a field. */
 
 import { namespacePath } from '../../../base/namespace.ts';
 import { SHARED_SUBJECT, type Subject, subjectOfMounts } from '../../../model/logical/subject.ts';
@@ -12,7 +12,10 @@ function folderOf(given: string): string {
   return bare === '' ? '' : `${bare}/`;
 }
 
-/** The field `namespace`, with which a token asks about its rights in a descendant: with a trailing slash, or ''. */
+/**
+ * Normalizes the `namespace` field, with which a caller asks about its rights in a descendant namespace. Returns a relative path
+ * with a trailing slash, or ''.
+ */
 export function descendantNamed(given: string): string {
   return folderOf(given.replace(/^\/*root(?:\/|$)/, ''));
 }
@@ -28,7 +31,10 @@ export async function namespaceAt(tx: ReadTx, given: string): Promise<NamespaceE
   return entry && !entry.isDeleting && (await holdsNamespace(tx, entry)) ? entry : undefined;
 }
 
-/** A performance secondary cannot change a namespace that its filter withholds, or create one over a local mount. */
+/**
+ * Returns the mount by which performance replication decides where a namespace request runs. A secondary cannot change a
+ * namespace that its paths filter excludes, or create one over a local mount.
+ */
 export async function subjectOfNamespace({
   tx,
   fields,

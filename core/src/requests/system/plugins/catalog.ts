@@ -1,4 +1,7 @@
-/** sys/plugins/catalog: the built-in backends and the external plugins. A namespace learns nothing of how or whether one runs. */
+/**
+ * sys/plugins/catalog: lists, registers and removes plugins, built-in and external. Callers outside the root namespace do not see
+ * a plugin's command, arguments or state.
+ */
 
 import {
   sysPluginsCatalog,

@@ -47,7 +47,10 @@ async function requestedEntry(call: Call): Promise<CatalogEntry> {
   return entryToPin(call.tx, { ...named(call), version });
 }
 
-/** A pin applies at once, so a version that displaces others must start. A refused setup may only lack the options of a mount. */
+/**
+ * Pins a version. A pin applies at once, so a version that replaces others must pass a test start. A plugin that only refuses its
+ * setup passes, because it may just need a mount's options.
+ */
 const update = withSystemExternalCall({
   prepare: async (call: Call) => ({ core: call.core, entry: await requestedEntry(call) }),
   call: tryPlugin,

@@ -38,6 +38,7 @@ export function mustBeInRoot(tx: ReadTx): void {
     throw new Refusal(404, 'changing the plugin catalog is only available in root namespace');
 }
 
+/** Builds the handler that registers a plugin. `namedBy` reads its name and type from the request. */
 export function registering<C extends Call>(namedBy: (call: C) => Named): (call: C) => Promise<Response> {
   return withSystemExternalCall({
     async prepare(call: C) {
@@ -133,7 +134,7 @@ async function keepWorkingEntry(
   external: ExternalContext,
   { entry, failure }: Inspected,
 ): Promise<void> {
-  // A refused setup may only lack the options of a mount.
+  // A plugin that refuses its setup may just need a mount's options, so that does not count as a failure.
   if (failure === undefined || failure.kind === 'refused') return;
   const before = await external.readAll((tx) => catalogEntry(tx, entry));
   if (before === undefined || before.reportedKind || sameJson(before, entry)) return;

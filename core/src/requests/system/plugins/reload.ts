@@ -21,7 +21,10 @@ export type Reloaded = Omit<ReloadSelection, 'mounts'> & { readonly mounts?: rea
 
 type Call = Pick<SystemContext, 'tx' | 'core'> & { readonly fields: { readonly scope: string } };
 
-/** A local reload is done before the response. A global one is stored, and each cluster carries it out in the background. */
+/**
+ * Builds the handler of a reload endpoint, and the `subject` function that decides on which cluster it runs. A local reload
+ * finishes before the response. A global one is stored, and each cluster runs it in the background.
+ */
 export function reloading<C extends Call>(
   reloadedBy: (call: C) => Promise<Reloaded>,
 ): {

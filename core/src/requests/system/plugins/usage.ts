@@ -21,7 +21,7 @@ type Reads = Pick<Store, 'read'>;
 /** A mount or connection. One with a built-in plugin has no `plugin`. */
 type Use = { readonly path: string; readonly plugin: PluginId | undefined };
 
-/** Each configured version once, whatever is pinned or registered. */
+/** Lists each plugin version that a mount or connection is configured with, regardless of pins and the catalog. */
 export async function pluginsInUse(
   store: Reads,
   pace: Pace,
@@ -34,6 +34,7 @@ export async function pluginsInUse(
   return [...found.values()];
 }
 
+/** Yields every mount or database connection that can use an external plugin of `kind`. */
 export async function* eachUse(store: Reads, pace: Pace, kind: CatalogKind): AsyncGenerator<Use> {
   const table = kind === 'auth' ? 'auth' : 'mounts';
   const value = kind === 'database' ? 'database' : EXTERNAL;

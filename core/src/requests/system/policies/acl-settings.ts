@@ -74,6 +74,7 @@ export function patchedSettings(fields: Fields, before: StoredPolicy, now: numbe
   };
 }
 
+/** Warns of each setting that a write has cleared by omitting its field. */
 export function resetWarnings(
   fields: Fields,
   before: PolicySettings | undefined,
@@ -84,12 +85,14 @@ export function resetWarnings(
   ).map(([field]) => `The write omitted ${field}, so the policy no longer has this setting.`);
 }
 
+/** Parses the `semantics` field, which selects whose matching rules a policy uses. Undefined means Holdfast's. */
 export function givenSemantics(given: string | undefined): PolicySettings['semantics'] {
   const semantics = POLICY_SEMANTICS.find((one) => one === (given || 'holdfast'));
   if (semantics === undefined) throw badRequest(`semantics must be one of ${POLICY_SEMANTICS.join(', ')}`);
   return semantics === 'holdfast' ? undefined : semantics;
 }
 
+/** Enforces check-and-set. Throws Refusal 400 if `cas` is required and missing, or does not match. */
 export function checkVersion({ cas, cas_required }: Fields, before: StoredPolicy | undefined): void {
   if (cas === undefined) {
     if (cas_required || before?.needsCas) throw badRequest('check-and-set parameter required for this call');
@@ -108,6 +111,6 @@ function givenExpiration({ expiration = '', ttl }: Fields, now: number): string 
   if (time === undefined) throw badRequest('invalid expiration time: use RFC 3339 or Unix seconds');
   if (time <= now) throw badRequest('refusing to update policy as expiration time has already elapsed');
   if (time === Infinity) return undefined;
-  // It reads back with all its digits.
+  // Keep a UTC time with fractional seconds as given, so that it reads back with all its digits.
   return UTC_WITH_FRACTION.test(expiration) ? expiration : rfc3339(time);
 }

@@ -192,7 +192,10 @@ export async function storeQuota<T extends QuotaType>(
   putJson(tx, quotaKey(type, quota), quota);
 }
 
-/** A performance secondary serves its local quotas. It cannot name a mount or a namespace that it lacks. */
+/**
+ * Returns the mounts by which performance replication decides where a quota request runs. A secondary handles its local quotas
+ * itself, and cannot name a mount or a namespace that it lacks.
+ */
 export async function subjectOfQuota(
   {
     tx,

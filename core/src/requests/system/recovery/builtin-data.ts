@@ -1,4 +1,7 @@
-/** The policies, identities and token roles of a recovered namespace, by the key tables of its built-in mounts. */
+/**
+ * Recovers the policies, identities and token roles of a namespace from a loaded snapshot (`past`) into the live data (`now`).
+ * The key table of each built-in mount says how each kind of entry is recovered.
+ */
 
 import { putUse, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { KEYS as OIDC_KEYS } from '../../../backends/engines/identity/oidc/named-key.ts';
@@ -40,6 +43,7 @@ type Source = {
 const PASSCODES_UNKNOWN =
   'It is unknown which MFA passcodes were used last, so those that are valid now are refused.';
 
+/** Prepares the copy, and returns it with remarks on what has changed since the snapshot. */
 export async function builtinData(run: RecoveryRun, pair: Pair<NamespaceEntry>): Promise<BuiltinData> {
   const renamed = await accessorRenaming(run, pair);
   const sources: Source[] = [];

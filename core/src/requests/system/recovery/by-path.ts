@@ -1,4 +1,7 @@
-/** Vault's recovery: a write to the item's own path with `recover_snapshot_id`. The pipeline has authorized both paths. */
+/**
+ * Vault's way to recover one item from a loaded snapshot: a write to the item's own path with `recover_snapshot_id`. The pipeline
+ * has already authorized the source and the destination path.
+ */
 
 import { plainSecrets } from '../../../backends/engines/kv/recovery.ts';
 import { assert } from '../../../base/assert.ts';

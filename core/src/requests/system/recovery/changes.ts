@@ -1,4 +1,7 @@
-/** sys/recovery/changes. A cursor is a random name for a paused comparison: a position would reveal paths that the token may not see. */
+/**
+ * sys/recovery/changes: lists, page by page, what differs between a loaded snapshot and the live data. The cursor is a random ID
+ * of a paused comparison, because a position would reveal paths that the token may not see.
+ */
 
 import { sysRecoveryChanges } from '@holdfast/api/endpoints/sys-recovery';
 import type { RecoveryChange, RecoveryChanges } from '@holdfast/api/recovery';

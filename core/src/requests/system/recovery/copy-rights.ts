@@ -1,6 +1,6 @@
 /**
- * Prevents privilege escalation through a recovery under a new name. Policies name paths, so a copy is outside the rules on its
- * original. It is refused if the caller could do more with the copy.
+ * Prevents privilege escalation through a recovery under a new name. Policies name paths, so the rules for the original do not
+ * apply to a copy. It is refused if the caller could do more with the copy.
  */
 
 import { hasDeletedVersions } from '../../../backends/engines/kv/recovery.ts';

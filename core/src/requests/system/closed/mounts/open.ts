@@ -1,3 +1,7 @@
+/**
+ * Opens a mount that the conversion of a Vault or OpenBao snapshot left closed, so that it serves requests. Its plugin must be
+ * registered.
+ */
 import { sysClosedMountOpen } from '@holdfast/api/endpoints/sys-closed';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';

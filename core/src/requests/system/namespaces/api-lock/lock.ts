@@ -1,4 +1,4 @@
-/** sys/namespaces/api-lock/lock. */
+/** sys/namespaces/api-lock/lock: blocks API access to a namespace, and returns the key that unlocks it. */
 import { sysNamespaceLock } from '@holdfast/api/endpoints/sys-namespaces';
 import { toHex, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
