@@ -203,7 +203,10 @@ export interface BarrierControl extends Store {
 export const SEAL_CONFIG_KEY = 'shared/core/seal-config';
 export const SEALED_ROOT_KEY = 'shared/core/sealed-root-key';
 export const KEYRING_KEY = 'shared/core/keyring';
-/** Written before and after a forced reindex, which adds and removes entries without naming their keys. */
+/**
+ * Written before and after a forced reindex, which accepts the data as it is and so adds and removes entries without naming their
+ * keys. A write to this key clears the caches.
+ */
 export const ADOPTION_KEY = 'local/core/adopted-damage';
 /** Replaces ADOPTION_KEY on a cluster that writes no WAL, until it is promoted. */
 export const PENDING_ADOPTION_KEY = 'own/core/adopted-damage';
