@@ -36,7 +36,10 @@ const STALLED = new OverShare(
   'requests to this path are timing out, and too many are still waiting; try again',
 );
 
-/** Ends the transaction of a request that is held back. It runs again after `awaitTurn`. */
+/**
+ * Thrown to end the transaction of a request that must wait because its external system is slow. The transaction runs again after
+ * `awaitTurn`.
+ */
 export const HELD: Error = new Error('the request is held back');
 
 type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
