@@ -33,7 +33,7 @@ export type LeaderLoopDeps = ClusterParts & {
 
 /**
  * A leadership term that is about to begin. When the node restarts with the same lease, `own` has the previous instance's writes
- * below own/, the prefix of unreplicated entries.
+ * below own/, the prefix of cluster-local entries.
  */
 type Term = {
   readonly lease: Lease;

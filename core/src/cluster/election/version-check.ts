@@ -56,7 +56,7 @@ export class VersionCheck {
   }
 
   /**
-   * Catches up with the storage, unless nothing has changed, and returns the values of the unreplicated `ownKeys`. See
+   * Catches up with the storage, unless nothing has changed, and returns the values of the cluster-local `ownKeys`. See
    * `StandbyLedger.catchUp`.
    */
   async catchUp(ownKeys: readonly Key[]): Promise<Values> {

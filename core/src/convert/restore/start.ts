@@ -1,6 +1,6 @@
 /**
- * Starts the restore of a Vault or OpenBao snapshot, or its dry run. Both receive the snapshot, collect its keys, convert it into
- * scratch storage.
+ * Starts the restore of a Vault or OpenBao snapshot, or its dry run. Both receive the snapshot, collect its keys, and convert it
+ * into scratch storage.
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import { catalogEntries } from '../../model/mounts/external-plugins.ts';

@@ -72,7 +72,10 @@ function entryOf({ env: { crypto } }: ExportItem, issuer: Issuer): Json {
   });
 }
 
-/** A later role with the name of one that was left out must not inherit every address. */
+/**
+ * Exports the roles that allow every address. A role that was left out is removed from the list, so that a later role with its
+ * name does not inherit that.
+ */
 async function exportZeroAddress(item: ExportItem): Promise<void> {
   const listed = item.json<readonly string[]>();
   const roles = listed.filter((name) => !item.isLeftOut(`roles/${name}`));
