@@ -1,8 +1,8 @@
 /** The errors that end a command. */
 
 /**
- * 1: the command line or a local file is wrong. 2: the server refused or could not be reached. 3: the same of
- * "transit import", whose codes are Vault's.
+ * 1: the command line or a local file is wrong. 2: the server refused or could not be reached. 3: like 2, for "transit import",
+ * whose codes are Vault's.
  */
 export type FailureCode = 1 | 2 | 3;
 

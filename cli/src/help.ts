@@ -1,6 +1,6 @@
 /**
  * Help texts: of the program, of a group and of a command, in Vault's layout. Programs read the lists below Vault's three
- * headings, so our own headings are indented, and less than the commands.
+ * headings, so our own subheadings are indented, but less than the commands.
  */
 import { MANUAL_PATH } from '@holdfast/api/manual';
 import { type Command, flagGroups } from './command.ts';
@@ -17,7 +17,7 @@ export async function rootHelp(program: string): Promise<string> {
   ].join('\n\n');
 }
 
-/** Ends with a newline. */
+/** Returns the help text of a command or group, ending with a newline. */
 export async function commandHelp(of: Command, program: string): Promise<string> {
   const parts = [of.help.trim().replaceAll('{program}', program)];
   const groups = flagGroups(of);

@@ -1,10 +1,10 @@
-/** Which release this is, in one line. */
+/** The version line of the CLI. */
 import { release } from '@holdfast/server/release';
 import type { Environment } from './environment.ts';
 
 /**
- * Called as `vault`, the first word and number are those that scripts look for (`Vault v2.0.1`); called by our
- * own name, they are ours.
+ * Returns the version line. Invoked as `vault`, it begins with the name and number that scripts look for (`Vault v2.0.1`), and
+ * otherwise with Holdfast's.
  */
 export function versionText(env: Environment, program: string): string {
   const { apiLevel, version, commit, buildDate, tagged } = release(env);

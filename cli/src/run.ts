@@ -218,7 +218,10 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** A token without rights on the path gets a plain 403, so the command decides. */
+/**
+ * The hint for a root-only command that fails in a namespace. A token without rights on the path gets a plain 403, so the hint
+ * depends on the command and not on the error text.
+ */
 const ROOT_ONLY_HINT = [
   /^Namespace: .+\nURL: .+\nCode: 40[34]\./m,
   'This command applies to the whole cluster and works only in the root namespace. Unset VAULT_NAMESPACE, or use -namespace=root.',
@@ -273,7 +276,7 @@ function callOf(
   };
 }
 
-/** Throws FlagError for -namespace, which would seem to limit the command. */
+/** Returns the flags without a namespace. Throws FlagError for -namespace, which would seem to limit the command. */
 function withoutNamespace(screen: Terminal, http: HttpFlags, given: ReadonlySet<string>): HttpFlags {
   const named = http.ns === NOT_SET ? http.namespace : http.ns;
   if (named === NOT_SET || namespacePath(named) === '') return http;

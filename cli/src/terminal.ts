@@ -13,11 +13,14 @@ export type Terminal = {
   error(text: string): void;
   /** Prints a bare value. It ends with a newline only on a terminal, so that pipes get the value alone. */
   raw(text: string): void;
-  /** Prompts and the like: as it is, to stdout. */
+  /** Writes text to stdout unchanged, as for a prompt. */
   write(text: string): void;
 };
 
-/** @param heldBack where errors and warnings go when only a generated text shall appear (-output-curl-string). */
+/**
+ * Creates the terminal. With `heldBack`, errors and warnings are collected there, so that only the generated text appears
+ * (-output-curl-string).
+ */
 export function terminal(host: Host, format: Format, detailed: boolean, heldBack?: string[]): Terminal {
   const person = host.stdout.isTerminal && !host.env['NO_COLOR'] && host.env['TERM'] !== 'dumb';
   const coloured = person && format === 'table' && !variable(host.env, 'CLI_NO_COLOR');

@@ -18,7 +18,7 @@ export type TokenStore = {
   erase(): Promise<void>;
 };
 
-/** @param address passed to an external helper, which may keep a token per server. */
+/** Returns the token store. `address` is passed to an external helper, which may keep a token per server. */
 export function tokenStore(host: Host, address: string): TokenStore {
   const helper = helperPath(host);
   return helper === undefined ? fileStore(host) : helperStore(host, helper, address);

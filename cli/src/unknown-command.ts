@@ -2,10 +2,10 @@
 import { suggestion } from '@holdfast/api/suggest';
 import { childrenOf, commandNames, load, topLevel } from './commands/registry.ts';
 
-/** Any other word is not echoed, because it may be a misplaced secret. */
+/** Only a word of this shape is echoed, because any other may be a misplaced secret. */
 const COMMAND_LIKE = /^[a-z][a-z_-]{0,23}$/i;
 
-/** `group` is the command before `word`, or '' for the program. */
+/** Returns the message for the unknown `word`. `group` is the command before it, or '' at the top level. */
 export async function unknownCommandText(program: string, group: string, word: string): Promise<string> {
   const help = `Run "${[program, group].join(' ').trim()} -help" for the list.`;
   if (!COMMAND_LIKE.test(word)) return `Unknown command.\n${help}`;
@@ -14,7 +14,7 @@ export async function unknownCommandText(program: string, group: string, word: s
   return `Unknown command "${word}".${text ? ` Did you mean "${text}"?` : ''}\n${help}`;
 }
 
-/** A command of this group, or else the one with the fewest words elsewhere. */
+/** Returns the command that `word` is probably a typo of: one of this group, or else the one with the fewest words elsewhere. */
 async function meantBy(
   word: string,
   group: string,

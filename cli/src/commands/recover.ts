@@ -90,14 +90,14 @@ Usage: {program} recover [options] PATH
   },
 });
 
-/** A trailing slash is kept: it distinguishes a folder from a secret of the same name. */
+/** Normalizes a path argument. A trailing slash is kept: it distinguishes a folder from a secret of the same name. */
 function pathOf(text: string): string {
   const path = text.trim().replace(/^\/+/, '');
   if (path === '') throw new Failure(1, 'The path must not be empty');
   return path;
 }
 
-/** Uses the request of Vault's client, which needs no capability but `recover` on the path. */
+/** Recovers one API path with the request of Vault's client, which needs no capability but `recover` on the path. */
 async function recoverApiPath(
   call: ConfirmedCall,
   client: Client,
@@ -114,7 +114,7 @@ async function recoverApiPath(
     .then(({ body }) => parseSecret(body));
   const refusal = await written.catch((error: unknown) => error);
   if (!(refusal instanceof ApiError) || refusal.status > 405) return printWritten(call, to, written);
-  // It may be no API path: a mount, or a secret as "kv get" names it.
+  // The path may not be an API path, but a mount, or a secret as "kv get" names it. Try sys/recovery then.
   return planAndRecover(call, client, id, { ...request, isItemConfirmed: true }).catch((error: unknown) => {
     if (!(error instanceof Failure) || !/permission denied|unsupported path/.test(error.message)) throw error;
     return printWritten(call, to, written);
@@ -131,7 +131,7 @@ async function lastDeletion(
   if (last === undefined) throw await missingTime(call, client, path, to, deleted);
   const when = `${last.path} was deleted at ${utcOf(last.time)}`;
   const original = shellWord(last.path);
-  // Otherwise a repeated command would undo the writes since the first.
+  // Refuse a path that is in use again: a repeated command would undo the writes made since the first recovery.
   if (last.in_use && path === to)
     throw new Failure(
       2,

@@ -218,7 +218,7 @@ const loaders: Readonly<Record<string, Loader>> = {
   write: () => import('./write.ts').then((m) => m.write),
 };
 
-/** Each has as many words as its command. */
+/** Alternative command names. An alias must have as many words as its command. */
 const ALIASES: ReadonlyMap<string, string> = new Map([['operator dr rejoin', 'operator dr follow']]);
 
 export function commandNames(): readonly string[] {

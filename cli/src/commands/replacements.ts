@@ -25,7 +25,7 @@ export const CHOSEN_REVOCATION: Question = {
 type Rule = Question & { readonly path: RegExp; applies?(data: TreeMap): boolean };
 
 const isForced = (data: TreeMap): boolean => mayBeTrue(data, 'force');
-/** Only for paths that have a dry run: any other ignores the field. */
+/** Whether the request is not a dry run. Use it only for paths that have a dry run: any other ignores the field. */
 const isReal = (data: TreeMap): boolean => parseBool(String(data.get('dry_run'))) !== true;
 
 const WRITES: readonly Rule[] = [

@@ -1,4 +1,4 @@
-/** `server`: runs a server in this process. The only command that is no client. */
+/** `server`: runs a server in this process. The only command that is not an API client. */
 import { command } from '../command.ts';
 
 export const server = command({

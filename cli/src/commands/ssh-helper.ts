@@ -1,4 +1,4 @@
-/** `ssh-helper`: runs on a host below pam_exec, and ends with 0 only for a one-time password of this user and this host. */
+/** `ssh-helper`: runs on an SSH host under pam_exec, and exits with 0 only for a one-time password of this user and this host. */
 import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Call, command } from '../command.ts';
@@ -65,7 +65,7 @@ async function checkLogin(call: HelperCall, own: BlockList): Promise<string> {
   const user = call.host.env['PAM_USER'];
   if (!user) throw new Failure(1, 'PAM_USER is not set: run the helper from pam_exec, or use -verify-only.');
   const typed = (await call.host.stdin.readAll()).replace(/\0$/, '').trim();
-  // An ordinary password stays on this host.
+  // Do not send an ordinary password to the server.
   if (!/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(typed))
     throw new Failure(1, 'The input is not a one-time password.');
   const answer = await verify(call, typed);
@@ -80,7 +80,7 @@ async function checkLogin(call: HelperCall, own: BlockList): Promise<string> {
 }
 
 async function verify(call: HelperCall, otp: string): Promise<TreeMap> {
-  // A request that is only printed would end with 0.
+  // Always send the request: with -output-curl-string it would only be printed, and the helper would exit with 0.
   const client = (await call.connectWithoutToken()).forPreflight().with({ token: '' });
   const addresses = client.settings.list?.addresses ?? [client.settings.address];
   if (addresses.some(({ url }) => url.protocol !== 'https:') && !call.flags.dev)

@@ -107,7 +107,10 @@ export function printRefused(call: BaseCall, failed: string, error: unknown): Ex
   return 2;
 }
 
-/** Any other path may be that of a secret, whose values may be empty. */
+/**
+ * Whether a path takes settings, for which an empty file or stdin is refused. Any other path may be that of a secret, whose
+ * values may be empty.
+ */
 function contentAt(path: string): 'data' | 'settings' {
   return /^(?:auth|identity|sys(?!\/(?:tools|wrapping|raw)\/))\//.test(path) ? 'settings' : 'data';
 }

@@ -4,7 +4,7 @@ import { childrenOf, find, load, topLevel } from '../commands/registry.ts';
 
 const FORMATS: readonly string[] = ['table', 'json', 'yaml', 'pretty', 'raw'];
 
-/** @param line the whole line up to the cursor; the first word is the program. */
+/** Returns the candidates. `line` is the whole line up to the cursor; its first word is the program. */
 export async function complete(line: string): Promise<readonly string[]> {
   const words = line.split(/\s+/).slice(1);
   const last = words.at(-1) ?? '';

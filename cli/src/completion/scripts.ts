@@ -1,6 +1,6 @@
 /** Completion scripts. All of them ask the program itself, with the line in COMP_LINE (see complete.ts). */
 
-/** Undefined for a shell we do not know. */
+/** Returns the completion script; undefined for an unsupported shell. */
 export function completionScript(shell: string, program: string): string | undefined {
   switch (shell) {
     case 'bash':

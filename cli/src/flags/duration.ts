@@ -41,7 +41,7 @@ export function durationText(milliseconds: number): string {
   return minutes > 0 ? `${sign}${minutes}m${seconds}` : `${sign}${seconds}`;
 }
 
-/** The same with trailing zero units cut, as in tables: `768h`, `30m`. */
+/** Like `durationText`, without trailing zero units, as in tables: `768h`, `30m`. */
 export function shortDuration(milliseconds: number): string {
   const text = durationText(milliseconds);
   const noSeconds = text.endsWith('m0s') ? text.slice(0, -2) : text;

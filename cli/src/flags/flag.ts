@@ -41,7 +41,7 @@ export type FlagValue =
 /** Values by flag name, of every declared flag. */
 export type FlagValues<F extends Flags> = { readonly [name in keyof F]: ValueOf<F[name]['kind']> };
 
-/** Keeps the literal types, from which the values are inferred. */
+/** Declares flags. It keeps the literal types, from which the types of the values are inferred. */
 export function flags<const F extends Flags>(declared: F): F {
   return declared;
 }

@@ -13,7 +13,7 @@ export const PLACEHOLDERS: Readonly<Record<FlagKind, string>> = {
   map: '=<key=value>',
 };
 
-/** @param groups title and flags, as "HTTP Options". */
+/** Formats groups of flags, each under its title, such as "HTTP Options". */
 export function flagHelp(groups: readonly (readonly [string, Flags])[]): string {
   return groups.map(([title, flags]) => [`${title}:`, ...flagTexts(flags)].join('\n\n')).join('\n\n');
 }

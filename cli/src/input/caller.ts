@@ -1,6 +1,7 @@
 /**
- * Who runs a command that has a terminal (docs/decisions/0148-confirmations.md). A script inherits the terminal of the person who
- * started it, so the streams do not tell. Job control does: a shell gives a typed command its own process group, and a script does not.
+ * Determines whether a person or a script runs a command that has a terminal (docs/decisions/0148-confirmations.md). A script
+ * inherits the terminal of the person who started it, so the streams do not tell. Job control does: a shell gives a typed command
+ * its own process group, and a script does not.
  */
 import { spawnSync } from 'node:child_process';
 import { fstatSync, readFileSync } from 'node:fs';
@@ -28,11 +29,14 @@ const PS_MS_MAX = 2000;
 export async function currentCaller(): Promise<Caller> {
   const caller = callerOf(process.pid);
   if (caller === 'script') return caller;
-  // In a shell, keys without a newline are those of a person who types ahead.
+  // In a shell, waiting input without a newline comes from a person who types ahead, so only whole lines count.
   return (await hasWaitingInput({ isPartial: caller === 'unknown' })) ? 'script' : caller;
 }
 
-/** A pseudo-terminal gets its size from a window, so it has none under `ssh -tt` with redirected input. A serial console has none either. */
+/**
+ * Whether a window shows the terminal, and not a program such as expect. A pseudo-terminal gets its size from a window, so it has
+ * none under `ssh -tt` with redirected input. A serial console has no size either, so only a pseudo-terminal is tested for it.
+ */
 export function hasScreen(): boolean {
   const isPseudo = ((fstatSync(0).rdev >> 8) & 0xfff) === PTS_MAJOR;
   return !(isPseudo && process.stderr.columns === 0) && !isUnderExpect(process.pid);
@@ -47,7 +51,10 @@ export function isUnderExpect(pid: number, find: (pid: number) => Process | unde
   return false;
 }
 
-/** Unknown if the terminal was made for this command, as by `ssh -t` or `docker -t`: the caller is on its other side. */
+/**
+ * Classifies the caller of the process `pid` by its ancestors' process groups. Unknown if the terminal was created for this
+ * command, as by `ssh -t` or `docker -t`: the caller is on its other side.
+ */
 export function callerOf(pid: number, find: (pid: number) => Process | undefined = processOf): Caller {
   let child = find(pid);
   for (let depth = 0; child !== undefined && depth <= WRAPPERS_MAX; depth += 1) {
@@ -65,7 +72,7 @@ export function callerOf(pid: number, find: (pid: number) => Process | undefined
   return 'unknown';
 }
 
-/** Undefined if the process has ended, is hidden from us, or lies outside the container. */
+/** Reads a process's details. Undefined if it has ended, is hidden from us, or lies outside the container. */
 function processOf(pid: number): Process | undefined {
   if (process.platform !== 'linux') return processByPs(pid);
   try {

@@ -1,4 +1,7 @@
-/** The confirmation prompt before a command replaces data. Scripts that ran without it still do (docs/force.md). */
+/**
+ * The confirmation prompt before a command replaces data. Scripts are not prompted, so those that predate the prompt keep working
+ * (docs/force.md).
+ */
 import { pastedText } from '@holdfast/api/text';
 import type { Client } from '../client/client.ts';
 import type { BaseCall } from '../command.ts';
@@ -40,7 +43,7 @@ export async function confirm(
   if (await isScript(call, client)) return;
   const name = await clusterName(client);
   const firstKeyMs = await firstKeyMsOf(call.host);
-  // What has arrived during that request is no answer to a question that is not shown yet.
+  // Check again: input that arrived during that request cannot be the answer to a question that is not shown yet.
   if (await isScript(call, client)) return;
   try {
     await promptForConfirmation(call, client, question, name, firstKeyMs);
@@ -50,6 +53,7 @@ export async function confirm(
   }
 }
 
+/** Whether to skip the confirmation: with -yes, or when a script seems to run the command. */
 export async function isScript(call: ConfirmedCall, client: Client | undefined): Promise<boolean> {
   const { host, nonInteractive, terminal } = call;
   if (call.flags.yes || nonInteractive || client?.settings.generate !== undefined) return true;
@@ -59,12 +63,12 @@ export async function isScript(call: ConfirmedCall, client: Client | undefined):
   return caller === 'script' || (caller === 'unknown' && (terminal.format !== 'table' || call.field !== ''));
 }
 
-/** The time limit of a question that a released script does not expect. */
+/** Returns how long a prompt waits for the first key. The limit keeps scripts that do not expect the prompt from hanging. */
 export async function firstKeyMsOf(host: Host): Promise<number> {
   return FIRST_KEY_MS[(await host.hasScreen()) ? 'screen' : 'program'];
 }
 
-/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless they agree. */
+/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless the user agrees. */
 export async function requireConfirmationFromStdin(
   call: BaseCall,
   client: Client | undefined,
@@ -78,7 +82,7 @@ export async function requireConfirmationFromStdin(
   );
 }
 
-/** `name` is the cluster's. Throws Unanswered after `firstKeyMs`. */
+/** Shows the question, and checks the answer. `name` is the cluster's. Throws Unanswered after `firstKeyMs`. */
 async function promptForConfirmation(
   { host, terminal, nonInteractive }: BaseCall,
   client: Client | undefined,
@@ -116,7 +120,7 @@ function targetText({ addressText, namespace }: Client, name: string): string {
   return `Cluster: ${name === '' ? addressText : `${name} (${addressText})`}${namespace && `, namespace ${namespace}`}`;
 }
 
-/** '' when unknown. A hardened listener shows the name only to a valid token, and spends no use of it. */
+/** Returns the cluster's name; '' when unknown. A hardened listener shows the name only to a valid token, and spends no use of it. */
 async function clusterName(client: Client | undefined): Promise<string> {
   try {
     return textOf(

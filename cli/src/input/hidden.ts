@@ -29,12 +29,15 @@ export function askHidden(host: Host, prompt: Prompt): Promise<string> {
   return promptForLine(host, prompt, false);
 }
 
-/** The same with echo, for an answer that is not secret. */
+/** Like `askHidden` with echo, for an answer that is not secret. */
 export function askShown(host: Host, prompt: Prompt): Promise<string> {
   return promptForLine(host, prompt, true);
 }
 
-/** A key share, or '' at the end of the input and when a person enters nothing. Blank lines of a pipe are skipped. */
+/**
+ * Prompts for a key share. Returns '' at the end of the input, or when the user enters nothing. Blank lines of a pipe are
+ * skipped.
+ */
 export function askKeyShare(host: Host, text: string): Promise<string> {
   return promptForLine(
     host,
@@ -44,7 +47,7 @@ export function askKeyShare(host: Host, text: string): Promise<string> {
   );
 }
 
-/** The same for a command that cannot do without it. Throws Failure 1 with `tooFew` at the end of the input. */
+/** Like `askKeyShare`, for a command that needs the share. Throws Failure 1 with `tooFew` at the end of the input. */
 export async function requireKeyShare(host: Host, text: string, tooFew: string): Promise<string> {
   const key = await promptForLine(host, { text, to: 'stderr', optional: true }, false, BLANK_LINES_MAX);
   if (key === '') throw new Failure(1, wrap(tooFew));

@@ -13,8 +13,8 @@ import { syntaxErrorPosition } from './json-position.ts';
 import { BinaryInput, readChainFile, readTextFile } from './text-file.ts';
 
 /**
- * Throws Failure 1, its text beginning with `what`. A server takes an empty setting for an absent one, so for `settings`
- * a file or stdin that yields nothing is refused.
+ * Parses the arguments into a map. Throws Failure 1, with a message that begins with `what`. A server treats an empty setting as
+ * absent, so for `settings` an empty file or stdin is refused.
  */
 export async function keyValues(
   stdin: Source | undefined,
@@ -34,7 +34,7 @@ export async function keyValues(
   return reader.result;
 }
 
-/** Settings with every value as text; nested values are refused. */
+/** Like `keyValues` for settings, with every value as text; nested values are refused. */
 export async function textValues(
   stdin: Source | undefined,
   args: readonly string[],
@@ -50,7 +50,7 @@ export async function textValues(
   return texts;
 }
 
-/** The same as query parameters: every value a list of texts. */
+/** Like `keyValues`, for query parameters: every value is a list of strings. */
 export async function queryValues(
   stdin: Source | undefined,
   args: readonly string[],
@@ -137,7 +137,7 @@ function readFile(path: string, read = readTextFile): string {
   }
 }
 
-/** Enough of an argument to find it again. */
+/** Identifies an argument in an error message, without showing its value. */
 function shown(arg: string, at: number): string {
   const equals = arg.indexOf('=');
   if (arg.startsWith('@') || arg === '-') return JSON.stringify(arg);

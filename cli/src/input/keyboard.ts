@@ -17,7 +17,7 @@ const BACKSPACES: readonly string[] = ['\u0008', '\u007f'];
 
 /** Whether input is waiting, without reading it. A line that lacks its newline counts only with `isPartial`. */
 export async function hasWaitingInput({ isPartial }: { readonly isPartial: boolean }): Promise<boolean> {
-  // A change of the mode would join waiting lines into one, so it comes second.
+  // Test in line mode first, because a switch to raw mode would join waiting lines into one.
   if (await isReadable()) return true;
   if (!isPartial) return false;
   const raw = opened().setRawMode(true);

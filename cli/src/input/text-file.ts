@@ -9,7 +9,7 @@ export function readTextFile(path: string): string {
   return decoded(readFileSync(path), path);
 }
 
-/** The same for a file with certificates: a binary `.p7b` becomes PEM. */
+/** Like `readTextFile`, for a file with certificates: a binary `.p7b` becomes PEM. */
 export function readChainFile(path: string): string {
   const bytes = readFileSync(path);
   return pkcs7Pem(bytes) ?? decoded(bytes, path);

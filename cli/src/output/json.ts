@@ -12,7 +12,7 @@ export function compactJson(tree: Tree): string {
   return write(tree, undefined);
 }
 
-/** @param newline line break and indent of the enclosing level; undefined writes everything on one line. */
+/** Serializes `tree`. `newline` is the line break and indent of the enclosing level; undefined writes everything on one line. */
 function write(tree: Tree, newline: string | undefined): string {
   if (typeof tree === 'string') return quoted(tree);
   if (tree === null || typeof tree === 'boolean' || typeof tree === 'number') return String(tree);

@@ -21,14 +21,14 @@ export function printSecret(terminal: Terminal, secret: Secret | undefined): Exi
   return printRows(terminal, secretRows(secret));
 }
 
-/** Any data: a map becomes rows of a table. */
+/** Prints any data. In table format, a map becomes key-value rows. */
 export function printData(terminal: Terminal, tree: Tree): ExitCode {
   if (terminal.format !== 'table') return printTree(terminal, tree);
   if (isMap(tree)) return printRows(terminal, mapRows(tree));
   return cannot(terminal, 'cannot use the table formatter for this type');
 }
 
-/** json, yaml and the formats that only few commands know. */
+/** Prints data as JSON or YAML. Any other format is an error. */
 export function printTree(terminal: Terminal, tree: Tree): ExitCode {
   switch (terminal.format) {
     case 'json':
@@ -99,7 +99,7 @@ export function printMapField(terminal: Terminal, map: TreeMap, field: string, t
   return printValue(terminal, value);
 }
 
-/** A bare value: text in a table, formatted else. Never ends with a newline in a pipe. */
+/** Prints a bare value: as text in table format, and otherwise in the requested format. In a pipe, no newline is added. */
 export function printValue(terminal: Terminal, value: Tree): ExitCode {
   switch (terminal.format) {
     case 'json':

@@ -24,7 +24,7 @@ export type SealStatus = {
   /** The status of both types of replication, where it was asked for. */
   readonly dr?: ReportedStatus;
   readonly performance?: PerformanceStatus;
-  /** The listener hides both from this caller. */
+  /** The listener hides the replication status from this caller. */
   readonly isClosed?: true;
 };
 
@@ -40,7 +40,7 @@ export async function sealStatus(client: Client, seal: TreeMap, forTable: boolea
     return { ...status, dr, performance: performanceStatusIn(await client.read(PERFORMANCE_STATUS)) };
   } catch (error) {
     if (isStatusClosed(error)) return { ...status, isClosed: true };
-    // Other servers than this one may not have it.
+    // A Vault or OpenBao server may lack these endpoints.
     if (error instanceof RequestError) return status;
     throw error;
   }
@@ -122,7 +122,7 @@ function rows({
   ];
 }
 
-/** A performance secondary has its own tokens, and refuses shared writes while it has no link. */
+/** The rows of a performance secondary, which has its own tokens, and refuses shared writes while it has no link. */
 function performanceRows(status: PerformanceStatus | undefined): readonly (readonly [string, string])[] {
   if (status?.mode !== 'secondary') return [];
   if (status.fenced) return [['Performance Mode', `fenced: ${status.fenced.reason}`]];
@@ -134,7 +134,7 @@ function performanceRows(status: PerformanceStatus | undefined): readonly (reado
   ];
 }
 
-/** A DR secondary is unsealed too, and serves nobody. */
+/** The rows of a DR secondary, which is unsealed but serves no clients. */
 function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string, string])[] {
   const mode = textOf(dr?.mode);
   if (mode !== 'secondary' && mode !== 'bootstrapping') return [];
@@ -148,7 +148,7 @@ function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string
   ];
 }
 
-/** A replaced primary is unsealed but serves no clients. Programs that parse Vault's rows ignore these. */
+/** The rows of a fenced primary, which is unsealed but serves no clients. Programs that parse Vault's rows ignore these. */
 function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, string])[] {
   if (dr?.role !== 'fenced') return [];
   const serving = dr.serving ?? {};

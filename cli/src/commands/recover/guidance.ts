@@ -40,6 +40,7 @@ export function missingPath(): Failure {
   );
 }
 
+/** Returns the error for a `recover` without -time, which suggests the command to run instead. */
 export async function missingTime(
   call: BaseCall,
   client: Client,
@@ -63,8 +64,8 @@ export async function missingTime(
 }
 
 /**
- * Whether extra lookups are allowed. Each request spends a use of the token, and a script may have counted them. A user may pipe
- * the output.
+ * Whether extra lookups are allowed, which is only for a user at a terminal. Each request spends a use of the token, and a script
+ * may have counted them. stdout is not checked, because a user may pipe the output.
  */
 async function mayLookUp({ host, nonInteractive }: BaseCall): Promise<boolean> {
   return (

@@ -35,7 +35,7 @@ export const sourceFlags = flags({
 
 export type Source = { readonly id: string } | (LoadPoint & { readonly backup: string });
 
-/** Undefined if the flags name none. */
+/** Returns the snapshot ID or point in time that the flags name, if any. */
 export function sourceOf({ flags: given }: Call<typeof sourceFlags>): Source | undefined {
   const { time, backup, 'snapshot-id': id } = given;
   if (id === '') return time === '' ? undefined : { time: pointInTime(time), backup };
@@ -62,7 +62,7 @@ export async function withSnapshot<T>(
   return result;
 }
 
-/** Waits until it is ready. A snapshot of that time which is loaded already is used again. */
+/** Loads the backup as of `point`, and waits until it is ready. A snapshot of that time which is already loaded is reused. */
 export async function loadBackup(
   call: BaseCall,
   client: Client,

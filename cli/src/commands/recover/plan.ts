@@ -30,7 +30,10 @@ export type RecoveryRequest = {
   readonly isItemConfirmed?: true;
 };
 
-/** `earlier` is what the recovered namespaces had lost before the snapshot. `shown` is a dry run that the user has seen. */
+/**
+ * The result of a recovery. `earlier` has the deletions inside the recovered namespaces that precede the snapshot. `shown` is a
+ * dry run that the user has seen.
+ */
 type Outcome = { readonly run: Recovery; readonly earlier: readonly Deletion[]; readonly shown?: Recovery };
 
 export async function planAndRecover(

@@ -5,9 +5,8 @@ import { Failure } from '../../failure.ts';
 export const TIME_USAGE: string = `Examples: ${TIME_EXAMPLES}. The zone is required unless this machine is on UTC.`;
 
 /**
- * Ms since 1970. Holdfast prints UTC, and the operator's clock may not: a time without a zone counts only where both agree.
- *
- * @param minutesEast of this machine's zone at a given time.
+ * Returns the time in ms since 1970. Holdfast prints UTC, and the operator's clock may not, so a time without a zone is accepted
+ * only on a machine that is on UTC. `minutesEast` gives this machine's UTC offset at a given time.
  */
 export function pointInTime(
   text: string,

@@ -29,7 +29,10 @@ export function regainsText(run: Recovery, shown?: Recovery): string {
   return list && `WARNING! These ${run.dry_run ? 'will regain' : 'have regained'} access:\n\n${list}`;
 }
 
-/** Describes the outcome, except what regains access. `earlier` is what its namespaces had lost before the snapshot. */
+/**
+ * Describes the outcome, except what regains access. `earlier` has the deletions inside the recovered namespaces that precede the
+ * snapshot.
+ */
 export function outcomeText(program: string, run: Recovery, earlier: readonly Deletion[]): string {
   const left = leftOut(run).map(({ path, kind, cause, reason }) => [path, kind, cause, reason]);
   const notes = suggestsMissingOnly(run) ? [...run.notes, MISSING_ONLY] : run.notes;

@@ -1,4 +1,4 @@
-/** `ssh -mode=ca`. */
+/** `ssh -mode=ca`: has the user's public key signed, and runs ssh with the certificate. */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ export async function loginByCertificate(call: SshCall, { user }: Destination): 
   }
 }
 
-/** Asks for the usual extensions, and takes the defaults of a role that allows fewer. */
+/** Signs the key with the usual extensions. If the role allows fewer, it signs again with the role's defaults. */
 async function sign(client: Client, path: string, body: Struct): Promise<Secret | undefined> {
   try {
     return await client.write(path, {

@@ -4,10 +4,13 @@ import { Failure } from '../../failure.ts';
 
 export type Destination = { readonly user: string; readonly host: string; readonly port: string | undefined };
 
-/** Switches, then the letter of an option that takes a value, then perhaps that value. */
+/**
+ * Matches an ssh option: any flags without a value, then the letter of an option that takes a value, then that value if it is
+ * attached.
+ */
 const OPTION = /^-[46AaCfGgKkMNnqsTtVvXxYy]*([A-Za-z])?(.*)$/s;
 
-/** Throws Failure 1 when they name no host. */
+/** Returns the user, host and port. Throws Failure 1 when the arguments name no host. */
 export function destinationOf(args: readonly string[]): Destination {
   const said: (readonly [matter: string, value: string | undefined])[] = [];
   const first = (wanted: string) => said.find(([matter, value]) => matter === wanted && value)?.[1];

@@ -1,4 +1,4 @@
-/** `ssh -mode=otp`. */
+/** `ssh -mode=otp`: gets a one-time password, runs ssh with it, and revokes it afterwards. */
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { oneAddress } from '@holdfast/server/outside/dial';

@@ -21,7 +21,7 @@ export function sshArguments({ flags, args }: SshCall, own: readonly string[]): 
   return [flags['ssh-executable'], ...own, ...options, ...args];
 }
 
-/** The exit code of the program. Throws Failure 2 when it does not start. */
+/** Runs the program, and returns its exit code. Throws Failure 2 when it does not start. */
 export async function runSession(
   [program = '', ...args]: readonly string[],
   env: Environment,

@@ -48,7 +48,10 @@ Usage: {program} token capabilities [options] [TOKEN | ACCESSOR] PATH
   },
 });
 
-/** The default policy grants nothing in a descendant, so a token of an ancestor asks in its own namespace. */
+/**
+ * Reads the caller's own capabilities. The default policy grants nothing in a descendant namespace, so a token of an ancestor
+ * repeats the request in its own namespace.
+ */
 async function ownCapabilities(client: Client, path: string): Promise<Secret | undefined> {
   const body = { path, token: client.settings.token };
   try {

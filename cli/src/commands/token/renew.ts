@@ -40,7 +40,7 @@ Usage: {program} token renew [options] [TOKEN]
   },
 });
 
-/** Increments are whole seconds; less than one is none. */
+/** Converts an increment to whole seconds, rounding down. */
 export function wholeSeconds(milliseconds: number): number {
   return Math.max(0, Math.floor(milliseconds / 1_000));
 }

@@ -71,7 +71,7 @@ async function textOfKey({ host }: BaseCall, material: string): Promise<string> 
   }
 }
 
-/** The bytes of a key in base64 or PEM. No message repeats any of it. */
+/** Decodes a key given in base64 or PEM. No error message quotes any of it. */
 function keyIn(text: string): Buffer {
   if (text.includes('-----BEGIN')) {
     try {

@@ -17,15 +17,22 @@ export type Plan = {
   readonly error?: string;
 };
 
+/** The plan of a task that is due immediately. */
 export const AT_ONCE: Plan = { time: 0 };
 
 export const PLANS = 'plan/';
-/** The key of the last claim. It cannot collide with a task, because task names contain a slash. */
+/**
+ * The key under which the job stores when it last claimed due tasks. It cannot collide with a task, because task names contain a
+ * slash.
+ */
 export const LAST_CLAIM: string = `${PLANS}last-claim`;
 export const DUE = 'due/';
 const TIME_DIGITS = 15;
 
-/** The local path under which a performance secondary schedules its searches. The mount's own agenda belongs to the primary. */
+/**
+ * The local path under which a performance secondary schedules its searches for users whose leases were lost. The mount's own
+ * agenda belongs to the primary.
+ */
 export const SECONDARY_AGENDA = 'secondary/';
 
 /** Returns the storage view in which this cluster schedules its own tasks. */

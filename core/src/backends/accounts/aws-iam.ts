@@ -75,6 +75,7 @@ export function awsStatus(failure: AwsFailure): number {
   return isAwsOutage(failure) ? OUTAGE_STATUS : 400;
 }
 
+/** Extracts the access key from an IAM or STS response. Throws AwsFailure if it has none. */
 export function keysIn(response: AwsResponse, field: 'AccessKey' | 'Credentials'): AwsKeys {
   const [accessKeyId = '', secretAccessKey = '', sessionToken] = [
     'AccessKeyId',

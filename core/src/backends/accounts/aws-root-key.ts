@@ -20,7 +20,7 @@ export type RootKey = {
   readonly keys: AwsKeys;
   /** When it was stored, ms since 1970. */
   readonly time: number;
-  /** A rotation may have created a key that is not stored, for `user` and at about `time`. */
+  /** Set while a rotation may have created a key that is not stored, for `user` and at about `time`. */
   readonly pending?: { readonly user: string; readonly time: number };
   /** The fallback while AWS rejects `keys`. If `user` is set, a rotation has replaced it, and it has yet to be deleted. */
   readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
@@ -95,7 +95,7 @@ export function withRootKey(
   };
 }
 
-/** Returns the put-back rule for the key together with the entry `settings`, which is also the API path of both. */
+/** Returns the rule that puts back a lost root key together with the mount's entry `settings`, which is also the API path of both. */
 export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack {
   return {
     kind: 'config',
@@ -128,7 +128,7 @@ async function planRoot(at: PutBackContext, rows: LostRows): Promise<PutBackPlan
   };
 }
 
-/** Names the credentials that will sign requests after a write, unless that write supplied them. */
+/** Names the credentials that will sign requests after a write, for use in a message. Empty if that write supplied them. */
 export function keptCredentials(secretKey: string | undefined, keys: AwsKeys): readonly string[] {
   if (secretKey) return [];
   return [keys.secretAccessKey === '' ? 'its own AWS credentials' : 'the stored access key'];

@@ -74,7 +74,7 @@ export function maintainRootKey(
   }).catch(reporting(external, FAILED));
 }
 
-/** The handler of config/rotate-root. */
+/** Returns the handler of config/rotate-root. */
 export function rotatingRootKey(readSettings: ReadSettings) {
   return withExternalCall({
     prepare: async () => undefined,

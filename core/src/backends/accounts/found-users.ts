@@ -1,7 +1,7 @@
 /**
- * Keeps each dynamic user to one lease. If the lost-user search gave it a lease and its original lease is put back, the original
- * replaces the search's. Once this cluster has begun to delete a user that it found, no lease of that user is put back or
- * renewed.
+ * Keeps each dynamic user to one lease. After a failover, the lost-user search gives a new lease to each user whose lease was
+ * lost. If the original lease is then put back, it replaces the search's. Once this cluster has begun to delete a user that it
+ * found, no lease of that user is put back or renewed.
  */
 
 import { badRequest } from '../../base/refusal.ts';

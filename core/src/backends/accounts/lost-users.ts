@@ -1,7 +1,7 @@
 /**
  * Finds dynamic users that a former primary created and for which this cluster has no lease, and gives each a lease. They are
- * recognized by the mark (a keyed hash) in their names. Applications are using them, so they expire when their original leases
- * would have, and no earlier.
+ * recognized by the mark in their names: a keyed hash of the user's serial number. A series is the serial numbers of one
+ * connection in one epoch. Applications are using them, so they expire when their original leases would have, and no earlier.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -52,7 +52,10 @@ export type Finder<Found extends Listed> = {
   readonly engine: string;
   readonly connection: string;
   readonly list: () => Promise<readonly Found[]>;
-  /** `madeBy` is the latest time at which the former primary created or renewed the users, ms since 1970. */
+  /**
+   * Returns the function that identifies candidates. `madeBy` is the latest time at which the former primary created or renewed
+   * the users, ms since 1970.
+   */
   readonly identifier: (madeBy: number, pace: Pace) => Promise<Identify<Found>>;
 };
 
@@ -128,7 +131,10 @@ export async function searchLost<Found extends Listed>(
   return now + Math.min(Math.max(now - promotion, PAUSE_MS_MIN), PAUSE_MS_MAX);
 }
 
-/** Returns the past epochs that have not been searched since their aftermath (AFTERMATH_MS) ended, least recently searched first. */
+/**
+ * Returns the series of the past epochs that still need a search, least recently searched first. An epoch needs none once it has
+ * been searched AFTERMATH_MS or more after it ended.
+ */
 async function openSeries(external: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
   const epochs = external.epochs().slice(-EPOCHS_MAX - 1);
   const open: (readonly [SeriesId, number])[] = [];
@@ -149,7 +155,7 @@ async function indexed<Found extends Listed>(
     for (const run of user.name.toLowerCase().split(/[^a-z0-9]/)) {
       for (let at = 0; at + MARK_LENGTH_MIN <= run.length; at++) {
         const characters = run.slice(at, at + MARK_LENGTH_MIN);
-        // Statements may derive the names of further roles from that of the user.
+        // Prefer the shortest name, because creation statements may derive the names of further roles from that of the user.
         if (user.name.length <= (index.get(characters) ?? user).name.length) index.set(characters, user);
       }
     }

@@ -1,4 +1,7 @@
-/** The stored password of a root user or a static role, and the rules for new ones. */
+/**
+ * The stored password of a root user or a static role, and the rules for new ones. Each new password is derived from the mount's
+ * seed (a secret), a salt and the current password, so a promoted cluster can compute the rotations that a failover lost.
+ */
 
 import type { Migrated } from '../../base/as-migrated.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -25,7 +28,7 @@ export type Password = Migrated & {
   readonly pending?: string;
   /** The password of an abandoned rotation, which the external system may have stored. Set only where an engine needs it. */
   readonly abandoned?: string;
-  /** The one before the last rotation, where an engine needs it. */
+  /** The password before the last rotation, where an engine needs it. */
   readonly previous?: string;
   /** Keeps a static role that is created again from repeating its passwords. */
   readonly salt: string;
@@ -72,6 +75,7 @@ export async function trustMigrated(
   return replacePassword(external, owner, stored, { ...stored, time, epoch: currentEpoch(external) });
 }
 
+/** Returns the password's entry after a rotation to `current`. */
 export function rotated(external: ExternalContext, { salt }: Password, current: string): Password {
   return { current, salt, time: external.env.clock.now(), isRotated: true, epoch: currentEpoch(external) };
 }
@@ -113,14 +117,18 @@ export async function withActiveSalt(external: ExternalContext, stored: Password
   return active !== undefined && newer.includes(active) ? withSalt(stored, active) : stored;
 }
 
-/** Returns the states from which the next rotation of `stored` may have started, on any cluster of the replication set. */
+/**
+ * Returns the states from which the next rotation of `stored` may have started, on any cluster of the replication set: `stored`
+ * with each newer salt, and with its own.
+ */
 export async function chainsOf(external: ExternalContext, stored: Password): Promise<readonly Password[]> {
   return [...(await saltsAfter(external, stored)).newer.map((salt) => withSalt(stored, salt)), stored];
 }
 
 /**
- * Yields the passwords after up to `count` unrecorded rotations, nearest first. Only a restore loses rotations on both sides of a
- * salt change. Each wrong guess is a failed login, so such chains are tried to a lesser depth.
+ * Yields the candidate passwords after up to `count` rotations that this cluster has no record of, nearest first. A chain is the
+ * sequence of passwords under one salt. Only a restore loses rotations both before and after a salt change. Each wrong guess is a
+ * failed login, so chains that switch salts are tried to a lesser depth.
  */
 export async function* successorsOf(
   external: ExternalContext,

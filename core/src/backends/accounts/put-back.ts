@@ -1,6 +1,7 @@
 /**
- * Put-back of lost documents that have a password. The external system has the password that either cluster set last, so the
- * newer one is kept. The engine verifies a password that is put back, as it does after every failover.
+ * Puts back connections and static roles that a failover lost. Each is a stored document with a password. The external system has
+ * the password that either cluster set last, so the newer one is kept. The engine verifies a password that is put back, as it
+ * does after every failover.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -22,6 +23,7 @@ import { ensureSeed, SEED } from './seed.ts';
 type Holder = {
   readonly kind: string;
   readonly task: 'root' | 'static';
+  /** The storage prefix of the documents. */
   readonly stored: string;
   readonly path: (name: string) => string;
   readonly rotationPath: (name: string) => string;
@@ -30,8 +32,8 @@ type Holder = {
 };
 
 /**
- * Adopts the lost seed, from which lost users and passwords derive. A seed that this cluster has generated since is in use, and
- * is kept.
+ * Adopts the lost seed, the mount's secret from which user names and passwords derive. A seed that this cluster has generated
+ * since is in use, and is kept.
  */
 export async function adoptSeed({ view, env, related }: PutBackContext): Promise<void> {
   const seed = related.get(SEED);
@@ -39,6 +41,7 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
   await ensureSeed(view, env.entropy);
 }
 
+/** Returns the put-back rule for one kind of document with a password. */
 export function withPassword(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;
   const nameOf = (key: string) => {

@@ -1,6 +1,7 @@
 /**
  * Recovery of items that rotate credentials in an external system. That system has the password that was set last, so a
- * connection or a static role is recovered as it was last stored. The agenda is not recovered; the job reschedules every task.
+ * connection or a static role is recovered as it was last stored. `later` has the writes made after the snapshot, where they are
+ * known. The agenda (the schedule of background tasks) is not recovered; the job reschedules every task.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -24,12 +25,19 @@ import { ensureSeed } from './seed.ts';
 const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
+/**
+ * Recovers a password as it was last stored. If the later writes are unknown, or were made on another cluster, it is marked as
+ * unverified.
+ */
 export const recoverPassword: RecoverKey = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
 
-/** Recovers the seed. Passwords derive from it, so a namespace and its copy must not share one: they could compute each other's. */
+/**
+ * Recovers the mount's secret seed. Passwords derive from it, so a namespace and its copy must not share one: they could compute
+ * each other's.
+ */
 export const recoverSeed: RecoverKey = (at, key, value) =>
   namespacePath(at.mount.namespace) === namespacePath(at.past.mount.namespace)
     ? asInSnapshot(at, key, value)

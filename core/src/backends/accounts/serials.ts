@@ -1,7 +1,8 @@
 /**
- * Each dynamic user has a serial number, counted by connection and epoch, and an entry for as long as it may exist.
- * Numbers are reserved in blocks, so that concurrent requests seldom write the same entry. An engine with one
- * connection for each mount gives it a constant name.
+ * Each dynamic user has a serial number, counted by connection and epoch, and a storage entry for as long as it may exist. A
+ * series is the numbers of one connection in one epoch. After a failover, a search uses them to find the users whose leases were
+ * lost. Numbers are reserved in blocks, so that concurrent requests seldom write the same entry. An engine with one connection
+ * for each mount gives it a constant name.
  */
 
 import type { Slot } from '../../base/memory.ts';
@@ -16,7 +17,7 @@ export type SeriesId = { readonly connection: string; readonly epoch: string };
 export type UserId = SeriesId & { readonly serial: number };
 
 export type Series = {
-  /** Every number that this cluster knows to be in use is below it. */
+  /** Every serial number that this cluster knows to be in use is below this one. */
   readonly reserved: number;
   /** For a past epoch: when its users were last searched for, ms since 1970. */
   readonly searchTime?: number;
@@ -25,9 +26,9 @@ export type Series = {
 };
 
 /**
- * The state of a dynamic user; `leased` once a lease has the user's real expiry. A put-back by an earlier version left some
- * database users with two leases, so their renewals are recorded for both. `createdAs` is the name that an external plugin gave
- * an intended user.
+ * The state of a dynamic user: `intended` at first, and `leased` once a lease has the user's real expiry. A put-back by an
+ * earlier version left some database users with two leases, so their renewals are recorded for both. `createdAs` is the name that
+ * an external plugin gave an intended user.
  */
 export type UserState =
   | 'intended'
@@ -42,6 +43,7 @@ const KEYS_PER_READ = 1000;
 /** The next serial number of each series, by its storage key. */
 const NEXT_SERIALS: Slot<Map<string, number>> = { create: () => new Map() };
 
+/** Allocates the next serial number of a connection in the current epoch. */
 export async function takeSerial(
   context: Pick<Context, 'view' | 'instance' | 'epochs'>,
   connection: string,
@@ -123,6 +125,7 @@ export function getFoundLeaseId(view: ReadTx, id: UserId): Promise<string | unde
   return getJson(view, foundKey(id));
 }
 
+/** Whether this cluster has a lease for the user, or has revoked it and left it behind, so that it is not lost. */
 export async function isAccountedFor(view: ReadTx, id: UserId): Promise<boolean> {
   return (
     ((await getUserState(view, id)) ?? 'intended') !== 'intended' ||

@@ -1,4 +1,7 @@
-/** Key table rows shared by all backends that manage accounts in an external system. `path` is the API path of a lost write. */
+/**
+ * Rows of the key table, which says how each storage key of a backend is replicated, put back and recovered. These rows are
+ * shared by all backends that manage accounts in an external system. `path` is the API path under which a lost write is reported.
+ */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
 import type { PutBack } from '../../model/logical/lost-writes.ts';
@@ -9,7 +12,7 @@ import { asLastConfigured, recoverPassword, recoverSeed } from './recovery.ts';
 import { SEED } from './seed.ts';
 import { EPOCH_KEY } from './upkeep.ts';
 
-/** The agenda's rows. After a recovery the job reschedules every task. */
+/** The rows of the agenda, the schedule of background tasks. After a recovery the job reschedules every task. */
 export function agendaRows(path: string): readonly KeyRow[] {
   return [
     { keys: PLANS, class: 'ephemeral', path },
@@ -19,13 +22,14 @@ export function agendaRows(path: string): readonly KeyRow[] {
   ];
 }
 
+/** The row of the seed, the mount's secret from which user names and passwords derive. */
 export function seedRow(path: string): KeyRow {
   return { keys: SEED, class: 'key-material', keyPath: path, path, recover: recoverSeed };
 }
 
 /**
- * The rows of dynamic users. They expire with their leases, but their serial numbers are never reused. `kept` holds the
- * credentials that revoke them.
+ * The rows of dynamic users. They expire with their leases, but their serial numbers are never reused. The prefix `kept` holds
+ * the credentials that revoke them.
  */
 export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
   return [

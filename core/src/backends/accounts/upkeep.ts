@@ -1,7 +1,7 @@
 /**
- * The background job of an engine that manages accounts: it runs the due tasks on each mount's agenda. A new epoch, or a clock
- * that was set back, schedules every task. A performance secondary rotates nothing, and searches only for the users that its own
- * DR failovers have lost.
+ * The background job of an engine that manages accounts: it runs the due tasks on each mount's agenda, the stored schedule. The
+ * job claims a task by moving its due time ahead while it runs. A new epoch, or a clock that was set back, schedules every task.
+ * A performance secondary rotates nothing, and searches only for the users that its own DR failovers have lost.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -54,7 +54,7 @@ export const EPOCH_KEY = 'planned-epoch';
 type Run = { readonly task: Task; claim: Plan };
 
 const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
-/** The clock step after which the agenda was last rebuilt. */
+/** The backward step of the clock after which the agenda was last rebuilt. */
 const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
 export function upkeepJob(upkeep: Upkeep): BackendJob {

@@ -1,6 +1,7 @@
 /**
  * The mark: the random characters of a dynamic user's name, which are a keyed hash of its serial number. A cluster that has the
- * seed therefore recognizes the users that another cluster created, without a record of them, and never claims an unrelated user.
+ * mount's seed (the secret key of that hash) therefore recognizes the users that another cluster created, without a record of
+ * them, and never claims an unrelated user.
  *
  * The derivation is a stored format: a newer version must recognize the users of an older one.
  */
@@ -29,6 +30,7 @@ export type Naming = {
   readonly variables?: Readonly<Record<string, string>>;
 };
 
+/** Returns a function that computes the keyed hash of a serial number of this connection and epoch. */
 export function serialHasher(
   crypto: Crypto,
   seed: Bytes,

@@ -1,4 +1,7 @@
-/** Destroys a secret ID, given by value or by accessor. One that is valid under another role is never treated as lost. */
+/**
+ * Destroys a secret ID, given by value or by accessor. An unknown one may have been lost in a failover, so its destruction is
+ * recorded (`markEnded`), and a put-back does not revive it. One that is valid under another role is never treated as lost.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import type { Env } from '../../../base/env.ts';

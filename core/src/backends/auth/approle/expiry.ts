@@ -20,7 +20,7 @@ import {
   rolesWithSecretIds,
 } from './secret-id.ts';
 
-/** A secret id is three rows. */
+/** Each secret ID has three storage entries. */
 const SECRET_IDS_PER_BATCH_MAX = 200;
 
 export const secretIdExpiry: BackendJob = {
@@ -57,8 +57,8 @@ export const secretIdExpiry: BackendJob = {
 };
 
 /**
- * Cleans up local secret IDs of deleted roles: the performance primary deletes a role without knowing the ones it has here. A
- * role that is merely absent keeps them.
+ * Cleans up the local secret IDs of deleted roles, because the performance primary deletes a role without knowing those on this
+ * cluster. If a role is absent but not known to be deleted, its secret IDs are retained.
  */
 export const orphanedSecretIds: BackendJob = {
   name: 'cleanup of the local secret IDs of deleted roles',

@@ -1,6 +1,6 @@
 /**
- * Put-back of lost roles, with their role IDs, and of lost secret IDs. The role ID index is rebuilt, because each cluster may
- * have generated its own salt.
+ * Puts back the roles, with their role IDs, and the secret IDs that a failover lost. `lost` is the stranded version, and `here`
+ * this cluster's. The role ID index is rebuilt, because each cluster may have generated its own salt.
  */
 
 import type { Slot } from '../../../base/memory.ts';
@@ -132,7 +132,7 @@ async function planSecretId(at: PutBackContext, rows: LostRows): Promise<PutBack
   };
 }
 
-/** Local secret IDs are stored separately from their role. */
+/** Returns the storage that holds the mount's roles. Local secret IDs are stored separately from it. */
 function rolesOf({ tx, mount }: PutBackContext) {
   return viewOf(tx, mountPrefix(mount));
 }

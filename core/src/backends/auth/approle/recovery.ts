@@ -1,6 +1,6 @@
 /**
  * Recovery of roles and mounts from a snapshot. A secret ID is recovered only with its mount, and only if it was valid until the
- * mount was disabled.
+ * mount was disabled. `past` is the snapshot, and `later` has the writes made after it.
  */
 
 import { uuid } from '../../../base/ids.ts';
@@ -25,7 +25,7 @@ const ROLE = recoverableDocuments<Role>('role', ROLES, 'role/', {
   embeds: ROLE_ID,
   rules: [rolePutBack],
   changed({ env, here, isCopy }) {
-    // Under its old UUID, the secret IDs that some cluster has not cleared yet would work again.
+    // A deleted role gets a new UUID. Under its old one, the secret IDs that some cluster has not cleared yet would work again.
     if (here === undefined) return { ...newIdentity(env), ...(isCopy && { roleId: uuid(env.entropy) }) };
     return { uuid: here.uuid, key: here.key, roleId: here.roleId, localSecretIds: here.localSecretIds };
   },
@@ -46,6 +46,10 @@ export const recoverRole: RecoverKey = async (at, key, value) => {
   putJson(view, indexKey(roleId), role.name);
 };
 
+/**
+ * Recovers a secret ID of a disabled mount, unless it was used up or destroyed after the snapshot, or the mount is recovered as a
+ * copy.
+ */
 export const recoverSecretId: RecoverKey = async ({ view, env, past, later, isCopy }, key, value) => {
   const [, role = '', hash = ''] = SECRET_ID.exec(key) ?? [];
   const removal = REMOVED_ROLES + role;

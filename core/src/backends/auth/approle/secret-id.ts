@@ -57,6 +57,7 @@ export function secretIdsOf(
   return role.localSecretIds ? viewOf(tx, localPrefix(mount)) : view;
 }
 
+/** Returns whether a request about the role's secret IDs concerns local or shared data. */
 export function subjectOfSecretIds(role: Role | undefined): Subject {
   return role?.localSecretIds ? LOCAL_SUBJECT : SHARED_SUBJECT;
 }
@@ -156,7 +157,10 @@ export function removeSecretId(ids: Tx, role: Pick<Role, 'uuid'>, { hash, secret
   if (expirationTime !== undefined) ids.delete(expiryKey(expirationTime, role.uuid, hash));
 }
 
-/** Identifies a secret ID that a client destroyed while it was lost, by what the request said about it. */
+/**
+ * Returns the name under which the destruction of a lost secret ID is recorded: by its hash, accessor or role, whichever the
+ * request gave.
+ */
 export function endedName(mount: MountEntry, by: 'hash' | 'accessor' | 'role', value: string): EndedItem {
   return { scope: firstUuid(mount), name: `${by}/${value.toLowerCase()}` };
 }
