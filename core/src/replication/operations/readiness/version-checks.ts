@@ -135,7 +135,6 @@ async function inUse(tx: ReadTx): Promise<InUse> {
         const [next] = await itemsAfter(tx, { table, local }, 'type', after);
         const [order, type] = next?.[0].split(':') ?? [];
         if (order !== 'type' || type === undefined) break;
-        // No version serves it, and the version gate covers it.
         types.add(typeName(table, type));
         // The semicolon follows the colon, so this key sorts after all mounts of the type.
         after = `type:${type};`;
