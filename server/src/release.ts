@@ -24,7 +24,10 @@ type Build = Omit<Release, 'apiLevel' | 'build'>;
 /** `npm run build` replaces this name with the build's details. It is undefined when running from sources. */
 declare const HOLDFAST_BUILD: Build | undefined;
 
-/** `HOLDFAST_VAULT_API_LEVEL` and `HOLDFAST_BUILD_DATE` override what the build says. */
+/**
+ * Returns the version and build details of this program. `HOLDFAST_VAULT_API_LEVEL` and `HOLDFAST_BUILD_DATE` override what the
+ * build says.
+ */
 export function release(environment: Readonly<Record<string, string | undefined>>): Release {
   const build = typeof HOLDFAST_BUILD === 'undefined' ? sources() : HOLDFAST_BUILD;
   return {

@@ -106,7 +106,10 @@ function wrongPatchType(contentType: string): Refusal {
   return new Refusal(415, `PATCH requires Content-Type of ${MERGE_PATCH}, provided ${type}`);
 }
 
-/** `GET …?list=true` is LIST, and `GET …?scan=true` is otherwise SCAN. A plain list loses `scan` from its query. */
+/**
+ * Resolves the operation. `GET …?list=true` means LIST, and `GET …?scan=true` without it means SCAN. The returned query has
+ * `scan` only for a scan.
+ */
 function requestedOperation(
   method: string,
   operation: OperationName,

@@ -74,7 +74,7 @@ export function processorsOf(cpuinfo: string): readonly Fields[] {
   });
 }
 
-/** Seconds that each processor waited for its disk and its host, from /proc/stat in hundredths. */
+/** Each processor's iowait, softirq, steal and guest times in seconds, parsed from /proc/stat, which counts hundredths. */
 export function waitsOf(stat: string): readonly Fields[] {
   const rows = [...stat.matchAll(/^cpu\d+ (.*)$/gm)];
   return rows.map(([, text = '']) => {

@@ -49,6 +49,7 @@ export async function touchSockets(sockets: string, now: Date): Promise<void> {
   );
 }
 
+/** Listens on the Unix socket `path`. */
 export async function listenAt(path: string, accept: (socket: Socket) => void): Promise<Server> {
   const server = createServer(accept).listen(path);
   await once(server, 'listening');

@@ -12,6 +12,7 @@ type PortFacts = HostFacts['clusterPorts'][number];
 /** A local port responds immediately, or has no listener. */
 const CONNECT_MS_MAX = 1000;
 
+/** Reports whether the cluster ports are free, the validity of the listeners' certificates, and the free disk space. */
 export async function standbyFacts(config: ServerConfig, isRaftMember = false): Promise<HostFacts> {
   const [clusterPorts, certificates, disk] = await Promise.all([
     Promise.all(portsOf(config, isRaftMember)),

@@ -1,6 +1,6 @@
 /** The flags of V8. */
 
-/** A server lowers it as it runs: see `memory-pressure.ts`. */
+/** How far the heap may grow between two full collections. A running server may lower it: see `memory-pressure.ts`. */
 export const HEAP_GROWTH_PERCENT_MAX = 50;
 export const HEAP_GROWTH_FLAG: string = heapGrowthFlag(HEAP_GROWTH_PERCENT_MAX);
 
@@ -25,7 +25,8 @@ export const V8_FLAGS: readonly string[] = [
   '--external-memory-accounted-in-global-limit',
   // V8 would not collect the young generation while it marks the old one. Under load it then grows by 40 MB, which V8 keeps.
   '--no-separate-gc-phases',
-  // A cohort outlives one collection, so V8 would allocate the objects of all later requests in the old generation.
+  // Requests are started in batches that outlive one collection. With pretenuring, V8 would then allocate the objects of all
+  // later requests in the old generation.
   '--no-allocation-site-pretenuring',
   // The collection after 8 s without work would drop the shapes of requests, and with them nearly all optimized code.
   '--no-memory-reducer-favors-memory',

@@ -1,6 +1,6 @@
 /**
- * The machine of a Raft node, as its life cycle sees it. A standalone node without `retry_join` loads nothing of etcd or of the
- * join.
+ * Implements `RaftHost`, the I/O that a Raft node's life cycle needs: its files, its etcd process (the member), and calls to
+ * other nodes. A standalone node without `retry_join` loads none of the code for etcd or joining.
  */
 import { statfs } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -71,18 +71,22 @@ export class MachineHost implements RaftHost {
     return this.#isIsolated;
   }
 
-  /** A process that is isolated stays so, even if the file is deleted. */
+  /**
+   * Reads the marker file of an isolated copy, which is a copy of a node's directory that must not contact its original cluster.
+   * A process that is isolated stays so, even if the file is deleted.
+   */
   async readIsolation(): Promise<void> {
     if (this.#isIsolated || !(await isIsolated(this.#folder))) return;
     this.#isIsolated = true;
     warnOfIsolation(this.#options.env, this.#folder);
   }
 
+  /** Returns `deps`, without their access to other systems if this node is an isolated copy. */
   permitted(deps: LocalVaultDeps): LocalVaultDeps {
     return this.#isIsolated ? isolatedDeps(this.#options.env, deps) : deps;
   }
 
-  /** A file system that does not know its size reports no blocks at all. */
+  /** Whether the disk still has enough free space after `bytes` more. True if the file system reports no size. */
   async hasRoom(bytes: number): Promise<boolean> {
     const disk = await statfs(this.#options.storage.path).catch(() => undefined);
     if (disk === undefined || disk.blocks === 0) return true;

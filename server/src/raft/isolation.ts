@@ -1,11 +1,17 @@
-/** Defines what an isolated copy of a node must not reach: whatever its data shares with the original cluster. */
+/**
+ * An isolated copy is a node that was started from a copy of another node's directory. It must not reach anything that its data
+ * shares with the original cluster.
+ */
 
 import { isolationOf } from '@holdfast/core/backup/isolation';
 import type { Env } from '@holdfast/core/base/env';
 import type { LocalVaultDeps } from '@holdfast/core/cluster/raft/local-vault';
 import { isolationFile } from './member/directory.ts';
 
-/** Replication, the witness, hooks, external systems and backups are cut off as in a drill. The seal and the audit devices stay. */
+/**
+ * Returns `deps` with replication, the witness, hooks, external systems and backups cut off, as in a drill. The seal and the
+ * audit devices stay.
+ */
 export function isolatedDeps(env: Env, deps: LocalVaultDeps): LocalVaultDeps {
   const { network, unwrapAtPrimary, outside } = isolationOf(env, () => undefined);
   const { backupEdge: _backupEdge, prober: _prober, witness: _witness, hookEdge: _hookEdge, ...kept } = deps;

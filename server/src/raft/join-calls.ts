@@ -28,12 +28,14 @@ export async function checkTarget(target: JoinTarget): Promise<void> {
   }
 }
 
+/** The API origins to try for a join target: its address, or the nodes that `auto_join` finds. */
 export async function addressesOf(target: JoinTarget, signal: Signal): Promise<readonly string[]> {
   if (target.kind === 'address') return [originOf(target.address)];
   const found = await discover(target.query, signal);
   return found.map((address) => discoveredOrigin(address, target.scheme, target.port));
 }
 
+/** Sends one API request to another node, and follows a standby node's redirect. Returns the status and the JSON body. */
 export const call: RaftHost['call'] = async ({ address, tls, path, body, timeoutMs }, signal) => {
   const timeout = AbortSignal.timeout(timeoutMs);
   const stop = new AbortController();

@@ -1,7 +1,7 @@
 /**
  * Distinguishes a copy of a single node from the original. Such a node has no peer to query and may have no cluster port open, so
- * its directory records where it last ran. When it starts anywhere else, it first queries that API address. As for a member, no
- * response is not evidence.
+ * its directory records where it last ran. When it starts anywhere else, it first queries that API address. If nothing responds
+ * there, it is not treated as a copy.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname, networkInterfaces } from 'node:os';

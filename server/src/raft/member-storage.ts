@@ -1,4 +1,7 @@
-/** The storage of a Raft member: the commit log, etcd's maintenance and the leader lease, over the member's client. */
+/**
+ * Builds the storage of a Raft node on the client of its etcd member: the commit log, etcd's maintenance and the leader lease.
+ * "Rows" are the data that version 0.2.0 kept in etcd itself, which remain until an upgrade has converted them.
+ */
 
 import type { Env } from '@holdfast/core/base/env';
 import type { Member } from '@holdfast/core/cluster/raft/host';
@@ -53,7 +56,7 @@ export function withStorage(
     confirm: () => member.logCheck.confirm(),
     onDamage: (_reason, from) => member.logCheck.suspect(from),
     log,
-    // The frozen rows of a conversion still have what was purged since.
+    // Report no erasure while the old rows exist, because they still contain data that has been purged since.
     erase: async () => !(await hasRows()) && erase(),
     whyDiskFull,
   });
@@ -67,7 +70,8 @@ export function withStorage(
     isErasing: () => isErasing,
     onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
-  // The lease in a copy's data names the original's active node, which would take the requests that it forwards.
+  // An isolated copy ignores a lease holder that is not one of its own nodes. Its copied data names the original's active node,
+  // to which it would otherwise forward requests.
   const isKnown = ({ id, clusterAddress }: NodeInfo) =>
     !isIsolated || member.hasNode(id, clusterAddress.replace(/^https:\/\//, ''));
   return {

@@ -70,7 +70,10 @@ export async function openRaftNode(
   }
 }
 
-/** A member opens despite damaged data, so this damage is in its root, which it can rebuild. */
+/**
+ * Opens the embedded store. For a Raft member, other damaged data does not fail the open, so a DamagedData error means that the
+ * store's root database is damaged. That is then moved aside, because a member can rebuild it.
+ */
 export async function openStore(
   path: string,
   options: EmbeddedOptions,

@@ -23,7 +23,7 @@ export function consulService(config: ConsulConfig): Registry {
         ...{ ID: id, Name: config.name, Address: config.address, Port: config.port },
         Tags: [...config.tags, ...tagsOf(state)],
         Meta: { ...config.meta, 'external-source': 'vault' },
-        // Registered with the service, which would count as healthy for as long as it had no check.
+        // Register the check together with the service, which would count as healthy for as long as it had none.
         Check: {
           ...{ CheckID: checkId, Name: 'Vault Sealed Status', Notes: 'Passes while the node is unsealed' },
           ...{ TTL: `${checkTtlMs}ms`, Status: statusOf(state).Status },

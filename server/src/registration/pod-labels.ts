@@ -7,7 +7,7 @@ import { NOT_SERVING, type Registry, type ServiceState } from './registry.ts';
 /** Restores labels that something else has changed. A patch that changes nothing is not stored. */
 const REFRESH_MS = 60_000;
 
-/** `version` is the Vault API level, as in sys/health. */
+/** Returns a registry that publishes the node's state as pod labels. `version` is the Vault API level, as in sys/health. */
 export function podLabels(
   { server, namespace, podName }: PodConfig,
   version: string,

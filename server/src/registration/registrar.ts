@@ -11,9 +11,9 @@ import { createScope } from '@holdfast/core/base/scope';
 import { isTransientNetworkError } from '../outside/dial.ts';
 import type { Registry, ServiceState } from './registry.ts';
 
-/** The state is read from memory, which costs microseconds, and so no transition can be missed. */
+/** How often the node's state is polled. Reading it takes microseconds, and polling needs no hook in each transition. */
 const POLL_MS = 50;
-/** With jitter, at most a second. */
+/** The pause before a retry. With jitter, it is at most a second. */
 const RETRY_MS = 660;
 const WITHDRAW_RETRIES_MAX = 2;
 /** The deadline for the withdrawal. Vault's Helm chart leaves 5 s between SIGTERM and SIGKILL. */
@@ -30,7 +30,10 @@ export class Registrar {
   readonly #env: RegistrarEnv;
   readonly #state: () => ServiceState;
   readonly #loop = createScope();
-  /** Outlasts the loop: a call that was cut off could still arrive after the withdrawal. */
+  /**
+   * The scope of calls to the registry. It outlasts the loop, because a call that was cancelled could still arrive after the
+   * withdrawal.
+   */
   readonly #calls = createScope();
   readonly #track: Tracker;
   #registry: Registry;

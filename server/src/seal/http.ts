@@ -13,7 +13,7 @@ export type JsonReply = Pick<HttpReply, 'status' | 'headers'> & {
 
 type Address = Omit<ConfiguredRequest, 'method' | 'body'>;
 
-/** This and `postJson` throw SealError when there is no response. */
+/** Sends a GET request. This and `postJson` throw SealError when there is no response. */
 export function getJson(address: Address, signal: AbortSignal): Promise<JsonReply> {
   return sendJson({ ...address, method: 'GET' }, signal);
 }

@@ -1,4 +1,7 @@
-/** The interface that each type of seal implements. `Seals` adds the name and the loading. */
+/**
+ * The interface of the key service behind each type of auto seal. It wraps (encrypts) and unwraps small values, such as the root
+ * key.
+ */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import {
   type ForeignCiphertext,
@@ -19,7 +22,9 @@ export class KeyNotCreated extends SealError {
 
 export interface KeyService {
   wrap(plaintext: Bytes, signal: AbortSignal): Promise<WrappedKey>;
+  /** Decrypts a value. With the scope 'configured-key', it does not fall back to an earlier key that the value names. */
   unwrap(wrapped: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes>;
+  /** Decrypts a value that Vault or OpenBao wrapped. */
   unwrapForeign(foreign: ForeignCiphertext, signal: AbortSignal): Promise<Bytes>;
   /** Ends its background work. Calls that are in progress finish. */
   close?(): void;

@@ -1,4 +1,7 @@
-/** Key shares and a root token for `sys/init`, which a client can store before the cluster depends on them. */
+/**
+ * Generates key shares and a root token on the client, for `sys/init`. The client can then store them before the cluster depends
+ * on them.
+ */
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { base62 } from '@holdfast/core/base/ids';
 import { RANDOM_LENGTH } from '@holdfast/core/model/tokens/token-text';

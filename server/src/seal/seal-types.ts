@@ -10,13 +10,13 @@ import { PKCS11 } from './pkcs11/settings.ts';
 import { STATIC } from './static/settings.ts';
 import { TRANSIT } from './transit/settings.ts';
 
-/** Credentials stay inside `open`, so nothing that prints a configuration can show them. */
+/** A configured key service. Its credentials stay inside the closure `open`, so nothing that prints a configuration can show them. */
 export type ServiceConfig = {
   /** For the start banner, under Vault's labels. */
   readonly facts: Readonly<Record<string, string | undefined>>;
-  /** Only a seal whose key is in the configuration has it. */
+  /** A hash of the key, to detect that it has changed. Only a seal whose key is in the configuration has it. */
   keyDigest?(): string;
-  /** `env` lists the background jobs of the service. Only a running server has one. */
+  /** Creates the client. Its background jobs are listed in `env`, which only a running server passes. */
   open(log: Log, access: Access, env?: TrackerEnv): Promise<KeyService>;
 };
 
@@ -26,7 +26,7 @@ export type SealType<Name extends string = string> = {
   readonly ignored?: Readonly<Record<string, string>>;
   /** The service bills each call. */
   readonly isMetered?: true;
-  /** The result is not used once `values` has a problem. */
+  /** Parses the settings. The result is not used if `values` has recorded a problem. */
   read(values: SealValues<Name>): ServiceConfig;
 };
 

@@ -6,8 +6,8 @@ export type Format = (measurement: Measurement) => string;
 const TYPES = { counter: 'c', gauge: 'g', sample: 'ms' } as const;
 
 /**
- * statsd has no tags, so the values of the labels extend the name. Unlike in go-metrics, an empty one adds no dot.
- * A gauge has `host` after its prefix, unless that is ''.
+ * Returns the formatter for statsd. It has no tags, so the values of the labels extend the name. Unlike in go-metrics, an empty
+ * value adds no dot. A gauge's name has `host` after its prefix, unless `host` is ''.
  */
 export function statsdFormat(prefix: string, host: string): Format {
   return ({ kind, name, value, labels }) => {
@@ -20,7 +20,7 @@ export function statsdFormat(prefix: string, host: string): Format {
   };
 }
 
-/** `tags` come first on every line. */
+/** Returns the formatter for DogStatsD. `tags` come before the metric's labels on every line. */
 export function dogstatsdFormat(tags: readonly string[]): Format {
   const constant = tags.map((tag) => tag.replace(/[,|\n]/g, '_'));
   return ({ kind, name, value, labels }) => {

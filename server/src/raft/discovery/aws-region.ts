@@ -19,7 +19,10 @@ const RETRY_MS = 200;
 /** The deadline for two attempts. The SDK has none for a body. */
 const METADATA_MS_MAX = 10_000;
 
-/** The instance metadata comes first, as in Vault: AWS_REGION may name the region of the seal's key. */
+/**
+ * Returns the region from the instance metadata, or else from the environment. The metadata comes first, as in Vault, because
+ * AWS_REGION may name the region of the seal's key.
+ */
 export async function regionOfMachine(environment: Variables, signal: Signal): Promise<string> {
   try {
     return await regionOfInstance(environment, signal);

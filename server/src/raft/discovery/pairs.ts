@@ -19,7 +19,7 @@ const ESCAPED: Readonly<Record<string, string>> = {
   ...{ '\\': '\\', '"': '"' },
 };
 
-/** Throws AutoJoinError. */
+/** Parses the pairs. Throws AutoJoinError. */
 export function parsePairs(text: string): ReadonlyMap<string, string> {
   const pairs = new Map<string, string>();
   const end = text.trimEnd().length;

@@ -1,6 +1,7 @@
 /**
- * Transports the messages of the leader lease on dedicated tunnels, so that nothing here waits for etcd or for a disk. Nodes are
- * identified by their key pins, and each connection responds in the order of its requests.
+ * Transports the messages of the leader lease on dedicated tunnels, so that nothing here waits for etcd or for a disk. A tunnel
+ * is a TLS connection to another node's cluster port. Nodes are identified by their pins (hashes of their public keys), and each
+ * connection responds in the order of its requests.
  */
 import type { TLSSocket } from 'node:tls';
 import { text, utf8 } from '@holdfast/core/base/bytes';
@@ -70,7 +71,10 @@ export class TunnelNetwork implements LeaseNetwork {
     return link;
   }
 
-  /** The status exchange logs why a node cannot be reached. */
+  /**
+   * Closes a connection and fails its requests. It logs nothing, because the status exchange already logs why a node cannot be
+   * reached.
+   */
   #drop(pin: string, link: Link): void {
     if (this.#links.get(pin) === link) this.#links.delete(pin);
     link.connection.then((connection) => connection.close()).catch(() => undefined);

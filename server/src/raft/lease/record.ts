@@ -5,11 +5,12 @@ import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { RAFT_PREFIX } from '../../storage/etcd/layout.ts';
 
 const key = Buffer.from(`${RAFT_PREFIX}leader`);
-/** A read that outlasts an election has no quorum behind it. */
+/** Options for a linearizable read. The timeout is longer than an election, so a read that exceeds it has no quorum. */
 export const QUORUM_READ = { timeoutMs: 3000, repeatable: true, repeatAfterMs: 300 } as const;
 /** A write waits for several fsyncs, however slow they are. */
 const WRITE = { timeoutMs: 10_000, repeatable: true, repeatAfterMs: 1000 } as const;
 
+/** Returns read and compare-and-swap operations on that key. */
 export function leaseRecord(client: EtcdClient): LeaseRecord {
   return {
     read: async () => textOf((await client.range({ key }, QUORUM_READ)).kvs[0]),

@@ -1,10 +1,11 @@
 /**
- * While the row `writer` has format 1, a node of version 0.2.0 may be active, and knows only the lease and the heartbeats that
- * are keys in etcd. This leaser uses those keys until then, and the quorum's lease afterwards.
+ * Switches the leader lease to its new mechanism during an upgrade from version 0.2.0. That version keeps the lease and the
+ * heartbeats as keys in etcd (the key lease), and later ones get the lease from a quorum of the nodes. While the etcd key
+ * `writer` has format 1, a 0.2.0 node may be active, so this leaser uses the key lease until the format changes.
  *
  * Invariants
- *   -    Nobody serves under a key lease that was won after the format had changed. Version 0.2.0 refuses that format.
- *   -    The quorum's lease is claimed only after that change, and after the last key lease has ended, or by its holder.
+ *   -    No node serves under a key lease that was won after the format had changed. Version 0.2.0 refuses that format.
+ *   -    The quorum's lease is claimed only after that change, and either after the last key lease has ended or by its holder.
  */
 import { Mutex } from '@holdfast/core/base/mutex';
 import type { Lease, Leaser } from '@holdfast/core/cluster/lease/lease';
@@ -74,7 +75,7 @@ export class UpgradingLeaser implements Leaser {
     return this.#phase === 'quorum' || this.lastRenewal() !== undefined;
   }
 
-  /** A member that is behind shows an earlier phase, which is safe. */
+  /** Reads the phase from etcd. An etcd member that is behind shows an earlier phase, which is safe. */
   async #readPhase(): Promise<'keys' | 'switching' | 'quorum'> {
     if (this.#phase === 'quorum') return this.#phase;
     const { responses } = await this.#client.ranges(
@@ -126,7 +127,7 @@ export class UpgradingLeaser implements Leaser {
   }
 }
 
-/** A damaged row counts as new only if that much of it can be read. */
+/** Whether the `writer` key has format 2. It searches the text, so that a damaged value still counts if that field is readable. */
 function hasNewFormat(writer: KeyValue | undefined): boolean {
   return writer !== undefined && Buffer.from(writer.value).includes('"format":2,');
 }

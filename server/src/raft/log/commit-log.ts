@@ -1,8 +1,9 @@
 /**
- * The commit log in the members' etcd.
+ * The Raft cluster's log of commits, stored in the etcd that its nodes run. The writer row is an etcd key with the current
+ * writer's fencing token and the log's bounds, `oldest` and `last`. A large commit is stored in several parts.
  *
  * Invariants
- *   -    Every change is a transaction of `storage/etcd/writer.ts`, and the writer row has the log's bounds.
+ *   -    Every change is a transaction of `storage/etcd/writer.ts`, which checks the writer row.
  *   -    The transaction with the last part of a commit moves `last`. Parts after `last` are never read.
  */
 import type { Bytes } from '@holdfast/core/base/bytes';
@@ -190,8 +191,8 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   /**
-   * Waits without limit for an unknown outcome: giving up would end the active role, and reads with it. The lease stops a node
-   * that is cut off.
+   * Options for a write. If its outcome is unknown, it waits without limit, because giving up would end the active role and so
+   * stop reads too. The leader lease stops a node that is cut off.
    */
   #waitOptions(timeoutMs: number): WaitOptions {
     return { timeoutMs, signal: this.#retreated.signal, unsureMsMax: Number.POSITIVE_INFINITY };

@@ -1,6 +1,6 @@
 /**
  * The format of a cluster's etcd data, and the transactions that create or truncate its commit log. Each needs a quorum, and is
- * idempotent.
+ * idempotent. The format and the log's bounds are in the writer row, the etcd key that also fences former writers.
  */
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdClient } from '../../storage/etcd/client.ts';

@@ -36,6 +36,7 @@ export function partsOf(commit: Bytes): readonly Bytes[] {
   );
 }
 
+/** Encodes the value under a commit's key: the commit itself if it is small, and otherwise its size. */
 export function encodeStored(commit: Bytes): Buffer {
   const isInline = commit.length <= INLINE_BYTES_MAX;
   const value = Buffer.allocUnsafe(1 + (isInline ? commit.length : SIZE_BYTES));

@@ -18,7 +18,7 @@ import {
   WRITER_KEY,
 } from './keys.ts';
 
-/** An election takes a second. A read that waits much longer has no quorum behind it. */
+/** Options for a read. An election takes a second, so a read that waits much longer has no quorum. */
 const READ = { timeoutMs: 2500, repeatable: true, repeatAfterMs: 300 } as const;
 /** etcd holds several copies of a response while it sends it. */
 const RESPONSE_BYTES_MAX: number = 2 * 1024 * 1024;
@@ -36,6 +36,10 @@ export class LogReader {
     this.#client = client;
   }
 
+  /**
+   * Returns the commits from sequence `from` on, up to about `bytesMax`, with the log's bounds. Returns no commits if the log
+   * does not contain `from`. Throws DamagedLog.
+   */
   async read(from: number, bytesMax: number, consistency: LogConsistency): Promise<LogPage> {
     const count = Math.max(1, Math.floor(Math.min(bytesMax, RESPONSE_BYTES_MAX) / INLINE_BYTES_MAX));
     const found = await this.#range({ key: commitKey(from), rangeEnd: commitKey(from + count) }, consistency);

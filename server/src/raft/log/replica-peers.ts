@@ -1,4 +1,7 @@
-/** The other members as the replica sees them: their stores from the status exchange, and their copies through tunnels. */
+/**
+ * Gives this node's replica, which applies the Raft log to the local store, its view of the other nodes: the status of their
+ * stores, and file-level copies to and from them. Nodes are identified by pin, the hash of their public key.
+ */
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { EMPTY } from '@holdfast/core/base/bytes';
@@ -16,7 +19,10 @@ import type { Roster } from '../member/roster.ts';
 import type { Tunnels } from '../member/tunnels.ts';
 import { type CopyChannel, requestCopy, sendCopy } from './copy-channel.ts';
 
-/** The most copies that a node sends at once, which covers a swap in a cluster of five. Each keeps files on its disk. */
+/**
+ * The most copies that a node sends at once. That is enough for all other nodes of a cluster of five, as after a restore. Each
+ * copy keeps files on the sender's disk.
+ */
 const COPIES_MAX = 4;
 
 type Parts = {
@@ -54,7 +60,8 @@ export class ReplicaPeers implements Peers {
 
   list(): readonly Peer[] {
     const { roster, peers } = this.#parts;
-    // Not only the trusted nodes: a member that stops trusts none, and must not count as a majority by itself.
+    // List every node of the registry, not only the trusted ones: a node that is stopping trusts none, and must not count as a
+    // majority by itself.
     return roster.registry.nodes
       .filter(({ pin }) => pin !== roster.pin)
       .map((node) => ({

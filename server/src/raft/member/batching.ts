@@ -15,11 +15,14 @@ import { backoffMs } from '@holdfast/api/retry';
 import type { EtcdTime } from '../../storage/etcd/time.ts';
 
 export const PERIOD_MS = 15;
-/** How long a notice waits, if the one before it is no older. A standby node polls its log less often. */
+/**
+ * How long a commit notice is held back, if the previous notice is at most this old. A standby node polls its log less often than
+ * this.
+ */
 export const NOTICE_MS = 100;
 /** With fewer commits in a period, nothing is batched in the next. */
 const COMMITS_MIN = 2;
-/** One period in this many tries another follower. */
+/** Once in this many periods, another follower is batched as a trial. */
 const TRIAL_PERIODS = 32;
 /** The weight of the last period in the moving average. */
 const MEAN_WEIGHT = 0.25;
@@ -109,7 +112,10 @@ export class Batching {
     return canWriteMore;
   }
 
-  /** The notice that the read needs may also be written a moment later. */
+  /**
+   * Stops delaying for a follower that serves a read. That lasts a while, because the notice that the read needs may be written a
+   * moment later.
+   */
   #noteRead(pin: string): void {
     for (const stream of this.#streams.filter((each) => each.pin === pin)) {
       stream.readAt = this.#parts.time.now();
@@ -165,7 +171,7 @@ export class Batching {
     return pairs[this.#swaps++ % pairs.length] ?? [];
   }
 
-  /** Does nothing if one of the two has been closed. */
+  /** Exchanges the positions of two streams. Does nothing if one has been closed. */
   #swap(pair: readonly Stream[]): void {
     const open = this.#streams.filter((stream) => pair.includes(stream));
     this.#streams = this.#streams.map((stream) => (pair.includes(stream) && open.pop()) || stream);

@@ -1,6 +1,7 @@
 /**
- * A copy of a node's disk has the node's key, so the key alone does not identify the node. In each status exchange both processes
- * make a claim, and each decides from it whether the other belongs to its cluster. These functions are pure.
+ * Decides whether another process is a node of this cluster, or a copy of one. A copy of a node's disk has the node's key, so the
+ * key alone does not tell. In each status exchange both processes therefore describe themselves in a claim. The registry is the
+ * cluster's list of nodes, and its generation rises with each recovery by `peers.json`.
  */
 import type { Move } from './location.ts';
 
@@ -59,8 +60,9 @@ export function objectionTo(
 }
 
 /**
- * Whether a removal that `other` reports is that of another cluster. A current copy of a stopped node is accepted as the node
- * after a move. If it is then recovered alone, it must not remove the nodes that never lost their quorum.
+ * Whether `other`, which reports that this node was removed, belongs to a cluster that has split off. A current copy of a stopped
+ * node is accepted as that node at a new address. If the copy is then recovered alone, it must not remove the nodes that never
+ * lost their quorum.
  */
 export function isFork(
   other: Claim,

@@ -1,4 +1,7 @@
-/** Opens TLS connections to the cluster ports of other nodes, and identifies the peer. */
+/**
+ * Opens TLS connections to the cluster ports of other nodes. It identifies the peer by its pin (the hash of its public key) and
+ * its process.
+ */
 import type { TLSSocket } from 'node:tls';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -12,6 +15,7 @@ import type { SOCKETS } from './sockets.ts';
 export const ALPN = 'holdfast-raft-1';
 const DIAL_MS_MAX = 3000;
 
+/** What a connection is for: etcd's peer or client traffic, the status exchange, a copy of the store, or the leader lease. */
 export type Channel = keyof typeof SOCKETS | 'status' | 'copy' | 'lease';
 
 export type Dialled = Remote & { readonly socket: TLSSocket };

@@ -1,4 +1,7 @@
-/** The files of a member in `<path>/raft` (docs/formats/raft-directory.md). */
+/**
+ * The files of a Raft cluster member in `<path>/raft` (docs/formats/raft-directory.md): etcd's data, and `member.json` with the
+ * node's credentials and its copy of the registry, which is the cluster's list of nodes.
+ */
 import { createHash } from 'node:crypto';
 import { chmod, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,7 +24,10 @@ const OLD_DATA_FOLDER = 'etcd.old';
  */
 const CHECKED_COPY = /^\{"checked" :"([0-9a-f]{64})([^"]*)"/;
 
-/** Version 0.2.0 would not keep a copy isolated, and refuses this format. */
+/**
+ * The `format` of an isolated copy, a directory that must not contact its original cluster. Version 0.2.0 would not keep it
+ * isolated, and refuses this format.
+ */
 export const ISOLATED_FORMAT = 2;
 
 export type MemberState = Credentials & {
@@ -34,6 +40,7 @@ export type MemberState = Credentials & {
   readonly recovery?: { readonly listed: readonly string[]; readonly generation: number } | undefined;
   /** The etcd member to which the data folder belongs, and whether it has ever served. */
   readonly data?: { readonly memberId: string; readonly served: boolean } | undefined;
+  /** The address at which this directory last ran. */
   readonly place?: NodeLocation | undefined;
   /** The last observation of each other node, by pin. */
   readonly seen?: Readonly<Record<string, NodeObservation>> | undefined;
@@ -46,7 +53,7 @@ export async function hasMember(folder: string): Promise<boolean> {
 /** Removes the member from the folder. Its data is kept in `etcd.old`. */
 export async function discardMember(folder: string): Promise<void> {
   await rm(join(folder, STATE_FILE), { force: true });
-  // It was not written for the member that comes next.
+  // Delete `peers.json` too, because it was not meant for the next member.
   await rm(peersFile(folder), { force: true });
   await setDataAside(folder);
 }
@@ -62,6 +69,7 @@ export async function deleteMember(folder: string): Promise<void> {
   if (await exists(folder)) await syncFolder(folder);
 }
 
+/** Parses `member.json`. Throws Fault. */
 export function parseState(text: string): MemberState {
   const [, sum, copy = ''] = CHECKED_COPY.exec(text) ?? [];
   let document: unknown;
@@ -79,6 +87,7 @@ export function parseState(text: string): MemberState {
   return state as MemberState;
 }
 
+/** Formats `member.json`, with the checksummed second copy. */
 export function stateText(state: MemberState): string {
   const plain = JSON.stringify(state);
   const copy = Buffer.from(plain).toString('base64');

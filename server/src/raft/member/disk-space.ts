@@ -54,7 +54,10 @@ export function lackingSpace(
   return voters.filter((voter) => voter.disk !== undefined && !able.includes(voter)).map(({ id }) => id);
 }
 
-/** Returns the reason if too few voters have disk space for a write. `room` is undefined for a voter that does not respond. */
+/**
+ * Returns the reason if too few voters have disk space for a write. `room`, a voter's level of free space, is undefined for a
+ * voter that does not respond.
+ */
 export function whyQuorumDiskFull(
   voters: readonly { readonly id: string; readonly room: SpaceLevel | undefined }[],
   need: SpacePriority,

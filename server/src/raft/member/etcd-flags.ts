@@ -7,7 +7,10 @@ import { minorOf } from './versions.ts';
 export type Launch = {
   readonly data: string;
   readonly peerUrl: string;
-  /** etcd reads `found` and `join` only while it has no data. `force` makes it the only member of its cluster. */
+  /**
+   * `found` creates a cluster and `join` enters one. Both matter only while etcd has no data. `force` makes it the only member of
+   * its cluster.
+   */
   readonly mode: 'found' | 'join' | 'force';
   /** Peer URLs of the other members. */
   readonly others: readonly string[];

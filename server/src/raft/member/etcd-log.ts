@@ -1,4 +1,7 @@
-/** Turns etcd's stderr into lines of the server's log. The member reports elections and lost peers itself, by node ID. */
+/**
+ * Turns etcd's stderr into lines of the server's log. Most become debug lines, because the server logs elections and lost peers
+ * itself, by node ID.
+ */
 import { isObject } from '@holdfast/api/values';
 import type { LogLevel } from '@holdfast/core/base/env';
 import type { SpaceLevel } from './disk-space.ts';
@@ -21,6 +24,7 @@ const NOT_THE_DATA =
 /** An I/O error says that a file is lost only if it comes from a read. */
 const FAILED_WRITE = /^(?!.*\bread\b).*input\/output error/i;
 
+/** Parses one line, and chooses its log level. */
 export function readLine(text: string): EtcdLine {
   const entry = parsed(text);
   if (entry === undefined) {

@@ -2,8 +2,8 @@
  * Runs etcd as a child process, one at a time.
  *
  * Invariants
- *   -    etcd ends with this process, however that ends: a guard kills it when its pipe from this process closes.
- *   -    Both are in sessions of their own, so a Ctrl-C leaves etcd running for the hand-over.
+ *   -    etcd ends with this process, however that ends: a helper shell (the guard) kills it when its pipe from this process closes.
+ *   -    Both are in sessions of their own, so a Ctrl-C leaves etcd running until the server has handed over its leadership.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ import { etcdEnvironment } from './find-etcd.ts';
 import { SOCKETS } from './sockets.ts';
 
 const PID_FILE = 'etcd.pid';
-/** Nothing is lost by a kill, and etcd would wait seconds for peers that are gone. */
+/** How long etcd may take to stop before it is killed. A kill loses nothing, and etcd would wait seconds for peers that are gone. */
 const STOP_MS_MAX = 1000;
 /** How often the same warning of etcd is logged, ms. */
 const WARNING_EVERY_MS = 60_000;
@@ -32,7 +32,10 @@ const WARNINGS_MAX = 100;
 const START_POLL_MS = 25;
 /** The fraction of the node's memory near which etcd collects garbage more often. */
 const HEAP_FRACTION = 0.6;
-/** A commit passes through a dozen goroutines in turn. With a spare thread, Go wakes that thread for each of them. */
+/**
+ * etcd gets one thread per this many cores. A commit passes through a dozen goroutines in turn, and Go would wake a spare thread
+ * for each of them.
+ */
 const CORES_PER_THREAD = 4;
 /** How far the heap grows beyond the live data between two collections, in percent. */
 const HEAP_GROWTH = 30;

@@ -1,7 +1,7 @@
 /**
- * Looks for evidence that a starting node is a copy: its original responds, or the cluster that its `peers.json` leaves is still
- * running. This runs before the node listens, so it cannot reach itself. No response is not evidence: a real move or loss looks
- * the same.
+ * Looks for evidence that a starting node runs on a copy of another node's directory: the original responds, or the cluster that
+ * its `peers.json` would replace is still running. This runs before the node listens, so it cannot reach itself. Silence proves
+ * nothing, because a real move or loss looks the same. A pin, the hash of a public key, identifies a node and its copies.
  */
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Dialler } from './dialler.ts';
@@ -17,7 +17,7 @@ import {
   statusConnection,
 } from './status.ts';
 
-/** Every start dials the node's own address, which may drop packets until the node listens, ms. */
+/** The timeout for dialing the node's own address, which every start does. That address may drop packets until the node listens. */
 const OWN_ADDRESS_MS_MAX = 500;
 
 type Search = { readonly dialler: Dialler; readonly state: MemberState; readonly pin: string };
@@ -62,7 +62,10 @@ async function findCluster(search: Search, listed: readonly PeerEntry[]): Promis
   );
 }
 
-/** What runs at the recorded address of `node`, outside of the recovery: a voter with a leader, a whole cluster, or a listed node. */
+/**
+ * Classifies what runs at the recorded address of `node` outside of this recovery: 'voter' for a voter that has a leader,
+ * 'cluster' for a separate running cluster, and 'unmoved' for a listed node that is still at its old address.
+ */
 async function outsiderAt(
   search: Search,
   node: NodeRecord,
@@ -77,7 +80,7 @@ async function outsiderAt(
   const entry = known && entryOf(listed, known);
   const isMoving = locationStatusOf(state, pin) === 'moving';
   if (entry !== undefined) {
-    // The file may have another name for the same machine.
+    // `peers.json` may have another name for the same machine.
     const there = isMoving ? await dialler.identify(entry.address) : remote;
     if (there === undefined) return 'unmoved';
     return there.instance === remote.instance ? undefined : 'cluster';

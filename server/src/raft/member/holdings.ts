@@ -1,6 +1,6 @@
 /**
- * The data that this node has for a recovery with `peers.json`, and whether the operator has accepted the loss of what the
- * survivors lack.
+ * For a recovery with `peers.json`: summarizes this node's holdings, which are the commits in its store and in its Raft log. It
+ * also checks that the operator has accepted the loss of any commits that the surviving nodes lack.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';

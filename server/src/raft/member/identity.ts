@@ -1,7 +1,8 @@
 /**
- * A node's credentials for the tunnels. The cluster's CA only keeps outsiders out of the TLS handshake: every node has its key,
- * to admit others. What makes a node trusted is its pin in the registry, so a removed node gains nothing from the key. For the
- * same reason the certificates do not expire, and no clock has to be right.
+ * A node's TLS credentials for connections to other nodes. The cluster's CA only keeps outsiders out of the handshake: every node
+ * has the CA's key, so that it can admit others. A node is trusted only if its pin, the SHA-256 of its public key, is in the
+ * cluster's list of nodes (the registry). So a removed node gains nothing from the CA's key, the certificates need not expire,
+ * and no clock has to be right.
  */
 import { randomBytes, sign } from 'node:crypto';
 import { type Bytes, toBase64, toHex } from '@holdfast/core/base/bytes';
@@ -16,7 +17,10 @@ export type StoredCertificate = { readonly certificate: string; readonly private
 
 export type Credentials = { readonly authority: StoredCertificate; readonly identity: StoredCertificate };
 
-/** The other end of a connection: its node, and its process. All processes of a node of version 0.2.0 look alike. */
+/**
+ * The other end of a connection: `pin` identifies its node, and `instance` its process. All processes of a node of version 0.2.0
+ * have the same `instance`.
+ */
 export type Remote = { readonly pin: string; readonly instance: string };
 
 const PROFILE = { ...ALWAYS_VALID, curve: 'P-256' } as const;

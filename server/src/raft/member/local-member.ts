@@ -1,4 +1,7 @@
-/** Keeps this node's etcd running as the member that the registry gives it. */
+/**
+ * Runs this node's etcd process and restarts it when it exits. The registry, which is the cluster's list of nodes, says which
+ * etcd member this node is. If the member's data is lost or damaged, this requests a new member.
+ */
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
@@ -36,6 +39,7 @@ export type MemberAction =
   /** Its member needs to be replaced, because the data is lost. */
   | 'ask-for-member';
 
+/** Chooses the action from the node's registry entry, the member that its data folder belongs to, and the state of those files. */
 export function memberActionOf(
   node: NodeRecord | undefined,
   data: MemberState['data'],
@@ -96,6 +100,7 @@ export class LocalMember {
     return client.status(options.self.id, { timeoutMs: STATUS_MS_MAX }).catch(() => undefined);
   }
 
+  /** Performs the current `MemberAction`: starts or stops etcd, clears its data, or requests a new member. */
   async converge(status: EtcdStatus | undefined): Promise<void> {
     const { options, roster } = this.#parts;
     const { self, state } = roster;
@@ -113,7 +118,7 @@ export class LocalMember {
       else await rm(dataFolder(options.folder), { recursive: true, force: true });
       [this.#fatalExits, this.#lost] = [0, undefined];
     }
-    // Durable before etcd starts, also after a write that failed.
+    // Record the member ID durably before etcd starts. This also repeats an earlier write that failed.
     await roster.setData({
       memberId,
       served: duty === 'run' && (state.data?.served === true || status !== undefined),
@@ -149,7 +154,7 @@ export class LocalMember {
     return run;
   }
 
-  /** As `Run.stop`. */
+  /** Stops etcd. `kill` cuts the wait for a clean exit short. */
   async stop(kill?: Promise<void>): Promise<void> {
     const running = this.#running;
     this.#running = undefined;

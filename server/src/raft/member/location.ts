@@ -1,13 +1,14 @@
 /**
- * The address at which a storage directory was last used, and what follows when the registry has its node at another one. These
- * functions are pure.
+ * Tracks the address at which a storage directory last ran. If the registry (the cluster's list of nodes) has another address for
+ * the node, then either this node has moved, or a copy of it has taken its place. `pin` identifies the node. These functions are
+ * pure.
  */
 import type { MemberState } from './directory.ts';
 import { nodeWithPin } from './registry.ts';
 
 /** A node that keeps moving without a quorum remembers its latest addresses, and the one in the registry. */
 const FORMER_ADDRESSES_MAX = 8;
-/** A directory that has been the node at its address for this long is not a test of a disk image. */
+/** After this long at its new address, a directory counts as the real node, and no longer as a possible test of a disk image. */
 const PROBATION_MS = 24 * 60 * 60 * 1000;
 
 export type Move = {
@@ -34,6 +35,7 @@ export type LocationStatus =
   /** A copy of this directory has been the node since, and may have voted and acknowledged entries. */
   | 'displaced';
 
+/** Where the directory last ran, or else the registry's address. Undefined if the node is not in the registry. */
 export function locationOf({ place, registry }: MemberState, pin: string): NodeLocation | undefined {
   const node = nodeWithPin(registry, pin);
   return node && (place ?? { address: node.address, generation: registry.generation });

@@ -1,5 +1,6 @@
 /**
- * Finds an etcd member that differs from the others, keeps this node's calls away from it, and has it replaced.
+ * Finds an etcd member that differs from the others, keeps this node's calls away from it, and has it replaced. Each node runs
+ * one member. The registry is the cluster's list of nodes, and the reconciler applies its changes to etcd.
  *
  * Invariants
  *   -    Such a member goes on voting until the reconciler can remove it: its Raft log has checksums, only its database has none.
@@ -33,7 +34,7 @@ const TAKEOVER_ATTEMPTS_MAX = 20;
 const TAKEOVER_RETRY_MS = 100;
 const AGREEMENT: ComparisonResult = { odd: [], isFinal: true, disputed: [] };
 
-/** The keys that transactions compare: those of the leader lease, then `writer` and the registry. */
+/** The keys on which etcd transactions are conditional: those of the leader lease, then `writer` and the registry. */
 const DECIDING_KEYS: readonly ComparedSpan[] = [
   { key: Buffer.from(`${RAFT_PREFIX}le`), rangeEnd: LOG_KEYS.key, limit: 16, pagesMax: 1 },
   { key: WRITER_KEY, rangeEnd: Buffer.of(0xff), limit: 16, pagesMax: 1 },
@@ -73,6 +74,7 @@ export class LogCheck {
     return this.isDiverged(node) || this.#judgement.disputed.includes(node.member?.id ?? '');
   }
 
+  /** Requests a comparison, because a read that began at the commit `from` has failed its checksum. */
   suspect(from?: number): void {
     this.#suspicion = { from };
   }

@@ -79,10 +79,10 @@ export async function groupMembers(
 }
 
 /**
- * Decides which group is right. A group that `isShort` lacks commits that a store has applied, and is wrong unless all groups are
- * short. Among the others, a majority of the voters wins. Without one, the groups that have skipped no transaction win, and among
- * those the ones that are not `suspect` after a failed checksum. The winning group always has a voter, so the cluster can
- * continue.
+ * Decides which group of members has the correct data. A group with `isShort` lacks commits that a node's store has applied, and
+ * is wrong unless all groups are short. Among the others, a majority of the voters wins. Without a majority, the groups that have
+ * skipped no transaction win, except one with the member `suspect`, which has failed a checksum. The winning group always has a
+ * voter, so the cluster can continue.
  */
 export function judge(
   groups: readonly (Group & { readonly isShort: boolean })[],

@@ -1,4 +1,8 @@
-/** Implements `RaftCluster`: the registry changes that core requests. */
+/**
+ * Implements `RaftCluster`: lists, admits, promotes and removes nodes. Each change is written to the registry, the cluster's list
+ * of nodes in etcd, and the reconciler then applies it to etcd's membership. A node is identified by its pin, the hash of its
+ * public key.
+ */
 import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import type { RaftCandidate, RaftCluster, RaftServer } from '@holdfast/core/model/ha/raft';
@@ -28,7 +32,10 @@ import { StoredVoters } from './stored-voters.ts';
 /** How long `remove` waits for the reconciler, which finishes the removal in any case. */
 const REMOVAL_MS_MAX = 5000;
 const REMOVAL_POLL_MS = 25;
-/** How long a change waits for the other voters to apply a swap, which a restore does not wait for. */
+/**
+ * How long a change waits for the other voters to replace their stores after a restore. The restore itself does not wait for
+ * that.
+ */
 const STORES_MS_MAX = 3000;
 const STORES_POLL_MS = 100;
 /** How long the first list of servers waits for the voters to store a change of the voters. */
@@ -51,7 +58,7 @@ type Parts = {
 export class Membership implements RaftCluster {
   readonly nodeId: string;
   readonly #parts: Parts;
-  /** When this node began to admit each of them, by pin. */
+  /** When this node began to admit each new node, by pin. */
   readonly #admittedAt = new Map<string, number>();
   readonly #voters: StoredVoters;
   #wait = { key: '', until: 0 };
@@ -180,7 +187,7 @@ export class Membership implements RaftCluster {
     }
   }
 
-  /** Gets the reports that decide whether the cluster can do without the node `id`. */
+  /** Refreshes the nodes' reports, from which it is decided whether the cluster can do without the node `id`. */
   async #refreshWithout(id: string): Promise<void> {
     const { options, roster, peers, stores } = this.#parts;
     const { clock, timers } = options.env;

@@ -1,4 +1,4 @@
-/** The data of a stopped member, for commands such as `operator migrate`. */
+/** Reads the etcd data of a stopped Raft node, for commands such as `operator migrate`. */
 import { constants, cp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
@@ -26,7 +26,7 @@ export async function openStoppedMember(
   await endLeftover(folder);
   const { data, registry } = await readState(folder);
   const voters = registry.nodes.filter(votes);
-  // The copy of any other node may be consistent, and still lack any number of writes.
+  // Only a voter's data will do. That of any other node may be consistent, and still lack any number of writes.
   if (data === undefined || !voters.some(({ member }) => member?.id === data.memberId)) {
     throw new Fault(
       `${folder} does not belong to a voter, and its data may be incomplete: use the directory of a voter, or rebuild the quorum on this node with peers.json first`,
@@ -59,8 +59,8 @@ export async function openOrphanedLog(
 }
 
 /**
- * etcd serves nothing without a quorum, so it runs as the only member on a copy of the data, which `close` deletes: the
- * member itself stays as it is, and writes are lost.
+ * Starts etcd on a temporary copy of the data, as its only member, because etcd serves nothing without a quorum. The original is
+ * not changed. `close` deletes the copy, with anything that was written to it.
  */
 export async function startOnCopy(
   folder: string,

@@ -31,12 +31,16 @@ export interface RaftMember {
   readonly cluster: RaftCluster;
   /** The leader lease. It responds to the other nodes from the start, even while this one is sealed. */
   readonly leaser: QuorumLeaser;
-  /** As in `Consensus`. */
+  /** `performance_multiplier`, which scales timeouts. */
   readonly multiplier: number;
+  /** Whether this node's disk is short of space, and why the cluster refuses writes for lack of space, if it does. */
   room(): RaftFreeSpace;
   canTakeOver(nodeId: string): boolean;
   readonly replicaPeers: Peers;
-  /** `log-check.ts`. */
+  /**
+   * Compares this node's etcd member with the others. `confirm` rejects if it differs, and `suspect` requests a comparison after
+   * a failed checksum.
+   */
   readonly logCheck: { confirm(): Promise<void>; suspect(from?: number): void };
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
@@ -50,7 +54,10 @@ export interface RaftMember {
   hasDiskRoom(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */
   readonly removed: Promise<void>;
-  /** As in `Member`. It polls the other nodes often, from the first call until the member is closed. */
+  /**
+   * For a node that is stopping. Resolves when too few voters respond. It polls the other nodes often, from the first call until
+   * the member is closed.
+   */
   quorumLost(): Promise<void>;
   /** Hands etcd's leadership over, then stops etcd and closes the client. */
   close(): Promise<void>;

@@ -1,8 +1,10 @@
 /**
- * Whether this process may act as its node, and its entry in the registry once it may.
+ * Decides whether this process may act as its node, and then records its address and version in the registry (the cluster's list
+ * of nodes). Other nodes refuse a process that is a copy. A directory is displaced if a copy of it has acted as the node since it
+ * last ran.
  *
  * Invariants
- *   -    While any node refuses this process, it has no tunnel and no etcd: a node that cannot reach the original would accept it.
+ *   -    While any node refuses this process, it runs no etcd and has no tunnels to other nodes, because a node that cannot reach the original would accept it.
  *   -    A displaced directory never runs its etcd member again. It lacks what the copy voted for and acknowledged.
  */
 import type { MemberOptions } from './options.ts';

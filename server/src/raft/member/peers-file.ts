@@ -1,4 +1,7 @@
-/** Vault's `raft/peers.json`: the nodes that the cluster consists of after a recovery, and what that means for the registry. */
+/**
+ * Parses Vault's `raft/peers.json`, which lists the nodes that remain after the quorum is rebuilt, and applies it to the registry
+ * (the cluster's list of nodes). The registry's generation rises with each such recovery.
+ */
 import { firstInvisible } from '@holdfast/api/invisible';
 import { withoutBom } from '@holdfast/api/text';
 import { isObject, parseBool } from '@holdfast/api/values';
@@ -13,7 +16,7 @@ export type PeerEntry = {
   readonly nonVoter: boolean;
   /** The operator accepts the loss of the commits after this one. */
   readonly acceptLossAfter?: number;
-  /** Set where the registry knows the node by another ID. */
+  /** The hash of the node's public key. Set if the registry knows the node by another ID. */
   readonly pin?: string;
 };
 
@@ -32,6 +35,7 @@ export function parsePeers(text: string, ownId: string): readonly PeerEntry[] {
   }
 }
 
+/** The entry that lists `node`, matched by pin or else by ID. */
 export function entryOf(
   listed: readonly PeerEntry[],
   node: Pick<NodeRecord, 'id' | 'pin'>,
@@ -69,13 +73,14 @@ export function mostRecent(ends: ReadonlyMap<string, LogEnd>): string | undefine
   return order[0]?.[0];
 }
 
+/** Returns the registry with only the listed nodes, under their listed IDs, addresses and voter settings. */
 export function withListedOnly(registry: Registry, listed: readonly PeerEntry[]): Registry {
   const rest = withoutNodes(
     registry,
     registry.nodes.filter((node) => entryOf(listed, node) === undefined),
   );
   const nodes = rest.nodes.map((node) => {
-    // The former address of a listed node may be that of its original.
+    // Take the listed address, because the former one may be that of the node that this one was copied from.
     const { id, address, nonVoter } = entryOf(listed, node) ?? node;
     const serial = nonVoter && keepsVote(node) ? node.serial + 1 : node.serial;
     return { ...node, id, address, nonVoter, wantsVote: !nonVoter, leaving: false, serial };

@@ -1,6 +1,8 @@
 /**
  * The status exchange between nodes. It needs no quorum, and shows which nodes are reachable, how far each member is, and where a
- * node has moved. The node with the newer registry passes it on, which is also how a node learns that it was removed.
+ * node has moved. The node with the newer registry (the cluster's list of nodes) passes it on, which is also how a node learns
+ * that it was removed. A node is identified by its pin, the hash of its public key. Copies of a node share its pin, so each
+ * process also sends a claim, which gives its address and history.
  *
  * Invariants
  *   -    A process counts as a node only after this node has dialled it and accepted its claim. A caller only suggests an address.
@@ -40,7 +42,7 @@ import type { Tunnels } from './tunnels.ts';
 const FRESH_MS_MAX = 700;
 /** How long a node that responded still counts as live, ms: a restart should not cost it the learner slot. */
 const LIVE_MS = 2000;
-/** Between two warnings about copies of one node, ms. */
+/** The interval between warnings about copies of one node, ms. */
 const REMINDER_MS = 60_000;
 
 type Parts = {
@@ -187,6 +189,7 @@ export class Peers {
     );
   }
 
+  /** Serves the status requests on an incoming connection. */
   accept(socket: TLSSocket, caller: Remote): void {
     const connection = statusConnection(socket);
     socket.setTimeout(10 * SILENCE_MS * this.#multiplier, () => connection.close());

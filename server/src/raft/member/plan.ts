@@ -1,6 +1,8 @@
 /**
- * The reconciler's decisions: the one next step that moves etcd's membership towards the registry. Each step is a single
- * write, and follows from the state alone, so the reconciler may crash or move to another node between any two.
+ * Plans the next step that makes etcd's membership match the registry, which is the desired list of nodes. Nodes are identified
+ * by pin (a hash of their public key), and a node whose `serial` was raised gets a new etcd member. Each step is a single write,
+ * and follows from the state alone, so the reconciler, which executes the steps, may crash or move to another node between any
+ * two.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isCurrent, isLastResort, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
@@ -48,6 +50,7 @@ export type Step =
   | { readonly kind: 'promote' | 'move-leader'; readonly node: NodeRecord; readonly memberId: string }
   | { readonly kind: 'remove'; readonly memberId: string };
 
+/** Returns the most urgent step, or undefined if there is nothing to do. */
 export function nextStep(view: ReconcilerView): Step | undefined {
   return (
     record(view) ??

@@ -1,4 +1,7 @@
-/** Carries out the steps of `plan.ts`. It runs on the node whose member is etcd's leader, sealed or not. */
+/**
+ * Changes etcd's membership to match the registry, the cluster's desired list of nodes, by executing the steps of `plan.ts`. It
+ * runs on the node whose member is etcd's leader, sealed or not.
+ */
 import type { Log, Signal } from '@holdfast/core/base/env';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
 import { nextStep, type ReconcilerView, type Step } from './plan.ts';
@@ -25,7 +28,8 @@ export async function reconcile(
   const members = await parts.client.members({ signal });
   const step = nextStep({ ...seen, registry: before.registry, members });
   if (step === undefined) return false;
-  // A member that a newer leader added meanwhile would look like one that no node owns.
+  // Skip the step if the registry has changed meanwhile: a member that a newer leader has added would look like one that belongs
+  // to no node.
   if ((await parts.store.read()).revision === before.revision) await executeStep(parts, step, before, signal);
   return true;
 }

@@ -1,11 +1,11 @@
 /**
- * Recovery with `peers.json`. Listed nodes that are a quorum remove the others through Raft. Fewer wait for each other; the
- * one with the most recent log then becomes the only member, and the others replicate from it. `planRecovery` says
- * which store continues that log.
+ * Rebuilds the quorum with `peers.json`. If the listed nodes are a quorum, they remove the others through Raft. Otherwise they
+ * wait for each other, and exchange offers, which describe each node's log and store. The one with the most recent log then
+ * becomes the only member, and the others replicate from it. `planRecovery` says which store continues that log.
  *
  * Invariants
  *   -    From the start, no node that the file does not list is trusted.
- *   -    A recovery changes the registry once, and raises its generation: the file of a node that starts late changes nothing.
+ *   -    A recovery changes the registry (the cluster's list of nodes) once, and raises its generation: the file of a node that starts late changes nothing.
  *   -    Nothing changes while a commit that a survivor knows of would be lost, unless the file accepts that.
  *   -    The file is deleted last, and every step before that can be repeated after a crash.
  */
@@ -52,7 +52,7 @@ export type RecoveryRequest = {
   readonly end: LogEnd;
   /** The member whose log this node has. */
   readonly memberId: string | undefined;
-  /** With the log only if this node is listed alone. */
+  /** A summary of this node's store. It includes the Raft log only if this node is listed alone. */
   readonly holdings: Holdings | undefined;
 };
 
@@ -107,7 +107,7 @@ export async function listedNodes(
   );
   const listed = await identified(entries, registry, dialler);
   const [unknown] = unknownAmong(listed, registry);
-  // Beside a node with a new ID, another new ID is no typo: the recovery waits for that node.
+  // If this node has a new ID itself, another unknown ID is not treated as a typo: the recovery waits for that node.
   if (unknown !== undefined && !isRenamed) {
     throw new Fault(
       `"${withInvisibleNamed(unknown.id)}" is not a node of this cluster, whose nodes are ${registry.nodes.map(({ id }) => id).join(', ')}. New nodes join once the quorum is rebuilt. If it is a survivor with a new node_id, start it first`,
@@ -241,8 +241,8 @@ export class Recovery {
   }
 
   /**
-   * Whether a member has to be forced. Not once a listed node has passed on a registry that is recovered, or that lacks this
-   * node.
+   * Whether one etcd member has to be forced to become the only one. Not any more once a listed node has passed on a registry
+   * that is recovered, or that lacks this node.
    */
   #needsForce(): boolean {
     const { self, registry } = this.#parts.roster;
@@ -294,7 +294,10 @@ export class Recovery {
     return chosen === options.self.id;
   }
 
-  /** There is no plan while the cluster keeps its data in etcd. */
+  /**
+   * Makes this node's etcd the only member. `plan` is undefined for a cluster that still keeps its data in etcd, as version 0.2.0
+   * does.
+   */
   async #force(plan: RecoveryPlan | undefined, signal: Signal): Promise<void> {
     const { options, roster, store, local } = this.#parts;
     const kept = plan !== undefined && plan.leader.log === undefined ? undefined : this.#request.memberId;

@@ -1,4 +1,7 @@
-/** The registry in etcd. Reads are linearizable, and every change is a compare-and-swap. */
+/**
+ * Stores the registry, the cluster's list of nodes, in etcd. Reads are linearizable, and every change is a compare-and-swap. The
+ * roster is this node's own copy.
+ */
 import { createHash } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -8,7 +11,10 @@ import { asRegistry, isNewer, type Registry } from './registry.ts';
 import type { Roster } from './roster.ts';
 
 const KEY = Buffer.from('raft/registry');
-/** The SHA-256 of the registry. Version 0.2.0 does not write it, so it counts only at the registry's revision. */
+/**
+ * The SHA-256 of the registry. Version 0.2.0 does not write it, so it is checked only if it was written at the same revision as
+ * the registry.
+ */
 const SUM_KEY = Buffer.from('raft/registry-sum');
 const BOTH_KEYS = withPrefix(KEY.toString());
 const ATTEMPTS_MAX = 20;
@@ -28,7 +34,7 @@ export class RegistryStore {
     this.#signal = signal;
   }
 
-  /** Reads the registry. Until the founder has stored the first one, its own copy is returned. */
+  /** Reads the registry. Until the cluster's first node has stored one, this returns the node's own copy. */
   async read(): Promise<StoredRegistry> {
     const { kvs } = await this.#client.range(BOTH_KEYS, { signal: this.#signal });
     const [row, sum] = [KEY, SUM_KEY].map((wanted) => kvs.find(({ key }) => wanted.equals(key)));

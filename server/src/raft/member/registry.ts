@@ -1,9 +1,9 @@
 /**
- * The node registry: which nodes belong to the cluster, and which should vote. It is one document in etcd, and every node
- * keeps a copy on disk. The functions here are its pure changes; `plan.ts` moves etcd's membership towards it.
+ * The node registry: which nodes belong to the cluster, and which should vote. It is one document in etcd, and every node keeps a
+ * copy on disk. The functions here are its pure changes; `plan.ts` moves etcd's membership towards it.
  *
  * Invariants
- *   -    A node is trusted exactly while its pin is in `nodes`. It stays there until its etcd member is gone, because the
+ *   -    A node is trusted exactly while its pin (the hash of its public key) is in `nodes`. It stays there until its etcd member is gone, because the
  *        removal of the member may need its vote.
  *   -    An etcd member that lost its data is never started again: it may have voted. The node asks for the next `serial`.
  */
@@ -67,6 +67,7 @@ export function firstRegistry(founder: RaftCandidate, pin: string): Registry {
   };
 }
 
+/** Checks the format version of a parsed registry. Throws Fault if it is unknown. */
 export function asRegistry(document: unknown): Registry {
   if (!isObject(document) || document['format'] !== FORMAT) {
     throw new Fault('the Raft node registry was written by a newer version of Holdfast: upgrade this node');
@@ -115,6 +116,7 @@ export function mustKeepId(node: NodeRecord, id: string, folder: string): void {
   );
 }
 
+/** Whether the node's etcd member is a voter. */
 export function votes(node: NodeRecord): boolean {
   return node.member?.voter === true;
 }
@@ -198,6 +200,7 @@ export function withVote(
   return withNode(registry, node.pin, { wantsVote, serial: node.serial + 1 });
 }
 
+/** Marks the node `id` for removal. Throws Refusal 400 if the rest would lack a quorum, or enough complete copies of the data. */
 export function withLeaving(registry: Registry, id: string, live: LivePins, stores?: Stores): Registry {
   const node = nodeWithId(registry, id);
   if (keepsVote(node)) assertQuorumWithout(registry, node, live, 'remove');

@@ -1,4 +1,7 @@
-/** This node's view of the cluster: the newest registry that it has seen, in memory and on disk. */
+/**
+ * This node's view of the cluster, in memory and on disk. It holds the newest version that the node has seen of the registry,
+ * which is the cluster's list of nodes. Nodes are identified by pin, the hash of their public key.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import { Mutex } from '@holdfast/core/base/mutex';
@@ -73,10 +76,12 @@ export class Roster {
     return node && (entryOf(this.#listed ?? [], node) ?? node).address;
   }
 
+  /** Whether the registry has this node's current address, or the node is moving, or a copy has displaced it. */
   get standing(): LocationStatus {
     return locationStatusOf(this.#state, this.pin);
   }
 
+  /** This process's description of itself, by which other nodes tell it from a copy. */
   claimAt(address: string): Claim {
     const { format, place, recovery, registry } = this.#state;
     return {
@@ -95,10 +100,12 @@ export class Roster {
       this.#state = { ...this.#state, place: { ...place, generation: registry.generation } };
   }
 
+  /** The last observed address and Raft index of another node. */
   sightingOf(pin: string): NodeObservation | undefined {
     return this.#observations.get(pin);
   }
 
+  /** Records an observation of another node. */
   sight(pin: string, sighting: NodeObservation): void {
     this.#observations.set(pin, sighting);
   }
@@ -115,7 +122,10 @@ export class Roster {
     this.#listeners.push(listener);
   }
 
-  /** The registry, if a node that has `edition` lacks it. Never a removal notice: version 0.2.0 would apply it to itself. */
+  /**
+   * Returns the registry if it is newer than the version `edition`. Never returns a removal notice, which version 0.2.0 would
+   * apply to itself.
+   */
   newerThan(edition: RegistryVersion): Registry | undefined {
     return isNewer(this.registry, edition) && !isRemovalNotice(this.registry) ? this.registry : undefined;
   }
@@ -130,6 +140,7 @@ export class Roster {
     for (const listener of this.#listeners) listener();
   }
 
+  /** Trusts only the `listed` nodes, as during a recovery. Undefined trusts all nodes of the registry again. */
   trustOnly(listed: readonly PeerEntry[] | undefined): void {
     this.#listed = listed;
     for (const listener of this.#listeners) listener();

@@ -1,4 +1,8 @@
-/** A node's part in the cluster while it runs: wires tunnels, etcd and reconciler, and keeps each of them running. */
+/**
+ * A running member of a Raft cluster. It connects the parts and runs their background jobs: the local etcd, the tunnels that
+ * carry its traffic to other nodes, the status exchange, and the reconciler, which makes etcd's membership match the registry
+ * (the cluster's list of nodes). Nodes are identified by pin, the hash of their public key.
+ */
 import type { Signal } from '@holdfast/core/base/env';
 import { type Job, Jobs } from '@holdfast/core/base/jobs';
 import { createScope, orAborted } from '@holdfast/core/base/scope';
@@ -303,7 +307,7 @@ export class RunningMember implements RaftMember {
     this.tunnels.close();
     await this.#listener?.close();
     await this.#runner.close();
-    // The other nodes pass the registry on again if the disk is full.
+    // A failed save, as on a full disk, is ignored: the other nodes send the registry again.
     await this.roster.save().catch(() => undefined);
   }
 
@@ -465,7 +469,7 @@ export class RunningMember implements RaftMember {
     return PAUSES_MS[this.#activity()];
   }
 
-  /** More activity ends the longer pauses of the tasks. */
+  /** Classifies the cluster's activity. If it has increased, this wakes the jobs from their longer pauses. */
   #activity(): Activity {
     const { roster, peers, leaser } = this;
     const reports = [this.#lastReport(), ...peers.reports.values()];

@@ -1,4 +1,8 @@
-/** The messages of the status exchange (docs/formats/raft-directory.md). Version 0.2.0 sends no claim and no objection. */
+/**
+ * The messages of the status exchange, in which Raft nodes poll each other (docs/formats/raft-directory.md). Each has the version
+ * (`edition`) of the sender's registry, which is its list of nodes, and a claim that tells the sender from a copy of it. An
+ * objection refuses such a copy. Version 0.2.0 sends no claim and no objection.
+ */
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -71,6 +75,7 @@ export function send(
   return connection.send(utf8(JSON.stringify(message)));
 }
 
+/** Sends a request and returns the response, or 'late' after the timeout. */
 export async function requestStatus<T extends StatusResponse | Inspected = StatusResponse>(
   connection: FrameSocket,
   request: StatusRequest | Inspection,
@@ -84,10 +89,12 @@ export async function requestStatus<T extends StatusResponse | Inspected = Statu
   return frame === 'late' ? frame : JSON.parse(text(frame));
 }
 
+/** The message's claim, or a substitute for a sender of version 0.2.0. */
 export function claimOf({ claim, edition }: Message, address: string): Claim {
   return claim ?? { address, generation: edition.generation };
 }
 
+/** Whether the response means that the other node has removed this one from the cluster. */
 export function isRemoval({ report, objection }: StatusResponse): boolean {
   return report === undefined && objection === undefined;
 }

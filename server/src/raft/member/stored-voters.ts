@@ -1,9 +1,10 @@
 /**
- * Which nodes would know the present voters after a crash. Only those can elect a leader without the others.
+ * Tracks which nodes have durably stored the current set of voters. After a crash, only those nodes can elect a leader without
+ * the others.
  *
- * A node needs the voters twice. It trusts only the nodes in its saved registry, which it gets from the status exchange and
- * saves later. And etcd does not sync that an entry is committed until it syncs a later entry. The registry's record of a
- * promotion is such an entry, so a member that has applied it has the promotion for good.
+ * A node must store the set in two places. One is its saved registry (the list of nodes that it trusts), which it gets from the
+ * status exchange and saves later. The other is etcd, which does not sync that an entry is committed until it syncs a later
+ * entry. The registry's record of a promotion is such a later entry, so a member that has applied it has the promotion for good.
  */
 import { type Registry, votersKey } from './registry.ts';
 import type { Report } from './status.ts';
@@ -20,7 +21,7 @@ export class StoredVoters {
   #changedAt = Number.NEGATIVE_INFINITY;
   /** An index of etcd's log at or after the record of these voters. */
   #index: number | undefined;
-  /** By pin. A node that misses one exchange has not lost them. */
+  /** The pins (public key hashes) of the nodes that have stored the voters. A node stays here even if it misses an exchange. */
   readonly #holders = new Set<string>();
 
   constructor(registry: Registry, multiplier: number) {
@@ -32,13 +33,17 @@ export class StoredVoters {
     return this.#key;
   }
 
+  /** Starts over if the registry's voters have changed. */
   follow(registry: Registry, now: number): void {
     if (votersKey(registry) === this.#key) return;
     [this.#key, this.#changedAt, this.#index] = [votersKey(registry), now, undefined];
     this.#holders.clear();
   }
 
-  /** `reports`, by pin, were asked for while the voters were `key`. The node that recorded them has applied that entry. */
+  /**
+   * Updates the set from the nodes' reports, by pin, which were requested while the voters were `key`. The highest applied index
+   * among them covers the entry that recorded these voters.
+   */
   observe(
     key: string,
     reports: ReadonlyMap<string, Pick<Report, 'raft' | 'savedVoters'>>,
@@ -54,6 +59,7 @@ export class StoredVoters {
     }
   }
 
+  /** Whether the node `pin` has stored the current voters. */
   areOn(pin: string): boolean {
     return this.#holders.has(pin);
   }

@@ -1,9 +1,9 @@
 /**
- * Connections between the nodes, over the cluster port with mutual TLS 1.3. Each connection of etcd or of its client is one
- * TLS connection, piped to a socket of the other node's etcd.
+ * Connections between the nodes, over the cluster port with mutual TLS 1.3. Each connection of etcd or of its client is one TLS
+ * connection, piped to a socket of the other node's etcd.
  *
  * Invariants
- *   -    etcd's traffic and copies of stores flow only between nodes that have each other's pin in their registries.
+ *   -    etcd's traffic and copies of stores flow only between nodes that have each other's pin (public key hash) in their registries (lists of nodes).
  *   -    They flow with one process of each node: the one that the status exchange dialled and accepted last.
  */
 import type { Server, Socket } from 'node:net';

@@ -34,7 +34,10 @@ export function unsafePatchWarning(version: string): string | undefined {
   return `etcd ${version} can lose acknowledged writes in a crash: set HOLDFAST_ETCD to etcd 3.${minor}.${oldest} or a later 3.${minor}, and restart one node at a time`;
 }
 
-/** Why `node` cannot be part of a cluster that runs at 3.`etcdMinor`, and whose nodes last ran these versions. */
+/**
+ * Returns why a node's etcd version cannot join a cluster that runs at 3.`etcdMinor`, or undefined if it can. `nodes` has the
+ * version that each node last ran.
+ */
 export function versionProblem(
   { id, etcdVersion }: NodeVersion,
   { etcdMinor, nodes }: { readonly etcdMinor: number; readonly nodes: readonly NodeVersion[] },

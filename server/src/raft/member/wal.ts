@@ -54,6 +54,7 @@ export async function logOwner(data: string): Promise<string | undefined> {
   return (await readTail(await walFiles(data))).memberId;
 }
 
+/** Appends the two records described above to the log in `data`, so that all its entries are committed and `memberId` is a voter. */
 export async function commitLog(data: string, memberId: string): Promise<void> {
   const files = await walFiles(data);
   const last = files.at(-1);

@@ -1,4 +1,7 @@
-/** The rows that a cluster of 0.2.0 keeps in its etcd, for `core/src/cluster/raft/upgrade`. */
+/**
+ * Gives the upgrade (`core/src/cluster/raft/upgrade`) access to the data rows that a cluster of version 0.2.0 keeps in its etcd:
+ * reading them, switching to the commit log (`raise`), deleting them, and compacting etcd.
+ */
 import type { OldRows } from '@holdfast/core/cluster/raft/host';
 import { revisionOf, withPrefix } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
@@ -19,7 +22,8 @@ export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type
     raise: () => upgradeToLog(client),
     async compact() {
       const revision = revisionOf(await client.range({ key: layout.writer }));
-      // Little is in use now, so each takes a moment. The maintenance job handles a member that does not respond.
+      // Compact and defragment each member. Little data is left, so that is quick. The maintenance job handles a member that does
+      // not respond.
       for (const { name } of client.endpoints) {
         await client
           .status(name)

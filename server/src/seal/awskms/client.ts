@@ -63,7 +63,10 @@ export class AwsKmsClient implements KeyService {
     };
   }
 
-  /** The configured key may be an alias that has moved, or a replica of a multi-Region key. */
+  /**
+   * Decrypts with the configured key, or else with the key that the stored value names. The configured one may be an alias that
+   * has moved, or a replica of a multi-Region key.
+   */
   unwrap({ keyId, ciphertext }: WrappedKey, abortSignal: AbortSignal, scope: KeyScope): Promise<Bytes> {
     const { key: id, region } = this.#config;
     const [arn = ''] = keyId.split('#');
@@ -78,7 +81,7 @@ export class AwsKmsClient implements KeyService {
     });
   }
 
-  /** Vault stores the ARN of the key too, except in its oldest format. */
+  /** Decrypts a value that Vault or OpenBao wrapped. Vault stores the ARN of the key too, except in its oldest format. */
   unwrapForeign({ keyId, ciphertext }: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
     return this.unwrap({ keyId: keyId || this.#config.key, ciphertext }, signal, 'any-key');
   }

@@ -5,7 +5,10 @@ import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
 import { METADATA_RETRIES_MAX, shortCalls } from '../../backup/s3/transport.ts';
 import type { AwsConfig, AwsKeys } from './settings.ts';
 
-/** The client that gets the provider caches its credentials until shortly before they expire. */
+/**
+ * Returns the credential provider: configured keys or the SDK's chain, with an assumed role if one is set. The client that uses
+ * it caches the credentials until shortly before they expire.
+ */
 export function awsCredentials(
   { keys, sharedFile, profile, role }: AwsConfig,
   region: string,

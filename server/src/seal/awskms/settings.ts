@@ -1,4 +1,4 @@
-/** `seal "awskms"`. */
+/** Parses the settings of `seal "awskms"`. */
 import type { SealValues } from '../../config/seal-values.ts';
 import type { SealType } from '../seal-types.ts';
 

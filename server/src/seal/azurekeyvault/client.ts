@@ -44,7 +44,10 @@ export class KeyVaultClient implements KeyService {
     return { keyId, ciphertext: fromBase64(requiredText(reply, 'value')) };
   }
 
-  /** A key that was restored into another vault keeps its versions. */
+  /**
+   * Decrypts with the stored key version: of the configured key, or else of the key that the value names. A key that was restored
+   * into another vault keeps its versions.
+   */
   async unwrap({ keyId, ciphertext }: WrappedKey, signal: AbortSignal, scope: KeyScope): Promise<Bytes> {
     const { vaultUrl, suffix, keyName } = this.#config;
     const [, host = '', name, version] = KEY_URL.exec(keyId) ?? [];
@@ -60,7 +63,10 @@ export class KeyVaultClient implements KeyService {
     );
   }
 
-  /** Vault's key ID is the version alone. Its older releases store the ciphertext in base64url. */
+  /**
+   * Decrypts a value that Vault or OpenBao wrapped. Vault's key ID is the version alone. Its older releases store the ciphertext
+   * in base64url.
+   */
   unwrapForeign({ keyId, ciphertext }: ForeignCiphertext, signal: AbortSignal): Promise<Bytes> {
     const { vaultUrl, keyName } = this.#config;
     const text = Buffer.from(ciphertext).toString('latin1');

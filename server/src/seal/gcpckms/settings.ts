@@ -1,4 +1,4 @@
-/** `seal "gcpckms"`. */
+/** Parses the settings of `seal "gcpckms"`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SealValues } from '../../config/seal-values.ts';

@@ -1,4 +1,4 @@
-/** Encryption with the keys of a token, by each mechanism. */
+/** Encrypts and decrypts with the keys in a PKCS#11 token (an HSM), by AES-GCM, AES-CBC with an HMAC, or RSA. */
 import { constants, createPublicKey, publicEncrypt, randomBytes, timingSafeEqual } from 'node:crypto';
 import { type KeyScope, SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { covers, type Envelope, GCM_IV_BYTES } from './envelope.ts';
@@ -79,8 +79,9 @@ export function decrypt(session: Session, config: Pkcs11Config, envelope: Envelo
 }
 
 /**
- * AWS CloudHSM generates the nonce itself, and refuses a buffer that is not zeroed. A result is discarded unless the HSM replaced
- * the zeros, because GCM must never use a nonce twice.
+ * Runs a GCM encryption, and retries with a zeroed nonce if the HSM rejects ours: AWS CloudHSM generates the nonce itself, and
+ * refuses a buffer that is not zeroed. That result is discarded unless the HSM replaced the zeros, because GCM must never use a
+ * nonce twice.
  */
 export function withNonce(nonce: Buffer, encryption: () => Buffer): Buffer {
   try {

@@ -45,7 +45,10 @@ export function parseEnvelope(ciphertext: Bytes): Envelope {
   };
 }
 
-/** OpenBao names its key `label:id`, and stores neither mechanism nor hash. A GCM nonce is in `iv`, or begins the ciphertext. */
+/**
+ * Builds the envelope of a value that OpenBao wrapped. OpenBao names its key `label:id`, and stores neither mechanism nor hash. A
+ * GCM nonce is in `iv`, or begins the ciphertext.
+ */
 export function foreignEnvelope(
   { keyId, iv, ciphertext }: ForeignCiphertext,
   config: Pkcs11Config,
@@ -64,6 +67,7 @@ export function foreignEnvelope(
   };
 }
 
+/** The key ID of a wrapped value: its keys, mechanism and hash. */
 export function keyIdOf({ mechanism, hash, key, hmacKey }: Envelope): string {
   const names = [key, ...(hmacKey === undefined ? [] : [hmacKey])].map(({ label, id }) => `${label}#${id}`);
   return [...names, mechanism, ...(mechanism === 'CKM_RSA_PKCS_OAEP' ? [hash] : [])].join('/');

@@ -73,7 +73,7 @@ export class Session {
     this.#library.call('C_Finalize', 0);
   }
 
-  /** Ordered by ID. */
+  /** Finds the keys of this kind and name, ordered by ID. */
   find(kind: KeyKind, name: KeyName): readonly Key[] {
     const found = Buffer.alloc(MATCHES_MAX * WORD_BYTES);
     const count = this.#library.struct(0);
@@ -100,7 +100,7 @@ export class Session {
     return value.subarray(0, Number(wordAt(template, 2)));
   }
 
-  /** Keys that cannot leave the token, of the sizes that Vault generates. */
+  /** Generates a key that cannot leave the token, of the size that Vault generates. */
   generate(kind: KeyKind, name: KeyName): void {
     const library = this.#library;
     const stored = { TOKEN: true, ID: randomBytes(4), ...attributesOf(name) };

@@ -1,4 +1,4 @@
-/** `seal "pkcs11"`. */
+/** Parses the settings of `seal "pkcs11"`. */
 import type { SealValues } from '../../config/seal-values.ts';
 import type { SealType } from '../seal-types.ts';
 

@@ -9,6 +9,7 @@ import type { StaticKey } from './settings.ts';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
+/** Returns a key service that wraps with `current`, and unwraps with either key. */
 export function staticKeys(current: StaticKey, previous: StaticKey | undefined): KeyService {
   const keys = previous === undefined ? [current] : [current, previous];
   return {
@@ -39,6 +40,7 @@ export function staticKeys(current: StaticKey, previous: StaticKey | undefined):
   };
 }
 
+/** Decrypts a wrapped value. Returns undefined for a wrong key or damaged input. */
 export function unwrapStatic(key: Bytes, sealed: Bytes): Bytes | undefined {
   try {
     const nonce = sealed.subarray(0, NONCE_BYTES);

@@ -74,7 +74,10 @@ export class TransitClient implements KeyService {
     this.#closed.abort();
   }
 
-  /** An encryption creates a missing key. A seal's token may not read keys, but a decryption looks the key up first. */
+  /**
+   * Throws if the key does not exist, without creating it as an encryption would. A seal's token may be unable to read keys, so
+   * this attempts a decryption, which looks the key up first.
+   */
   async #mustExist(key: TransitKey, signal: AbortSignal): Promise<void> {
     const error = await this.#decrypt(key, 'none', signal).then(() => undefined, asSealError);
     if (error === undefined || error.kind === 'wrong-key') return;

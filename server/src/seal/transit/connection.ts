@@ -16,7 +16,10 @@ export class TransitConnection {
     this.#config = config;
   }
 
-  /** An agent may replace the token's file at any time. While that is missing or empty, the first token is used. */
+  /**
+   * Returns the current token. Its file is read each time, because Vault Agent may replace it. While the file is missing or
+   * empty, the initial token is used.
+   */
   async token(): Promise<string> {
     const { token, tokenFile } = this.#config;
     if (tokenFile === undefined) return token;

@@ -1,4 +1,4 @@
-/** `seal "transit"`. */
+/** Parses the settings of `seal "transit"`. */
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { pastedText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
