@@ -33,7 +33,10 @@ export async function mayLackWrites(cluster: Cluster, area: StorageArea): Promis
   return (await inNamespace(cluster.tx, undefined).get(featureKey('local-imported-tokens'))) !== undefined;
 }
 
-/** Whether the deletion of an unknown item may succeed. Older versions refuse it, and their put-back would ignore its mark. */
+/**
+ * Whether the deletion of an unknown item may succeed. If a failover or restore may have lost the item, that needs a feature
+ * flag: older versions refuse such a deletion, and their put-back would ignore its marker.
+ */
 export async function mayDeleteUnknown(call: Deletion): Promise<boolean> {
   if (!(await mayHaveLost(call, call.mount))) return mayLackWrites(call, call.mount);
   try {

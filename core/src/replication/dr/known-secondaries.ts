@@ -12,8 +12,8 @@ export type KnownSecondary = EnrolledSecondary & {
   /** It was the primary until a switchover to this cluster, and may forward its clients' requests. */
   readonly handedOver?: boolean;
   /**
-   * Set from an automatic failover until it follows this primary. Meanwhile it lacks `proves`, so it is not a grantor of the
-   * write lease.
+   * Set for a secondary that was taken over from the former primary in an automatic failover, until it follows this primary.
+   * Meanwhile it lacks `proves`, so it is not a grantor of the write lease.
    */
   readonly inherited?: { readonly packageKeys: readonly string[]; readonly activation?: string } | undefined;
   /**

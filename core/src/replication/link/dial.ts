@@ -117,7 +117,7 @@ export async function dialStaggered<F extends AnyFrame, Welcome>(
 }
 
 /**
- * Picks the failure to report. A refusal explains more than a node that is down, and that more than a node that is merely not
+ * Picks the failure to report. A refusal is the most informative, then a node that is down, and last a node that is merely not
  * active.
  */
 function mostInformative(failures: readonly unknown[]): unknown {
@@ -131,8 +131,9 @@ function mostInformative(failures: readonly unknown[]): unknown {
 }
 
 /**
- * Runs `attempt` with `link`, then with each of its retired credentials for as long as the peer does not know them. Only for
- * telling a former primary that it was replaced: the response may come from whoever has the old keys, so it needs a key proof.
+ * Runs `attempt` with `link`, then with each of its retired credentials for as long as the peer does not know them. Use it only
+ * to tell a former primary that it was replaced. Whoever has the old keys can respond, so the response must prove that its sender
+ * has the current root key.
  */
 export async function withAnyCredentials<L extends PrimaryLink, T>(
   link: L,

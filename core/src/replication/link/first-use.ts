@@ -1,4 +1,7 @@
-/** Records that a feature (`ledger/features.ts`) is in use, and which build first used it. */
+/**
+ * Records that a feature is in use, and which build first used it. A feature is a flag in the data that older versions refuse to
+ * open (`ledger/features.ts`).
+ */
 
 import type { Env } from '../../base/env.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
@@ -16,8 +19,9 @@ export function firstUseOf({ env, config }: Program): FirstUse {
 }
 
 /**
- * Records the first use of `feature`, unless it is already in use. Without the version gate, call it only for a restriction that
- * cannot wait: older nodes and secondaries then stop.
+ * Records the first use of `feature`, unless it is already in use. Callers normally go through the version gate, which first
+ * checks that all nodes and secondaries support it. Call it directly only for a restriction that cannot wait: older nodes and
+ * secondaries then stop.
  */
 export async function storeFirstUse(program: Program, tx: Tx, feature: Feature): Promise<void> {
   if ((await tx.get(featureKey(feature))) !== undefined) return;

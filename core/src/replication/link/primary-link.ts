@@ -31,7 +31,10 @@ export type PrimaryLink = {
   readonly isRevoked?: true | undefined;
   /** The root key rotation after which these credentials were renewed. Absent in those of an activation token. */
   readonly rotation?: string | undefined;
-  /** Newest first. They reach a peer that missed a rotation, or whoever has the keys of that time. */
+  /**
+   * The certificates from before earlier root key rotations, newest first. They reach a peer that missed a rotation, or whoever
+   * has the keys of that time.
+   */
   readonly retired?: readonly LinkCertificates[] | undefined;
   /** The pins of the primary's other secondaries whose credentials are not renewed yet. */
   readonly awaited?: readonly string[] | undefined;
@@ -39,9 +42,10 @@ export type PrimaryLink = {
 
 export type LinkCertificates = Pick<PrimaryLink, 'authority' | 'primaryPin' | 'identity'>;
 
-/** A former primary that has missed more rotations than this is not reached. */
+/** How many retired certificates a link keeps. A former primary that has missed more rotations than this cannot be reached. */
 export const RETIRED_MAX = 8;
 
+/** Returns one copy of `link` for each set of its retired certificates. */
 export function retiredLinks<L extends PrimaryLink>(link: L): readonly L[] {
   return (link.retired ?? []).map((retired) => ({ ...link, ...retired, retired: undefined }));
 }

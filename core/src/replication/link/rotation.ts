@@ -1,7 +1,7 @@
 /**
- * Distinguishes credentials and peers from before a root key rotation from those after it. The lineage key never changes, so that
- * any two clusters of a replication set can communicate, and any holder of an old root key has it too. A key proof shows that its
- * sender has a later root key.
+ * Distinguishes credentials and peers from before a root key rotation from those after it. The lineage key, with which the
+ * clusters of a replication set authenticate each other, never changes, so any holder of an old root key has it too. A key proof
+ * is a MAC under a later root key, and shows that its sender has that key.
  */
 
 import { type Bytes, concat, equalConstantTime, utf8 } from '../../base/bytes.ts';

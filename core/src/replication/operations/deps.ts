@@ -40,7 +40,7 @@ export type NodeFacts = {
 /** The names of changed settings, by what applies them. */
 export type ConfigChanges = { readonly reload: readonly string[]; readonly restart: readonly string[] };
 
-/** No cause quotes the value of a setting. */
+/** The state of the configuration files. No `cause` quotes the value of a setting. */
 export type ConfigFacts = {
   /** Set if the last reload failed. `time` is in ms since 1970. */
   readonly failedReload: { readonly time: number; readonly cause: string } | undefined;
@@ -62,7 +62,7 @@ export type OperationsDeps = {
   readonly auditDevices?: () => readonly DeviceState[];
   /** Whether performance replication has this server's cluster port open. */
   readonly performanceListens?: () => boolean;
-  /** No audit device without a filter could be opened on this secondary. */
+  /** Called when no audit device without a filter could be opened on this secondary. */
   readonly auditProbeFailed?: () => void;
   /** Writes a test line, in bounded time. Resolves with false if no device that would log an ordinary request accepts it. */
   readonly takesAuditLine?: () => Promise<boolean>;

@@ -1,7 +1,8 @@
 /**
- * The loss gate (rule 3): tracks the writes that have reached it, and that the designated secondary has not confirmed. A write
- * passes while the oldest is young enough. A renewal passes once the secondary has every renewal that its promotion would not
- * assume (R58).
+ * Tracks, on a primary, the writes that its designated secondary (the one that may fail over automatically) has not confirmed.
+ * The loss gate uses it to delay responses (../DESIGN.md, rule 3). A write is acknowledged while the oldest unconfirmed one is
+ * younger than `max_loss`. A token or lease renewal is acknowledged once the secondary has every renewal that a promotion would
+ * not make up for by extending the lifetime (R58).
  */
 import { utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -13,11 +14,12 @@ import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
 import type { WitnessParts } from './parts.ts';
 
-/** Entries share the time of the first in their span, which only makes them look older. */
+/** Writes within this time are grouped into one span with the time of the first, which only makes them look older. */
 const SPAN_MS = 50;
 const SPANS_MAX = 4096;
 /** Added to an inherited age: the former active node kept serving after it stored that age, and its clock may differ. */
 const MARGIN_MS = 5000;
+/** The storage keys whose writes mark a WAL entry that the secondary must have before a renewal is acknowledged. */
 const MARKS: readonly string[] = [UNASSUMABLE_KEY, featureKey(ASSUMED_RENEWALS_FEATURE)];
 
 /** The backlog state that the next active node inherits. `time` is Unix time in ms, and `scope` names the epoch and the secondary. */
@@ -73,7 +75,7 @@ export class Backlog {
     return isAssumed ? Math.min(index, this.#marked) : index;
   }
 
-  /** Undefined while the age is unknown. */
+  /** Returns the state to store for the next active node. Undefined while the age of the oldest write is unknown. */
   summary(): BacklogSummary | undefined {
     const [oldestMs, time] = [Math.ceil(this.oldestMs()), this.#deps.env.clock.now()];
     if (!Number.isFinite(oldestMs)) return undefined;

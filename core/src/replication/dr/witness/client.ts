@@ -1,4 +1,8 @@
-/** Reads and writes the record of this replication set, each call within a deadline, and remembers the result of the last call. */
+/**
+ * Reads and writes this replication set's record at the witness, each call within a deadline, and remembers the result of the
+ * last call. The record says which cluster is primary, and has the claims of clusters that are about to promote themselves. A key
+ * proof is a MAC that shows that its writer has a rotated root key.
+ */
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -46,7 +50,7 @@ export class WitnessClient {
   #last: WitnessReadResult | undefined;
   #lastContact: number | undefined;
   #writeError: string | undefined;
-  /** Monotonic. */
+  /** When the next test write is due, monotonic. */
   #checkAt = Number.NEGATIVE_INFINITY;
   #isChecking = false;
   #reported: WitnessReadResult['kind'] = 'ok';
@@ -75,7 +79,10 @@ export class WitnessClient {
     return reading;
   }
 
-  /** Writes over the version of `from`. After `unreachable` the write may still land, but its late response is ignored (rule 3). */
+  /**
+   * Replaces the record by compare-and-swap, if it still has the version of `from`. After `unreachable` the write may still land,
+   * but its late response is ignored.
+   */
   async swap(
     from: WitnessReadResult,
     next: Omit<WitnessRecord, 'setId' | 'nonce'>,
@@ -228,7 +235,7 @@ export class WitnessClient {
     const { deps, settings } = this.#parts;
     this.#last = reading;
     if (reading.kind !== 'unreachable') this.#lastContact = deps.env.clock.now();
-    // No write would ever clear it.
+    // With the mode off nothing is written, so no write would ever clear the error.
     if (settings().mode === 'off') this.#writeError = undefined;
     this.#reportChange();
   }

@@ -1,4 +1,8 @@
-/** Whether this node can commit. A commit carries the fencing token, so it also proves, without a clock, that the node is still active. */
+/**
+ * Checks with a periodic write that this node can commit. A commit carries the HA fencing token, so it also proves, without a
+ * clock, that the node is still active. The row also passes the end of the write lease and the replication backlog on to the next
+ * active node.
+ */
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { orAborted } from '../../../base/scope.ts';
@@ -10,7 +14,10 @@ import type { WitnessParts } from './parts.ts';
 
 const CHECK_KEY = 'own/replication/dr/commit-check';
 const INTERVAL_MS = 2000;
-/** Together with the 3 s that `Fitness` waits, this exceeds the time for which a slow disk or a storage election delays a commit. */
+/**
+ * A commit that takes longer counts as stalled. Together with the 3 s that `Fitness` waits, this exceeds the delay that a slow
+ * disk or a storage election causes.
+ */
 const STALL_MS = 2000;
 
 type Row = { readonly leaseEnd?: number; readonly backlog?: BacklogSummary | undefined };

@@ -1,5 +1,7 @@
 /**
- * Applies an operator's change to the automatic failover settings.
+ * Applies an operator's change to the automatic failover settings. "The pair" is the primary and its designated secondary. "The
+ * record" is their shared state at the witness, where a cluster must write a claim before it is promoted. The primary's write
+ * lease is held by grants from its secondaries, or by renewals of the record.
  *
  * Invariants
  *   -  The pair is disarmed when the primary stores a change, so no takeover happens under the former settings.
@@ -42,7 +44,8 @@ export async function configureAutoFailover(
   if (unsafe !== undefined) throw badRequest(unsafe);
   const repairs = change.mode === before.mode && side.renewer.needsOperator;
   const setsUp = next.mode !== 'off' && (repairs || needsSetup(before, next));
-  // A pair that was set up under an earlier release starts the feature only on such a command, because it rules out a downgrade.
+  // Even a command without a change stores the settings, which turns on the feature flags that an earlier release did not have.
+  // That waits for such a command, because it rules out a downgrade.
   if (!setsUp && isSame(before, next))
     return before.mode === 'on' ? store(parts, parts.settings()) : undefined;
   if (setsUp) await checkWitness(parts, side);
@@ -77,6 +80,7 @@ async function activatedSecondaries(
     .sort((a, b) => isInUse(b) - isInUse(a));
 }
 
+/** Returns the settings that name the designated secondary after `change`. Refusal 400 if it is unknown or ambiguous. */
 function designation(
   before: FailoverSettings,
   { secondary, mode }: SettingsChange,

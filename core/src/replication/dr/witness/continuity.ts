@@ -1,7 +1,7 @@
 /**
- * Decides whether a renewal counts (rule 9). A witness that was restored from a backup may have lost the claim of a cluster that
- * serves by now. So a primary whose lease has lapsed first renews for one `ttl`, in which that cluster fences it or loses its own
- * lease.
+ * Decides whether a primary's write to the witness counts as a renewal of its write lease (../DESIGN.md, rule 9). A witness that
+ * was restored from a backup may have forgotten that another cluster was promoted. So a primary whose lease has lapsed must first
+ * write for one `ttl` without a gap. In that time the other cluster either fences it or loses its own lease.
  */
 import type { Moment } from '../primary/session-view.ts';
 import { ageMs, momentOf } from '../safety/quorum.ts';
@@ -30,7 +30,7 @@ export class Continuity {
     this.#inheritedEnd = leaseEnd;
   }
 
-  /** Begins a write over `stamp`. Returns whether it counts as a renewal; call `landed` if it succeeds. */
+  /** Begins a write over the record that `stamp` identifies. Returns whether it counts as a renewal; call `landed` if it succeeds. */
   begin(stamp: string | undefined, ttlMs: number): { readonly counts: boolean; landed(stamp: string): void } {
     const { clock } = this.#parts.deps.env;
     this.watchLease();

@@ -1,4 +1,7 @@
-/** Whether the record lets the designated secondary claim (rule 6). Pure. */
+/**
+ * Decides whether the record at the witness allows the designated secondary to claim the primary role (../DESIGN.md, rule 6). The
+ * record names the WAL position that the secondary must have, or is `open`, which allows no takeover. Pure.
+ */
 import { requiredPositionOf, type WitnessRecord } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
@@ -13,6 +16,7 @@ export type Claimant = {
   readonly hasPermit: boolean;
 };
 
+/** Returns why `claimant` may not take over, or undefined if it may. */
 export function whyIneligible(record: WitnessRecord, claimant: Claimant): string | undefined {
   const { clusterId } = claimant;
   if (record.holder !== claimant.primaryClusterId) return REASON.otherHolder;

@@ -1,4 +1,8 @@
-/** The fields that automatic failover adds to the heartbeats. An empty string means none. */
+/**
+ * The fields that automatic failover adds to the heartbeats: terms in the primary's pong, and a report in the secondary's ping. A
+ * stamp identifies one write to the record at the witness. A grant is the secondary's renewal of the primary's write lease. An
+ * empty string means none.
+ */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import {
   appended,
@@ -16,10 +20,13 @@ import {
 import { FAILOVER_MODES, type FailoverSettings } from './settings.ts';
 
 const REASON = shown(300);
-/** The secondaries of a primary, and those of the one before it. */
+/** The limit of `rivals`, the clusters whose grants the lease needs: the secondaries of a primary, and those of the one before it. */
 const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
-/** No stamp looks like these, so a secondary of 0.3.0 treats them as invalid permits. */
+/**
+ * What the primary tells the secondary to do: disarm (`open`), keep its state, or arm. No stamp looks like these, so a secondary
+ * of 0.3.0 treats them as invalid permits.
+ */
 export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
 
 const SENT_TERMS = struct({

@@ -1,4 +1,7 @@
-/** Why a primary disarms (rule 4), or does not arm (rule 5). Pure. */
+/**
+ * The reasons for which a primary disarms automatic failover, or does not arm it (../DESIGN.md, rules 4 and 5). "The pair" is the
+ * primary and its designated secondary, which may take over only while it is armed. Pure.
+ */
 import type { SessionView } from '../primary/session-view.ts';
 import { type FailoverSettings, whyUnsafe } from './settings.ts';
 import { REASON } from './texts.ts';
@@ -18,7 +21,7 @@ export type ArmingFacts = {
   readonly isSilent: boolean;
   readonly confirmed: number;
   readonly lagMs: number;
-  /** A request waits at the loss gate. */
+  /** A request is waiting for the secondary, because a failover could otherwise lose more than `max_loss`. */
   readonly isAwaited: boolean;
 };
 
@@ -37,7 +40,7 @@ export function whyNotArm(facts: ArmingFacts): string | undefined {
   if (report?.obstacle) return REASON.unready(report.obstacle);
   if (facts.isArmed) return undefined;
   if (!session.connected) return REASON.absent;
-  // While neither site reaches the witness, it may still have the position.
+  // If neither site reaches the witness, its record may still allow a takeover, so only an error of the secondary alone counts.
   if (report?.witnessError && facts.witnessError === undefined) return REASON.unready(report.witnessError);
   return report?.stamp ? undefined : REASON.unconfirmed;
 }

@@ -1,6 +1,10 @@
 /**
- * Automatic failover on a primary, from the start of its role to its stop. It gathers the facts for `Arming`, and runs the
- * `Renewer`. No heartbeat waits for the witness. On a cluster without settings it runs no task.
+ * Automatic failover on a primary, from the start of its role to its stop (see ../DESIGN.md for the numbered rules). It decides
+ * when to arm the designated secondary (`Arming`), and renews the write lease in the record at the witness (`Renewer`). No
+ * heartbeat waits for the witness. On a cluster without settings it runs no task.
+ *
+ * Grantors are the secondaries whose grants hold the lease without the witness. The primary is "free" while no takeover is
+ * possible. Otherwise the loss gate delays responses while a takeover could lose more than `max_loss`.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -26,7 +30,7 @@ import { REASON } from './texts.ts';
 import { BRIEF_MS_MAX, pollMs, REGAIN_MS_MAX, RESPONSE_MS_MAX, silenceMsMax, TICK_MS } from './timing.ts';
 import { recoverSettings, refreshSettings } from './upkeep.ts';
 
-/** What a pong requests. */
+/** What a pong (the reply to a secondary's heartbeat) requests of that secondary. */
 export type PongRequest = {
   readonly leaseMs: number | undefined;
   readonly failover?: FailoverTerms;
@@ -101,7 +105,7 @@ export class PrimarySide implements LeaseWitness {
     if (failoverIn(store.row()) !== undefined) this.run();
   }
 
-  /** Idempotent. */
+  /** Starts the periodic tasks. Idempotent. */
   run(): void {
     if (this.#isRunning || this.signal.aborted) return;
     this.#isRunning = true;
@@ -162,7 +166,7 @@ export class PrimarySide implements LeaseWitness {
     return this.renewer.remainingMs();
   }
 
-  /** The loss gate (rule 3). */
+  /** Whether the write at `index` may pass the loss gate (rule 3). */
   isWithinLoss(index: number, lossMsMax: number): boolean {
     if (this.#isFree()) return true;
     const backlog = this.#currentBacklog();
@@ -303,7 +307,7 @@ export class PrimarySide implements LeaseWitness {
     else report('auto-failover-disarmed', 'warn', `Automatic failover is not armed: ${reason}.`);
   }
 
-  /** Arms or disarms, and returns the obstacle. */
+  /** Arms or disarms as the current facts require, and returns why the pair cannot arm, if so. */
   #review(): string | undefined {
     const { armedStamps, record, error } = this.renewer;
     const facts = this.#facts();
@@ -418,12 +422,18 @@ export class PrimarySide implements LeaseWitness {
     return isReady && (isArmed || this.#commits.isStalled());
   }
 
-  /** A secondary of 0.3.0 takes over only from the very write that its last heartbeat named. */
+  /**
+   * Whether the designated secondary runs 0.3.0, which takes over only from the very write to the record that its last heartbeat
+   * named.
+   */
   #usesPermit(): boolean {
     return versionOf(this.#designated()?.software ?? '') === '0.3.0';
   }
 
-  /** A cluster that may take over is always a grantor. */
+  /**
+   * Whether no takeover is possible: the pair is disarmed, or the designated secondary is not a grantor. A cluster that may take
+   * over always is one.
+   */
   #isFree(): boolean {
     return this.#arming.isFree || !this.grantors().includes(this.#parts.settings().secondaryClusterId);
   }

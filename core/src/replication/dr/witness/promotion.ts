@@ -1,8 +1,9 @@
 /**
- * The witness's part in a promotion (rule 8).
+ * The witness's part in a promotion (../DESIGN.md, rule 8). The cluster writes a claim into the record at the witness, and waits
+ * until the former primary's write lease has ended.
  *
- * A claim only ends the former primary's renewals. The promoted cluster serves on a renewal of its own, or on the grants of every
- * other cluster. So of two clusters that are promoted at once, one serves.
+ * A claim only stops the former primary from renewing that lease. The promoted cluster serves once it has renewed the lease at
+ * the witness itself, or every other cluster grants it. So of two clusters that are promoted at once, only one serves.
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -38,7 +39,7 @@ export class WitnessedPromotion {
   readonly #wasArmed: boolean;
   #mustClaim = false;
   #isOverridden = false;
-  /** Monotonic. Undefined if the primary may have served until the promotion. */
+  /** When the former primary's lease had ended, monotonic. Undefined if it may have served until the promotion. */
   #servedUntil: number | undefined;
 
   constructor(
@@ -86,7 +87,10 @@ export class WitnessedPromotion {
     this.#mustClaim = true;
   }
 
-  /** Call it after the secondary has stopped granting. Resolves when no other cluster's renewal can still be valid. */
+  /**
+   * Writes the claim. Call it after the secondary has stopped granting the lease. Resolves when no other cluster's renewal can
+   * still be valid.
+   */
   async secure(): Promise<void> {
     const { claim, signal } = this.#request;
     if (claim !== undefined) return this.#mustHold(claim);
@@ -112,7 +116,10 @@ export class WitnessedPromotion {
     return enrolled?.usedBy === after.secondaryClusterId ? { ...after, secondary: enrolled.id } : after;
   }
 
-  /** Unix time in ms. Undefined unless the former primary may have acknowledged renewals that this cluster must assume. */
+  /**
+   * Returns until when the former primary may have acknowledged token and lease renewals that this cluster lacks and must make up
+   * for, as Unix time in ms. Undefined if there are none.
+   */
   renewalsServedUntil(): number | undefined {
     const { env, barrier } = this.#parts.deps;
     const settings = this.#latestSettings();

@@ -1,8 +1,10 @@
 /**
- * The record of a replication set in the witness (docs/formats/witness.md), and who may write over it. Pure.
+ * The record of a replication set in the witness (docs/formats/witness.md), and who may write over it. The primary (the holder)
+ * renews its write lease by rewriting the record, and a secondary adds a claim to it before a promotion. The numbered rules are
+ * in ../DESIGN.md. Pure.
  *
- * Its MAC has the key of the lineage proof. So whoever controls the witness can stop renewals and replay old records, but can
- * neither fence a primary with an epoch of their own nor change its settings.
+ * The record has a MAC under a key that only the replication set has. So whoever controls the witness can stop renewals and
+ * replay old records, but can neither fence a primary with an epoch of their own nor change its settings.
  */
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
@@ -32,13 +34,16 @@ export type WitnessRecord = {
   readonly unfit?: true | undefined;
   /** This renewal gave the holder no lease (rule 9), so it does not restart the delay of the designated secondary. */
   readonly probation?: true | undefined;
-  /** At most one for each cluster. The last one counts, and withdrawing it uncovers the one before. */
+  /**
+   * The clusters that are about to be promoted, at most one claim for each. The last one counts, and withdrawing it uncovers the
+   * one before.
+   */
   readonly claims: readonly { readonly clusterId: string; readonly attempt: string }[];
   /** A node of the holder wrote this just before its seal. The next renewal drops it. */
   readonly sealing?: true;
-  /** Key proofs of `epoch`, in hex (`link/rotation.ts`). */
+  /** MACs of `epoch` under the rotated root keys, in hex (`link/rotation.ts`). */
   readonly keyProofs?: readonly string[] | undefined;
-  /** Key proofs of `claims` and `settings`. */
+  /** The same for `claims` and `settings`. */
   readonly claimProofs?: readonly string[] | undefined;
   /** Changes with each write, so that no value and no ETag repeats. */
   readonly nonce: string;

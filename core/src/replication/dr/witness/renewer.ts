@@ -1,5 +1,7 @@
 /**
- * A primary's reads and writes of the record (rule 1), one at a time.
+ * Renews a primary's write lease by rewriting the record at the witness with compare-and-swap, one call at a time (../DESIGN.md,
+ * rule 1). Each write also stores the position: the WAL index that the secondary needs for a takeover, or `open` for none. A
+ * stamp identifies one write, and the term counts the active nodes that have renewed.
  *
  * Invariants
  *   -  A renewal lasts from its request, and no longer than the `ttl` in the record.
@@ -41,7 +43,10 @@ export type RenewerDeps = WitnessParts & {
   readonly arming: Arming;
   readonly signal: Signal;
   readonly mayRenew: () => boolean;
-  /** The grants alone do not hold the lease, or may soon not; or the secondary could not withdraw the claim of a copy of it. */
+  /**
+   * Whether a renewal is needed: the secondaries' grants alone do not hold the lease, or may soon not; or the secondary cannot
+   * reach the witness to withdraw a claim that a clone of it might make.
+   */
   readonly mustRenew: () => boolean;
   readonly isUnfit: () => boolean;
   /** The highest WAL index that the designated secondary has confirmed. */
@@ -223,7 +228,7 @@ export class Renewer {
     return (await deps.barrier.read((tx) => getJson<Promotion>(tx, PROMOTION_KEY)))?.planned === true;
   }
 
-  /** Resolves with the error, if any. */
+  /** Writes the record. Resolves with the error, if any. */
   async #write(
     from: WitnessReadResult,
     fields: Pick<WitnessRecord, 'id' | 'term' | 'settings'>,

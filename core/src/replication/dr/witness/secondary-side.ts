@@ -1,6 +1,7 @@
 /**
- * Automatic failover on a secondary, from the start of its role to its stop (rules 6 and 7). Until it has settings it runs no
- * task.
+ * Automatic failover on a secondary, from the start of its role to its stop (../DESIGN.md, rules 6 and 7). While the primary is
+ * alive, the secondary answers its heartbeats with grants of the write lease. If it is armed and the primary falls silent, it
+ * writes a claim into the record at the witness, and then promotes itself. Until it has settings it runs no task.
  *
  * Invariants
  *   -  What a heartbeat says of the arming is stored before the grant, or else the grant says that it is not.
@@ -71,7 +72,7 @@ export class SecondarySide {
   #hasCommitted = false;
   #isRunning = false;
   #hasLoggedUnfit = false;
-  /** Monotonic. */
+  /** When the witness was last read, monotonic. */
   #polledAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: WitnessParts, client: WitnessClient, scope: Scope, lastContact: number | undefined) {
@@ -84,7 +85,7 @@ export class SecondarySide {
     if (this.isArmed()) this.#lastGrant = { time: lastContact ?? clock.now() };
   }
 
-  /** Idempotent. */
+  /** Starts polling the witness, if automatic failover is configured. Idempotent. */
   start(): void {
     const { deps, store } = this.#parts;
     if (this.#isRunning || failoverIn(store.row()) === undefined) return;
@@ -172,7 +173,10 @@ export class SecondarySide {
     return this.#state.kind === 'promoting' && this.#state.claim === claim ? this.#state.record : undefined;
   }
 
-  /** Monotonic: when the primary's lease had ended, if the record is still that of `stamp`. This cluster's own claim may follow that. */
+  /**
+   * Returns the monotonic time by which the primary's lease had ended. Undefined unless `stamp` is the last write to the record
+   * that this node saw, not counting its own claim.
+   */
   servedUntil(settings: FailoverSettings, stamp = this.#silence.stamp): number | undefined {
     return stamp === this.#silence.stamp ? this.#silence.servedUntil(settings) : undefined;
   }
@@ -395,7 +399,7 @@ export class SecondarySide {
     );
   }
 
-  /** Rule 7: takes back a claim of this cluster that no attempt is using. */
+  /** Withdraws a claim of this cluster that no attempt is using (rule 7). */
   async #withdraw(from: FoundRecord): Promise<void> {
     const { clusterId, report } = this.#parts;
     const own = from.record.claims.find((claim) => claim.clusterId === clusterId());

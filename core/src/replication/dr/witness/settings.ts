@@ -1,6 +1,7 @@
 /**
  * The settings of automatic failover. Pure. They are part of the role row, so a snapshot restore leaves them alone. The primary
- * sends them with every heartbeat, and each secondary stores them before it responds.
+ * sends them with every heartbeat, and each secondary stores them before it responds. "The pair" is the primary and its
+ * designated secondary, the one that may promote itself.
  */
 import { goDuration } from '../../../base/time.ts';
 import {
@@ -38,7 +39,10 @@ export type FailoverSettings = Chosen & {
   readonly cooldownUntil: number;
   /** Whether an operator or a configured write lease set the TTL. Until then `ttlMs` follows `delayMs`. */
   readonly isTtlChosen: boolean;
-  /** Cluster IDs whose grants the lease needs until the next renewal, enrolled or not. On a secondary: its primary's grantors. */
+  /**
+   * IDs of clusters that could be promoted, enrolled or not. Until the next renewal at the witness, the write lease needs their
+   * grants too. On a secondary: all clusters whose grants its primary needs.
+   */
   readonly rivals: readonly string[];
   /** The cluster ID of the former primary, until it rejoins. */
   readonly absentPrimary?: string | undefined;
@@ -111,6 +115,7 @@ export function promisesRenewals({ mode, losslessRenewals }: FailoverSettings): 
   return mode === 'on' && losslessRenewals !== false;
 }
 
+/** Returns `settings` with `clusterIds` added to `rivals`. */
 export function withRivals(settings: FailoverSettings, clusterIds: readonly string[]): FailoverSettings {
   return { ...settings, rivals: [...new Set([...settings.rivals, ...clusterIds])] };
 }

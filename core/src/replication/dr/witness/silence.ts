@@ -1,4 +1,9 @@
-/** How long the primary has been silent or unfit, on the link and at the witness, as one node of a secondary sees it (rules 6 and 7). */
+/**
+ * Computes when a secondary may claim the primary role at the witness, and when it may promote itself (../DESIGN.md, rules 6 and
+ * 7). Both depend on how long the primary has been silent, or has reported that it cannot serve (is unfit). It is silent while it
+ * requests no grant of its write lease over the link, and writes no renewal to the record at the witness. A stamp identifies one
+ * such write.
+ */
 import type { Clock } from '../../../base/env.ts';
 import type { WitnessReadResult } from './client.ts';
 import type { FailoverTerms } from './messages.ts';
@@ -16,7 +21,7 @@ export class Silence {
   /** Since this time the record has been read without a gap, and no other node has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
-  /** According to the last heartbeat. */
+  /** Until when the primary counts as unfit, according to its last heartbeat. */
   #unfitUntil = 0;
   /** When the last renewal was seen, if it asked for a takeover. */
   #unfitAt = Number.NEGATIVE_INFINITY;
@@ -72,7 +77,10 @@ export class Silence {
     if (this.#mayBeCopy) this.#claimedAt = this.#clock.monotonic();
   }
 
-  /** Call it for each read, except those that show this node's claim, which proves that no node has renewed. */
+  /**
+   * Records a read of the witness. Call it for each one, except those that show this node's claim, which proves that no node has
+   * renewed.
+   */
   note(reading: WitnessReadResult): void {
     const now = this.#clock.monotonic();
     const hasGap = now - this.#readAt > RESTORE_MS_MIN + CALL_MS_MAX;

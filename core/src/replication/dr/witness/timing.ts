@@ -1,4 +1,7 @@
-/** The intervals of the protocol. Only `leaseMsMax` and `RESTORE_MS_MIN` affect who may serve. */
+/**
+ * The intervals of automatic failover. The primary's write lease is renewed by a secondary's grants, or by writes to the record
+ * at the witness (renewals). Only `leaseMsMax` and `RESTORE_MS_MIN` affect who may serve.
+ */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { CLOCK_RATE_MAX } from '../safety/settings.ts';
 import type { FailoverSettings } from './settings.ts';
@@ -13,7 +16,10 @@ export const REGAIN_MS_MAX: number = 3 * HEARTBEAT_MS;
 export const RESPONSE_MS_MAX: number = 5 * HEARTBEAT_MS;
 /** Replaces `RESPONSE_MS_MAX` when the mode is not `on`. */
 export const BRIEF_MS_MAX = 500;
-/** Each conflict is a renewal, and those are much further apart than a read and a swap. */
+/**
+ * Attempts of a compare-and-swap. Few are needed: each conflict is a renewal, and those are much further apart than a read and a
+ * swap.
+ */
 export const SWAP_ATTEMPTS_MAX = 5;
 /** A witness that is restored from a backup is unavailable for at least this long, plus the timeout of a call. */
 export const RESTORE_MS_MIN = 3000;
@@ -34,8 +40,8 @@ export function pollMs({ ttlMs }: FailoverSettings): number {
 }
 
 /**
- * The interval between advances of the required position. A secondary's disk image that is behind by less than this plus a poll
- * is treated as current.
+ * The interval at which the primary raises the WAL index that the record requires for a takeover. A secondary's disk image that
+ * is behind by less than this plus a poll is treated as current.
  */
 export function advanceMs({ maxLossMs }: FailoverSettings): number {
   return Math.min(maxLossMs / 2, 10_000);

@@ -1,4 +1,4 @@
-/** The changes that a primary makes to its stored settings without an operator. */
+/** The changes that a primary makes to its stored automatic failover settings without an operator. */
 import type { Signal } from '../../../base/env.ts';
 import { sameJson } from '../../../base/json.ts';
 import type { SessionView } from '../primary/session-view.ts';
@@ -6,7 +6,10 @@ import type { WitnessClient } from './client.ts';
 import type { WitnessParts } from './parts.ts';
 import type { FailoverSettings } from './settings.ts';
 
-/** Drops the rivals, and notes the new ID of a designated secondary that has rejoined. A former primary knows this epoch by then. */
+/**
+ * Clears `rivals` (the extra clusters whose grants the write lease needs) once that is safe. When the designated secondary has
+ * rejoined, it stores its new ID and clears `absentPrimary`: a former primary knows this epoch by then.
+ */
 export async function refreshSettings(
   { store, settings }: WitnessParts,
   session: SessionView | undefined,

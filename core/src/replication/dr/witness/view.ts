@@ -8,7 +8,7 @@ export type WitnessView = {
   readonly state: 'unknown' | 'ok' | 'unreachable' | 'missing' | 'invalid';
   readonly error: string | undefined;
   readonly lastContact: number | undefined;
-  /** Cluster IDs. */
+  /** The cluster IDs of the primary that renewed last, and of the cluster that has claimed its role. */
   readonly holder: string | undefined;
   readonly claim: string | undefined;
   readonly epoch: number | undefined;
@@ -29,7 +29,7 @@ export type FailoverView = {
   readonly secondaryWitnessError: string | undefined;
 };
 
-/** A claim that the witness has accepted. `promote` takes this very object. */
+/** A secondary's claim to the primary role, which the witness has accepted. `promote` must be given this very object. */
 export type Claim = {
   readonly lastGrant: number;
   readonly claimed: number;

@@ -10,7 +10,7 @@ import { loadBytes, loadCertificate, type StoredCertificate, storeCertificate } 
 export type CertificatePair = { readonly authority: StoredCertificate; readonly server: StoredCertificate };
 
 export type Certificates = CertificatePair & {
-  /** The value of `rotationOf` when they were created. */
+  /** The ID of the root key when they were created. Undefined before the first rotation. */
   readonly rotation?: string | undefined;
   /** Newest first. They let a peer that still trusts them connect. Its pinned key decides what it may do. */
   readonly retired?: readonly CertificatePair[] | undefined;
@@ -39,6 +39,7 @@ export function pairsIn({ authority, server, retired = [] }: Certificates): read
   return [{ authority, server }, ...retired];
 }
 
+/** Returns the TLS material of the primary's cluster port. */
 export function serverMaterial({ authority, server, retired }: Certificates): TlsMaterial {
   return {
     identity: loadCertificate(server),

@@ -32,6 +32,7 @@ export function loadBytes(base64: string): Bytes {
   return bytes;
 }
 
+/** Returns the pin of a certificate: the SHA-256 of its public key info, in hex. */
 export function pinOf(crypto: Pick<Crypto, 'spkiFingerprint'>, stored: StoredCertificate): string {
   return toHex(crypto.spkiFingerprint(loadBytes(stored.certificate)));
 }

@@ -1,4 +1,7 @@
-/** Activation tokens: one per secondary, wrapped as a JWT, sealed to the secondary's public key, or as a rejoin token. */
+/**
+ * Issues the activation token of one secondary, in one of three forms: wrapped as a JWT, encrypted to the secondary's public key,
+ * or as a rejoin token, which only a former member of the replication set can decrypt.
+ */
 import { toBase64, toHex } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
@@ -25,7 +28,7 @@ export type Issuer = {
   readonly setId: string;
   readonly authority: StoredCertificate;
   readonly server: StoredCertificate;
-  /** The current value of `rotationOf`. */
+  /** The ID of the current root key. Undefined before the first rotation. */
   readonly rotation: string | undefined;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];

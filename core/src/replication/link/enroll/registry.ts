@@ -25,9 +25,12 @@ export type EnrolledSecondary = {
    * to, or else the key of its first request. Its certificate alone therefore decrypts no root key.
    */
   readonly packageKey?: string | undefined;
-  /** `rotationOf` when the activation token was issued. */
+  /** The ID of the root key when the activation token was issued. Undefined before the first rotation. */
   readonly tokenRotation?: string | undefined;
-  /** The rotation of the last rekey that its unused, wrapped token has survived. Unwrapping then issues a new certificate. */
+  /**
+   * The root key ID after the last rekey that its unused, wrapped token has survived. Unwrapping the token then issues a new
+   * certificate.
+   */
   readonly reissueAfter?: string | undefined;
   /** The root key rotation after which `pin` and `packageKey` were renewed. */
   readonly rotation?: string | undefined;

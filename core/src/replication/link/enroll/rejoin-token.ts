@@ -21,7 +21,7 @@ export function isRejoinToken(token: string): boolean {
   return token.trim().startsWith(PREFIX);
 }
 
-/** `activation` is the `data` with which `secondary-token` would respond. */
+/** Encrypts an activation into a rejoin token. `activation` is the `data` with which `secondary-token` would respond. */
 export function sealRejoinToken(keys: SetKeys, kind: TokenKind, activation: Json): string {
   const { salt, sealed } = sealSalted(keysOf(keys, kind), activation, EMPTY);
   return PREFIX + toBase64Url(concat(salt, sealed));

@@ -1,4 +1,7 @@
-/** Resolves an activation token to a link, by unwrapping it at the primary's API or opening it with this cluster's own key. */
+/**
+ * Resolves an activation token to a link (the addresses and credentials of the primary), by unwrapping it at the primary's API or
+ * decrypting it with this cluster's own key.
+ */
 
 import { isTransientStatus } from '@holdfast/api/retry';
 import { OUTAGE_STATUS, statusForFailedCheck } from '../../../base/outage.ts';

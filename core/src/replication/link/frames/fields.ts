@@ -91,6 +91,7 @@ export function appended<T>(
   };
 }
 
+/** A field that is converted with `write` before it is encoded, and with `read` after it is decoded. */
 export function mapped<Sent, T>(
   field: Field<Sent>,
   write: (value: T) => Sent,
@@ -99,6 +100,7 @@ export function mapped<Sent, T>(
   return { write: (to, value) => field.write(to, write(value)), read: (from) => read(field.read(from)) };
 }
 
+/** A field whose decoded value must satisfy `isValid`. Otherwise it throws MalformedFrame with the message `otherwise`. */
 export function checked<T>(field: Field<T>, isValid: (value: T) => boolean, otherwise: string): Field<T> {
   const read = (sent: T) => (isValid(sent) ? sent : malformed(otherwise));
   return mapped(field, (value) => value, read);

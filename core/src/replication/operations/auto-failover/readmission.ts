@@ -1,9 +1,10 @@
 /**
- * How a secondary of the former primary gets credentials from the new one, which has inherited it (`dr/roster.ts`).
+ * How a secondary of the former primary gets credentials from the new one after an automatic failover. The new primary knows it
+ * from the replicated list of secondaries (`dr/roster.ts`).
  *
- * The activation token is encrypted to the package key under which that secondary was enrolled, and which no WAL entry or snapshot
- * holds. An old disk does hold it, so each side also proves that it has the other's present root key. A revoked cluster has
- * that too, so the new primary also proves that it was designated (`dr/succession-key.ts`).
+ * The activation token is encrypted to the X25519 key with which that secondary enrolled (its package key), which no WAL entry or
+ * snapshot holds. An old disk does hold it, so each side also proves that it has the other's current root key. A revoked cluster
+ * has that too, so the new primary also proves that it was the designated secondary (`dr/succession-key.ts`).
  */
 
 import { fromHex, toHex, utf8 } from '../../../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** The stored history of automatic failover: the last failover, and the observations. Both clusters of the pair keep a copy. */
+/**
+ * The stored history of automatic failover: the last failover, and the observations, which say what a failover would have done in
+ * `observe` mode. The primary and its designated secondary each keep a copy.
+ */
 
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';

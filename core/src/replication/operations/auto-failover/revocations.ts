@@ -1,5 +1,7 @@
 /**
- * How a revocation that an automatic failover has lost reaches the new primary (decision 125).
+ * Delivers the revocations of secondaries that an automatic failover has lost to the new primary (decision 125). That primary
+ * inherits the secondaries of the former one. Each inherited enrolment has an `origin`: its first certificate pin, and the
+ * primaries that it came from.
  *
  * Invariants
  *   R23  A caller revokes only enrolments that were inherited from it, and only while it is enrolled itself. An activation token

@@ -1,4 +1,7 @@
-/** doctor: checks each hop of the connection that an enable would make. It uses up no token and changes nothing on either side. */
+/**
+ * The replication doctor: checks each step (hop) of the connection that enabling a secondary would make, from DNS to the token.
+ * It uses up no token and changes nothing on either side.
+ */
 
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';

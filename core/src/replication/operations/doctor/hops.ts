@@ -1,4 +1,7 @@
-/** The hops of a connection, and the checks that both ports share. */
+/**
+ * The doctor checks a connection to the primary's API port and cluster port in steps, called hops. This file lists them, and has
+ * the checks that both ports share.
+ */
 
 import { utc } from '@holdfast/api/time';
 import type { Handshake, Trace, TraceFailure } from './prober.ts';
@@ -72,6 +75,7 @@ export function transportFindings(port: Port, { addresses, connectMs, handshake,
   };
 }
 
+/** Returns the finding, with its remedy, for a connection that failed at one hop. */
 export function failed(port: Port, { hop, cause, reason }: TraceFailure): Finding {
   const remedy = OF_PORT[port];
   switch (hop) {

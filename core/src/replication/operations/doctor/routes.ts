@@ -31,7 +31,10 @@ export async function routeChecks(
   return checks.flat();
 }
 
-/** Only the active node of a primary completes the handshake. A secondary with a single node does not even listen. */
+/**
+ * Checks only that the port accepts a TCP connection, because only the active node of a primary completes the handshake.
+ * `mayBeClosed` is for a secondary with a single node, which does not even listen.
+ */
 async function routeCheck(prober: Prober, address: string, mayBeClosed: boolean): Promise<NodeCheck> {
   const { failure, connectMs } = await prober.traceCluster(address, alpn);
   if (failure === undefined || connectMs !== undefined)

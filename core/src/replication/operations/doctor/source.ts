@@ -1,4 +1,7 @@
-/** Checks one address of a warm standby's source, with the calls that the follower makes. */
+/**
+ * Checks one address of a warm standby's source (the Vault or OpenBao cluster), with the same calls that pulling a snapshot
+ * makes.
+ */
 import type { Dr } from '../../dr/dr.ts';
 import { isUnsealed } from '../../dr/source/follower.ts';
 import { clockFinding } from './api-port.ts';

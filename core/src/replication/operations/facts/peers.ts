@@ -20,6 +20,7 @@ export function selfOf({ self }: DrContext): Peer {
   return peerOf({ ...self.identity(''), ...self.addresses() });
 }
 
+/** Returns the primary that `link` leads to. */
 export function primaryIn(link: Link): Peer {
   return {
     clusterId: link.primaryClusterId,

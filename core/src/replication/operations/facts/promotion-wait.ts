@@ -1,6 +1,9 @@
 import type { Dr } from '../../dr/dr.ts';
 
-/** How long a manual promotion would wait for the primary's write lease, granted here or renewed at the witness. Undefined without one. */
+/**
+ * Returns how long a manual promotion would wait for the primary's write lease to end, whether this cluster granted it or the
+ * primary renewed it at the witness. Undefined without a write lease.
+ */
 export function promotionWaitMs({
   grantor,
   witness,

@@ -1,4 +1,7 @@
-/** The state of a warm standby in words, and as the API shows it. Only `sourceDetails` names paths. Pure. */
+/**
+ * The state of a warm standby and its source (the Vault or OpenBao cluster), in words and as the API shows it. Blockers are paths
+ * that stop the conversion, and closed items are kept but unusable. Only `sourceDetails` names paths. Pure.
+ */
 
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import { counted } from '@holdfast/api/counted';

@@ -1,8 +1,12 @@
-/** Derives the events between two observations. So no command has to report a change of role or link. Pure. */
+/**
+ * Derives the events of the DR history by comparing two samples (observations) of the cluster's state, so that no command has to
+ * report a change of role or link. Pure.
+ */
 import { sourceStatusText } from '../facts/source.ts';
 import type { Change } from './events.ts';
 import type { Observation } from './observation.ts';
 
+/** Returns the event for the first sample after a node became active. */
 export function atStart({ role }: Observation): readonly Change[] {
   return role === 'disabled' ? [] : [['started', 'info', 'A node of this cluster became active.']];
 }

@@ -1,6 +1,6 @@
 /**
- * A cluster that is restored on a new server continues counting from the epoch of its snapshot, and repeats numbers that a
- * receiver has seen. These facts let the receiver tell it from a former primary. Pure.
+ * Extra fields of a hook event. A cluster that is restored on a new server continues counting from the epoch of its snapshot, and
+ * so repeats epoch numbers that the hook's receiver has seen. These fields let the receiver tell it from a former primary. Pure.
  */
 import type { HookEvent } from '@holdfast/api/hooks';
 import type { Epoch } from '../../../storage/ledger/ledger.ts';

@@ -150,8 +150,8 @@ export function isDeliveryOpen({ state }: Pick<Delivery, 'state'>): boolean {
 }
 
 /**
- * Whether to cancel a delivery. A claim to be the primary ends with that role. Any other event gets one attempt, because a
- * switchover outruns it.
+ * Whether to cancel a delivery. An event that says that this cluster is the primary is cancelled when that role ends. Any other
+ * event gets at least one attempt, because a switchover can open the next epoch before it is sent.
  */
 function isObsolete(entry: HookJournalEntry, delivery: Delivery, now: RoleInEpoch | undefined): boolean {
   const isCurrent = now !== undefined && isSameEpoch(entry, now);

@@ -1,4 +1,7 @@
-/** `reindex`: repairs damaged entries, then rebuilds the Merkle tree in the background. Only `force` adopts damage that remains. */
+/**
+ * The `reindex` command: repairs damaged entries, then rebuilds the Merkle tree in the background. Only with `force` does it
+ * adopt the damage that remains, that is, accept the damaged data as the cluster's state.
+ */
 
 import type { ReindexStatus } from '@holdfast/api/dr-status';
 import type { Signal } from '../../../base/env.ts';
@@ -123,13 +126,19 @@ export class Reindexer {
     }
   }
 
-  /** Why the damage must not be adopted: every other Raft node would replace its data with a copy of it. */
+  /**
+   * Returns why the damage must not be adopted, if so. Every other Raft node would replace its data with a copy of the damaged
+   * data.
+   */
   #whyNotAdopt(force: boolean): string | undefined {
     if (this.#dr.deps.barrier.ledger.member?.untried().length) return TEXT.reindexMember;
     return force ? undefined : TEXT.reindexDamaged;
   }
 
-  /** Adopts the remaining damage. The first note covers a crash, and the second the writes made meanwhile. */
+  /**
+   * Adopts the remaining damage. The adoption is recorded twice: before the reindex in case of a crash, and after it to cover the
+   * writes made meanwhile.
+   */
   async #adopt(report: (done: number, total: number) => void): Promise<void> {
     const { deps, log } = this.#dr;
     const { barrier } = deps;

@@ -126,7 +126,7 @@ function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFac
   ];
 }
 
-/** A lost link only warns: that is the case a promotion is for. */
+/** Checks the link to the primary. A lost link only warns, because that is exactly when a promotion is needed. */
 function linkCheck({ primaries: [primary], problem }: PerformanceSecondaryStatus): PerformanceCheck {
   if (primary === undefined) return warn('link', '', 'This cluster follows no primary.', UPDATE_PRIMARY);
   const name = primary.cluster_name || 'the primary';

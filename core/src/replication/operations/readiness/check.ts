@@ -23,7 +23,10 @@ export function worstOf(checks: readonly Check<string>[]): CheckState {
   return CHECK_STATES.findLast((state) => checks.some((check) => check.state === state)) ?? 'go';
 }
 
-/** Any failed check keeps automatic failover from arming. Once the primary is lost, only these still stop it. */
+/**
+ * Whether this failed check means that the cluster could not serve. Any failed check keeps automatic failover from arming, but
+ * once the primary is lost, only these still stop it.
+ */
 export function preventsServing({ name }: Check): boolean {
   return CHECKS_THAT_REFUSE_PROMOTE.includes(name) || name === 'storage' || name === 'version';
 }

@@ -1,4 +1,4 @@
-/** Derives readiness checks from this node's fitness. Pure. */
+/** Derives readiness checks from this node's fitness: the causes for which its self-tests find that it cannot serve. Pure. */
 import type { Check, CheckName, CheckState } from '@holdfast/api/failover';
 import { CAUSES, type Cause } from '../../../model/ha/fitness.ts';
 
@@ -9,7 +9,7 @@ const NAMES: { readonly [cause in Cause]?: CheckName } = {
   storage: 'disk',
 };
 
-/** `whySiteUnfit` is as in `ReplicationDeps`. */
+/** Returns a check with `state` for each cause. `whySiteUnfit` is set if no other node of this cluster can take over. */
 export function fitnessChecks(
   causes: readonly Cause[],
   whySiteUnfit: string | undefined,
