@@ -41,7 +41,10 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
   await ensureSeed(view, env.entropy);
 }
 
-/** Returns the put-back rule for one kind of document with a password. */
+/**
+ * Returns the put-back rule for one kind of document with a password. A lost write to a document that still exists here may have
+ * removed access, so `restrictions` reports one restriction with all defaults (`{}`), which the `revived` command lists.
+ */
 export function withPassword(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;
   const nameOf = (key: string) => {
