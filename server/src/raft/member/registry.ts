@@ -80,7 +80,7 @@ export function isNewer(one: RegistryVersion, other: RegistryVersion): boolean {
   return (one.generation - other.generation || one.version - other.version) > 0;
 }
 
-/** Equal for registries with the same voting members. A recovery may shorten the log, so it counts as a change. */
+/** A string that is equal for registries with the same voting members. A recovery may shorten the log, so it counts as a change. */
 export function votersKey({ generation, nodes }: Registry): string {
   const names = nodes.flatMap((node) => (node.member?.voter ? memberName(node, node.member.serial) : []));
   return [generation, ...names.sort()].join(' ');
