@@ -26,8 +26,8 @@ const OLD_CREDENTIALS =
   'Its credentials are those of the snapshot. If they were rotated later, set or rotate them again.';
 
 /**
- * Recovers a password as it was last stored. If the later writes are unknown, or were made on another cluster, it is marked as
- * unverified.
+ * Recovers a password as it was last stored. It is marked as unverified if the later writes are unknown, or if a stranded write
+ * or a copy of the mount has changed it.
  */
 export const recoverPassword: RecoverKey = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
