@@ -72,6 +72,6 @@ export type DrillResponse = {
 export function signedText(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(signedText).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${signedText(member)}`).join(',')}}`;
+  const fields = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${fields.map(([name, fieldValue]) => `${JSON.stringify(name)}:${signedText(fieldValue)}`).join(',')}}`;
 }

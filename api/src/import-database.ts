@@ -4,7 +4,7 @@
  */
 import { isSet } from './import-rule.ts';
 
-const OF_ALL = [
+const COMMON_FIELDS = [
   'connection_url',
   'username',
   'password',
@@ -12,9 +12,9 @@ const OF_ALL = [
   'self_managed',
   'tls_server_name',
 ];
-const OF_REDIS = [...OF_ALL, 'host', 'port', 'tls', 'insecure_tls', 'ca_cert'];
-const OF_SQL = [
-  ...OF_ALL,
+const REDIS_FIELDS = [...COMMON_FIELDS, 'host', 'port', 'tls', 'insecure_tls', 'ca_cert'];
+const SQL_FIELDS = [
+  ...COMMON_FIELDS,
   'max_open_connections',
   'max_idle_connections',
   'max_connection_lifetime',
@@ -25,9 +25,9 @@ const OF_SQL = [
   'use_psc',
   'tls_ca',
 ];
-const OF_MYSQL = [...OF_SQL, 'tls_certificate_key', 'tls_skip_verify'];
-const OF_POSTGRESQL = [
-  ...OF_SQL,
+const MYSQL_FIELDS = [...SQL_FIELDS, 'tls_certificate_key', 'tls_skip_verify'];
+const POSTGRESQL_FIELDS = [
+  ...SQL_FIELDS,
   'password_authentication',
   'tls_certificate',
   'private_key',
@@ -35,11 +35,11 @@ const OF_POSTGRESQL = [
 ];
 
 /** The fields that each plugin reads, by the first word of the plugin's name. */
-const READ: Readonly<Record<string, readonly string[]>> = {
-  mysql: OF_MYSQL,
-  postgresql: OF_POSTGRESQL,
-  redis: OF_REDIS,
-  valkey: OF_REDIS,
+const FIELDS_BY_PLUGIN: Readonly<Record<string, readonly string[]>> = {
+  mysql: MYSQL_FIELDS,
+  postgresql: POSTGRESQL_FIELDS,
+  redis: REDIS_FIELDS,
+  valkey: REDIS_FIELDS,
 };
 
 /** Terraform adds this field to every connection. */
@@ -54,7 +54,7 @@ export function detailsInUse<V>(
   details: readonly (readonly [string, V])[],
   note: (text: string) => void,
 ): readonly (readonly [string, V])[] {
-  const read = READ[plugin.slice(0, plugin.indexOf('-'))];
+  const read = FIELDS_BY_PLUGIN[plugin.slice(0, plugin.indexOf('-'))];
   const isRead = (field: string) => read?.includes(field.toLowerCase()) ?? true;
   const stray = details.filter(([field, value]) => !isRead(field) && field !== MOUNT_FIELD && isSet(value));
   if (stray.length > 0)

@@ -116,7 +116,7 @@ const RULES: readonly Rule[] = [
   },
 ];
 
-const OF_PUBLIC_FIELDS: Omit<Rule, 'names'> = {
+const PUBLIC_FIELD_RULE: Omit<Rule, 'names'> = {
   effective: publicPart,
   change:
     'loses its private keys and damaged PEM blocks, which the source ignores; replace a key that readers may have seen',
@@ -130,7 +130,7 @@ export function effectiveSettings<V>(
 ): ReadonlyMap<string, V> {
   const all = new Map(settings);
   const rules = RULES.filter(({ at }) => at?.includes(`${backend} ${path}`) ?? true);
-  rules.push({ ...OF_PUBLIC_FIELDS, names: [...all.keys()].filter((name) => fields[name]?.public) });
+  rules.push({ ...PUBLIC_FIELD_RULE, names: [...all.keys()].filter((name) => fields[name]?.public) });
   for (const { names, effective, change } of rules) {
     for (const name of names) {
       const stored = all.get(name);

@@ -9,13 +9,13 @@ type PluginRef = {
 type Origin = { readonly file: string; readonly repository: string };
 
 /** HashiCorp plugins that each have their own repository. */
-const OF_HASHICORP = {
+const HASHICORP_PLUGINS = {
   auth: ['alicloud', 'azure', 'cf', 'gcp', 'kerberos', 'oci'],
   database: ['couchbase', 'elasticsearch', 'mongodbatlas', 'oracle', 'redis-elasticache', 'snowflake'],
   secret: ['ad', 'alicloud', 'azure', 'gcp', 'gcpkms', 'kubernetes', 'mongodbatlas', 'terraform'],
 };
 
-const OF_OPENBAO = { auth: ['radius'], database: ['mongodb'], secret: ['consul', 'nomad'] };
+const OPENBAO_PLUGINS = { auth: ['radius'], database: ['mongodb'], secret: ['consul', 'nomad'] };
 
 /** Plugins whose main package is inside a server's repository, with that repository. */
 const IN_SERVER: ReadonlyMap<string, string> = new Map([
@@ -32,9 +32,9 @@ const IN_SERVER: ReadonlyMap<string, string> = new Map([
 export function originOf({ kind, name }: PluginRef): Origin | undefined {
   const short = kind === 'database' ? name.replace(/-database-plugin$/, '') : name.replace(/^pcf$/, 'cf');
   const stem = `plugin-${kind === 'secret' ? 'secrets' : kind}-${short}`;
-  if (OF_HASHICORP[kind].includes(short))
+  if (HASHICORP_PLUGINS[kind].includes(short))
     return { file: `vault-${stem}`, repository: `github.com/hashicorp/vault-${stem}` };
-  if (OF_OPENBAO[kind].includes(short))
+  if (OPENBAO_PLUGINS[kind].includes(short))
     return { file: `openbao-${stem}`, repository: 'github.com/openbao/openbao-plugins' };
   const server = IN_SERVER.get(`${kind} ${short}`);
   return server === undefined ? undefined : { file: name, repository: `github.com/${server}` };

@@ -46,11 +46,13 @@ function leafFirst(certificates: readonly BerElement[]): readonly string[] {
     const fields = berParts(berParts(certificate)?.[0])?.filter(({ tag }) => tag === SEQUENCE);
     return { whole: certificate.whole, issuer: fields?.[1]?.whole, subject: fields?.[3]?.whole };
   });
-  const above = new Map(
+  const issuerBySubject = new Map(
     named.filter((one) => one.subject !== one.issuer).map((one) => [one.subject, one.issuer]),
   );
   const depthOf = (subject: string | undefined, depth = 0): number =>
-    above.has(subject) && depth < CHAIN_LENGTH_MAX ? depthOf(above.get(subject), depth + 1) : depth;
+    issuerBySubject.has(subject) && depth < CHAIN_LENGTH_MAX
+      ? depthOf(issuerBySubject.get(subject), depth + 1)
+      : depth;
   return named.sort((a, b) => depthOf(b.subject) - depthOf(a.subject)).map(({ whole }) => whole);
 }
 

@@ -9,13 +9,14 @@ const TRUNCATED = 'The warnings are truncated. The server log has all of them.';
 /** Encodes warnings as the header's value, truncated to its size limit. */
 export function formatWarnings(warnings: readonly string[]): string {
   const kept: string[] = [];
-  let room = HEADER_BYTES_MAX - asciiJson([TRUNCATED]).length;
+  let bytesLeft = HEADER_BYTES_MAX - asciiJson([TRUNCATED]).length;
   for (const warning of warnings) {
-    let text = warning.slice(0, room);
-    while (text !== '' && asciiJson([text]).length > room) text = text.slice(0, Math.floor(text.length / 2));
+    let text = warning.slice(0, bytesLeft);
+    while (text !== '' && asciiJson([text]).length > bytesLeft)
+      text = text.slice(0, Math.floor(text.length / 2));
     if (text !== '') {
       kept.push(text);
-      room -= asciiJson([text]).length;
+      bytesLeft -= asciiJson([text]).length;
     }
     if (text !== warning) return asciiJson([...kept, TRUNCATED]);
   }

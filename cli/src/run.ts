@@ -32,24 +32,24 @@ const GLOBAL_FLAGS: readonly string[] = ['output-curl-string', 'output-policy', 
 
 /** Runs one command line (without the program's own name). Never throws for what a user can cause. */
 export async function run(host: Host, program: string, args: readonly string[]): Promise<number> {
-  const ask = scanGlobalFlags(host, args);
-  const heldBack: string[] | undefined = ask.generate === undefined ? undefined : [];
-  const format = FORMATS[ask.format];
+  const globalFlags = scanGlobalFlags(host, args);
+  const heldBack: string[] | undefined = globalFlags.generate === undefined ? undefined : [];
+  const format = FORMATS[globalFlags.format];
   if (format === undefined) {
-    terminal(host, 'table', false, heldBack).error(`Invalid output format: ${ask.format}`);
+    terminal(host, 'table', false, heldBack).error(`Invalid output format: ${globalFlags.format}`);
     return 1;
   }
-  const screen = terminal(host, format, ask.detailed, heldBack);
+  const screen = terminal(host, format, globalFlags.detailed, heldBack);
   try {
     const code = await dispatch(host, screen, program, args);
-    if (ask.generate === undefined || code === 127) return code;
+    if (globalFlags.generate === undefined || code === 127) return code;
     if (code === 0) {
-      host.stderr.write(`Could not generate ${ask.generate}`);
+      host.stderr.write(`Could not generate ${globalFlags.generate}`);
       return 1;
     }
     host.stderr.write(heldBack?.join('') ?? '');
     host.stderr.write(
-      `Unable to generate ${ask.generate === 'policy' ? 'policy' : 'cURL string'} from command\n`,
+      `Unable to generate ${globalFlags.generate === 'policy' ? 'policy' : 'cURL string'} from command\n`,
     );
     return code;
   } catch (error) {
@@ -228,9 +228,9 @@ const ROOT_ONLY_HINT = [
 ] as const;
 
 function withHint(message: string, program: string, { name }: Command): string {
-  const ways = isRootOnly(name) ? [...HINTS, ROOT_ONLY_HINT] : HINTS;
-  const way = ways.find(([words]) => words.test(message))?.[1];
-  return way === undefined ? message : `${message.trimEnd()}\n\n${way.replace('{program}', program)}`;
+  const hints = isRootOnly(name) ? [...HINTS, ROOT_ONLY_HINT] : HINTS;
+  const hint = hints.find(([words]) => words.test(message))?.[1];
+  return hint === undefined ? message : `${message.trimEnd()}\n\n${hint.replace('{program}', program)}`;
 }
 
 /** Reads the flags. Throws FlagError. */

@@ -45,8 +45,8 @@ function helperStore(host: Host, path: string, address: string): TokenStore {
     const env = { ...host.env, VAULT_ADDR: address, HOLDFAST_ADDR: address };
     const done = spawnSync(path, [operation], { input, env, encoding: 'utf8' });
     if (done.status === 0) return done.stdout;
-    const said = operation === 'get' ? done.stderr : done.stdout + done.stderr;
-    throw new Error(`${JSON.stringify(said ?? '')}: exit status ${done.status}`);
+    const output = operation === 'get' ? done.stderr : done.stdout + done.stderr;
+    throw new Error(`${JSON.stringify(output ?? '')}: exit status ${done.status}`);
   };
   return {
     get: async () => pastedText(await call('get', '')),

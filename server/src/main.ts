@@ -11,7 +11,7 @@ import {
   type ServerArguments,
 } from './arguments.ts';
 import { configurationBanner, STARTED_LINE } from './banner.ts';
-import { type Environment, withGivenNames, withOwnNames } from './config/assemble.ts';
+import { type Environment, withGivenNames, withHoldfastVariables } from './config/assemble.ts';
 import { ConfigError } from './config/findings.ts';
 import { loadConfig } from './config/load.ts';
 import { sealFacts } from './config/seal-stanza.ts';
@@ -53,7 +53,7 @@ const FAILED_STOP_MS_MAX = 2000;
  * storage failed, or a second signal interrupted the shutdown.
  */
 export async function runServer(args: readonly string[]): Promise<number> {
-  const environment = withOwnNames(process.env);
+  const environment = withHoldfastVariables(process.env);
   showProcessAs(programName(environment), ['server', ...args]);
   outliveReaders();
   exitDespiteFailedDisk();

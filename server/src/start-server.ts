@@ -24,7 +24,7 @@ import { type OpenVault, openVault } from './compose.ts';
 import type { RegistrationConfig } from './config/registration-stanza.ts';
 import { sanitizedState } from './config/sanitized.ts';
 import type { ServerConfig } from './config/server-config.ts';
-import { withAdopted } from './config/setting-digests.ts';
+import { withDigestsFrom } from './config/setting-digests.ts';
 import { multiplierOf } from './config/storage-stanza.ts';
 import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
 import { installedFiles } from './deploy/installed-files.ts';
@@ -40,7 +40,7 @@ import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
-import { causeOf, configChanges, examineDisk, RELOADED, successorOf } from './process/config-changes.ts';
+import { causeOf, configChanges, examineDisk, RELOADED, reloadedStanzaOf } from './process/config-changes.ts';
 import { measureCpuFactor } from './process/cpu-factor.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
 import { faultReader } from './process/faults.ts';
@@ -321,7 +321,7 @@ export async function startServer(options: {
   );
   const apply = async (next: ServerConfig, failed: ReloadFailed): Promise<void> => {
     const applied = (names: readonly string[]): void => {
-      config = { ...config, written: withAdopted(config.written, next.written, names) };
+      config = { ...config, written: withDigestsFrom(config.written, next.written, names) };
     };
     reloadListeners(listeners, next, failed);
     workers?.reload();
@@ -402,7 +402,7 @@ function reloadable(
 
 function reloadListeners(listeners: readonly Listener[], next: ServerConfig, failed: ReloadFailed): void {
   for (const listener of listeners) {
-    const wanted = successorOf(listener, next);
+    const wanted = reloadedStanzaOf(listener, next);
     try {
       if (wanted !== undefined) listener.reload(wanted);
     } catch (error) {
@@ -452,9 +452,9 @@ function openFront(
 
 function nodeHeadersOf(config: ServerConfig, handler: () => Vault | undefined): FrontDeps['nodeHeaders'] {
   const named = { ...(config.responseHeaderHostname && { 'x-vault-hostname': hostname() }) };
-  const tellsId = config.responseHeaderRaftNodeId && config.storage.type === 'raft';
+  const sendsNodeId = config.responseHeaderRaftNodeId && config.storage.type === 'raft';
   return () => {
-    const vault = tellsId ? handler() : undefined;
+    const vault = sendsNodeId ? handler() : undefined;
     return vault === undefined ? named : { ...named, 'x-vault-raft-node-id': thisNode(vault.core).id };
   };
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
-import { partOf } from '@holdfast/core/requests/workers/worker-core';
+import { withWriterFallback } from '@holdfast/core/requests/workers/worker-core';
 import {
   DamagedData,
   FencedError,
@@ -73,7 +73,7 @@ test('a failed sync of a Raft member is reported without a commit, but no full d
       new DamagedData('checksum'),
       new Fault('EIO'),
     ];
-    const folders = partOf<GenerationFolders>({
+    const folders = withWriterFallback<GenerationFolders>({
       isOpen: (generation) => generation > 0,
       [call]: (generation: number) => Promise.reject(errors[generation]),
     });

@@ -7,10 +7,10 @@ import { DamagedData, type StorageEngine } from '@holdfast/core/storage/engine/e
  * token).
  */
 export function watchEngine(engine: StorageEngine, failed: (reason: string) => void): StorageEngine {
-  let told = false;
-  const note = (error: unknown) => {
-    if (!(error instanceof Fault) || told) return;
-    told = true;
+  let isReported = false;
+  const reportFailure = (error: unknown) => {
+    if (!(error instanceof Fault) || isReported) return;
+    isReported = true;
     failed(error.message);
   };
   const { folders } = engine;
@@ -20,7 +20,7 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
    */
   const watched = (generation: number, work: Promise<void>) =>
     work.catch((error: unknown) => {
-      if (folders?.isOpen(generation) && !(error instanceof DamagedData)) note(error);
+      if (folders?.isOpen(generation) && !(error instanceof DamagedData)) reportFailure(error);
       throw error;
     });
   return {
@@ -36,11 +36,11 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     acquire: () => engine.acquire(),
     compact: async () => (await engine.compact?.()) ?? false,
     close: () => engine.close(),
-    async commit(...asked) {
+    async commit(...args) {
       try {
-        await engine.commit(...asked);
+        await engine.commit(...args);
       } catch (error) {
-        note(error);
+        reportFailure(error);
         throw error;
       }
     },

@@ -64,9 +64,9 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const { screen: reached, dr, locked } = useCluster();
   const screen = useStore(initialisingStore) ? 'uninitialized' : reached;
   const [path, go] = useLocation();
-  const owner = useOwner(path);
+  const routeScreen = useRouteScreen(path);
   const namespace = useNamespace();
-  const redirect = useRedirect(screen, owner);
+  const redirect = useRedirect(screen, routeScreen);
   const keys = useStore(initialKeysStore);
   // No redirect happens while keys that are shown once are on screen, so that they stay while the user ticks them off.
   const stays = redirect === undefined || keys !== undefined;
@@ -88,9 +88,9 @@ function Gate({ children }: { readonly children: ReactNode }) {
   // role and shows before the role is known, so its input is kept.
   const role = screen === 'login' ? screen : `${screen}/${dr?.mode ?? ''}`;
   return (
-    <div key={owner === 'unsealed' ? owner : role} className="page">
+    <div key={routeScreen === 'unsealed' ? routeScreen : role} className="page">
       {/* Nothing that was read or typed in one namespace carries over to another. */}
-      {screen === 'app' && owner !== 'unsealed' && namespace !== '' ? (
+      {screen === 'app' && routeScreen !== 'unsealed' && namespace !== '' ? (
         <ErrorBoundary resetKey={namespace}>
           <NamespaceGate key={namespace}>{children}</NamespaceGate>
         </ErrorBoundary>
@@ -102,7 +102,7 @@ function Gate({ children }: { readonly children: ReactNode }) {
 }
 
 /** Returns the URL to redirect to: a page of the current screen, in a namespace in which the token works. */
-function useRedirect(screen: Screen, owner: RouteScreen | undefined): string | undefined {
+function useRedirect(screen: Screen, routeScreen: RouteScreen | undefined): string | undefined {
   const [path] = useLocation();
   const [search] = useSearchParams();
   const namespace = useNamespace();
@@ -110,15 +110,15 @@ function useRedirect(screen: Screen, owner: RouteScreen | undefined): string | u
   const { ended } = useSession();
   // After a login, a link returns to the namespace that it names. The start page opens in the token's own namespace (`home`).
   const here = addressOf(inNamespace(`${path}?${search}`, path === '/' ? '' : namespace), '');
-  const redirect = redirectFor(screen, owner, here, search.get('next') ?? undefined);
+  const redirect = redirectFor(screen, routeScreen, here, search.get('next') ?? undefined);
   if (redirect !== undefined)
     return screen === 'login' && ended !== 'never' ? inNamespace(redirect, home) : redirect;
-  if (screen !== 'app' || owner === 'unsealed' || isWithin(namespace, home)) return undefined;
+  if (screen !== 'app' || routeScreen === 'unsealed' || isWithin(namespace, home)) return undefined;
   // Outside the root namespace, go to the start page, because the same path in another namespace is a different secret.
   return inNamespace(namespace === '' ? here : '/', home);
 }
 
-function useOwner(path: string): RouteScreen | undefined {
+function useRouteScreen(path: string): RouteScreen | undefined {
   const { parser } = useRouter();
   return ROUTES.find((route) => matchRoute(parser, route.path, path)[0])?.screen;
 }

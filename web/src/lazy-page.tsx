@@ -14,23 +14,23 @@ type Load<P> = () => Promise<{ readonly default: ComponentType<P> }>;
 export function lazyPage(load: Load<object>): LazyPage;
 export function lazyPage<P extends object>(load: Load<P>): LazyPage<P>;
 export function lazyPage<P extends object>(load: Load<P>): LazyPage<P> {
-  let here: ComponentType<P> | undefined;
+  let loaded: ComponentType<P> | undefined;
   const fetch = async (): Promise<ComponentType<P>> => {
-    here ??= (await load()).default;
-    return here;
+    loaded ??= (await load()).default;
+    return loaded;
   };
   function Page(props: P) {
-    const [Shown, show] = useState<ComponentType<P> | undefined>(() => here);
+    const [Shown, show] = useState<ComponentType<P> | undefined>(() => loaded);
     const [failure, fail] = useState<{ readonly error: unknown }>();
     useEffect(() => {
       if (Shown !== undefined) return;
-      let left = false;
+      let isUnmounted = false;
       loadWithRetry(fetch).then(
-        (page) => !left && show(() => page),
-        (error: unknown) => !left && fail({ error }),
+        (page) => !isUnmounted && show(() => page),
+        (error: unknown) => !isUnmounted && fail({ error }),
       );
       return () => {
-        left = true;
+        isUnmounted = true;
       };
     }, [Shown]);
     if (failure !== undefined) throw failure.error;

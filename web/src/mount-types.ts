@@ -145,7 +145,7 @@ export function authName(type: string): string {
     : type;
 }
 
-const typeOfLine = (name: string) => name.replace(/-auth$/, '');
+const typeOfKey = (name: string) => name.replace(/-auth$/, '');
 
 /** Types that can be mounted, by name. */
 export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
@@ -154,7 +154,7 @@ export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
       const { login, contents, builtIn } = mountType(name);
       return builtIn !== true && (kind === 'auth' ? login : contents) !== undefined;
     })
-    .map(typeOfLine);
+    .map(typeOfKey);
 }
 
 /** Known types first and in their order, others behind them. */

@@ -233,14 +233,14 @@ const PERFORMANCE: readonly Page[] = [
   },
 ];
 
-function on(screens: readonly Screen[], type: ReplicationPage['type'], pages: readonly Page[]) {
+function withScreens(screens: readonly Screen[], type: ReplicationPage['type'], pages: readonly Page[]) {
   return pages.map((page): ReplicationPage => ({ ...page, screens, type }));
 }
 
 export const REPLICATION_PAGES: readonly ReplicationPage[] = [
-  ...on(['app'], 'dr', DR_PRIMARY),
-  ...on(['dr-secondary'], 'dr', DR_SECONDARY),
-  ...on(['fenced'], 'dr', DR_FENCED),
-  ...on(['app', 'dr-secondary', 'fenced'], 'dr', DR_EVERY_ROLE),
-  ...on(['app'], 'performance', PERFORMANCE),
+  ...withScreens(['app'], 'dr', DR_PRIMARY),
+  ...withScreens(['dr-secondary'], 'dr', DR_SECONDARY),
+  ...withScreens(['fenced'], 'dr', DR_FENCED),
+  ...withScreens(['app', 'dr-secondary', 'fenced'], 'dr', DR_EVERY_ROLE),
+  ...withScreens(['app'], 'performance', PERFORMANCE),
 ];

@@ -18,8 +18,8 @@ export function segmentInUrl(name: string): string {
   return inUrl(name).replaceAll('/', escaped);
 }
 
-function escaped(letter: string): string {
-  return `~${letter.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
+function escaped(char: string): string {
+  return `~${char.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
 /** Decodes what `inUrl` or `segmentInUrl` has encoded. */

@@ -15,17 +15,17 @@ export function useDeclared(type: string | undefined): {
   const [found, setFound] = useState<{ type: string; declared?: Declared; error?: unknown }>();
   useEffect(() => {
     if (type === undefined) return;
-    let left = false;
+    let isCancelled = false;
     const load = mountType(type).declared;
     const reading = load === undefined ? Promise.resolve(NOTHING) : loadWithRetry(load).then(declaredBy);
     reading.then(
-      (declared) => !left && setFound({ type, declared }),
-      (error: unknown) => !left && setFound({ type, error }),
+      (declared) => !isCancelled && setFound({ type, declared }),
+      (error: unknown) => !isCancelled && setFound({ type, error }),
     );
     return () => {
-      left = true;
+      isCancelled = true;
     };
   }, [type]);
-  const mine = found?.type === type ? found : undefined;
-  return { declared: mine?.declared, error: mine?.error };
+  const current = found?.type === type ? found : undefined;
+  return { declared: current?.declared, error: current?.error };
 }

@@ -26,7 +26,7 @@ export function isQuorumLost(health: Readonly<Record<string, unknown>>): boolean
 }
 
 /** Whether the failover plan is blocked because `cluster` still serves clients. */
-export function isObstacle({ serving_obstacles, obstacles, other }: Plan, cluster: Cluster): boolean {
+export function isServingObstacle({ serving_obstacles, obstacles, other }: Plan, cluster: Cluster): boolean {
   if (serving_obstacles !== undefined) return serving_obstacles.includes(cluster.cluster_id);
   return obstacles.some((text) =>
     /^(?:link: |serving: the source )/.test(text)

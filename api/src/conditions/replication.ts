@@ -18,21 +18,21 @@ import {
 } from './shared-advice.ts';
 
 const NO_RECOVERY = 'Replication also copies a deletion, and only a backup can undo one.';
-const BY_HAND = 'If the primary is lost, an operator may have to fail over.';
+const MANUAL_FAILOVER_RISK = 'If the primary is lost, an operator may have to fail over.';
 const TOKEN_LEFT = 'holdfast_on_call_token_expiry_time - time()';
 const UNPROTECTED = { ...NO_REPLICATION, unprotected: 'set' } as const;
-const OF_SECONDARY = { section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
-const OF_CHECK = {
-  ...OF_SECONDARY,
+const SECONDARY_SECTION = { section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
+const CHECK_ADVICE = {
+  ...SECONDARY_SECTION,
   kind: 'readiness',
   next: REMEDY,
   text: '{reason}',
   risk: 'A failover may fail, or lose data.',
 } as const;
 /** Advice for plugin checks. The check's remedy already names the node, which may belong to the other site. */
-const OF_PLUGINS = { ...OF_CHECK, next: '{remedy}', section: 'a-plugin-fails' } as const;
+const PLUGIN_CHECK_ADVICE = { ...CHECK_ADVICE, next: '{remedy}', section: 'a-plugin-fails' } as const;
 const LINK_DOWN = {
-  ...OF_SECONDARY,
+  ...SECONDARY_SECTION,
   kind: 'link-down',
   text: '{primary} serves, but its replication link to {peer} is down.',
   risk: NO_FAILOVER,
@@ -50,7 +50,7 @@ const BEHIND = {
     'It catches up by itself. If the lag keeps growing, check its network and disks.',
   ),
 } as const;
-const COUNTED = {
+const CAUGHT_UP_COUNT_ADVICE = {
   kind: 'secondary-behind',
   text: 'DR secondaries of {primary} that have caught up: {count} of {known}.',
   next: commandStep('doctor', 'If this lasts, check the secondaries and their links.'),
@@ -96,7 +96,7 @@ export const REPLICATION_CONDITIONS = {
   /** No DR secondary is caught up. `link-down` and `secondary-behind` apply while another secondary is caught up. */
   unprotected: {
     ...LINK_DOWN,
-    variants: { behind: BEHIND, counted: COUNTED },
+    variants: { behind: BEHIND, counted: CAUGHT_UP_COUNT_ADVICE },
     causes: NO_REPLICATION,
     alerts: page('PrimaryUnprotected', '2m', {
       expr: 'vault_replication_dr_protected == 0',
@@ -106,7 +106,7 @@ export const REPLICATION_CONDITIONS = {
   },
   'link-down': {
     ...LINK_DOWN,
-    variants: { check: OF_CHECK },
+    variants: { check: CHECK_ADVICE },
     causes: UNPROTECTED,
     checks: [{ name: 'link' }, { name: 'network' }],
     alerts: [
@@ -124,8 +124,8 @@ export const REPLICATION_CONDITIONS = {
   'secondary-behind': {
     ...BEHIND,
     variants: {
-      check: OF_CHECK,
-      counted: { ...COUNTED, risk: 'The others cannot take over without a loss.' },
+      check: CHECK_ADVICE,
+      counted: { ...CAUGHT_UP_COUNT_ADVICE, risk: 'The others cannot take over without a loss.' },
     },
     causes: UNPROTECTED,
     checks: [{ name: 'lag' }, { name: 'epoch' }, { name: 'equality' }],
@@ -136,7 +136,7 @@ export const REPLICATION_CONDITIONS = {
   },
   /** Every check that belongs to no other condition. */
   'not-ready': {
-    ...OF_CHECK,
+    ...CHECK_ADVICE,
     variants: {
       fault: {
         text: 'A readiness check fails {where}.',
@@ -156,7 +156,7 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   version: {
-    ...OF_CHECK,
+    ...CHECK_ADVICE,
     checks: [{ name: 'version' }],
     alerts: page('SecondaryTooOld', '5m', {
       expr: 'vault_replication_dr_check{check="version"} == 2',
@@ -165,7 +165,7 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   plugins: {
-    ...OF_PLUGINS,
+    ...PLUGIN_CHECK_ADVICE,
     risk: 'The mounts of that plugin are unavailable while that node is active.',
     checks: [{ name: 'plugins' }],
     alerts: warn('PluginBinaryUnusable', '10m', {
@@ -175,12 +175,12 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   'calls-interrupted': {
-    ...OF_PLUGINS,
+    ...PLUGIN_CHECK_ADVICE,
     risk: 'A rotated credential may no longer work.',
     checks: [{ name: 'plugins', subject: 'calls' }],
   },
   'safety-suspended': {
-    ...OF_CHECK,
+    ...CHECK_ADVICE,
     causes: UNPROTECTED,
     checks: [{ name: 'link', subject: 'writes' }],
     alerts: warn('SafetySuspended', '1h', {
@@ -189,17 +189,17 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   'drill-due': {
-    ...OF_CHECK,
+    ...CHECK_ADVICE,
     next: { text: REMEDY, page: ['Open drills', 'dr/drills'] },
     checks: [{ name: 'drill' }],
   },
-  'recovery-keys-untested': OF_CHECK,
+  'recovery-keys-untested': CHECK_ADVICE,
   /** The doctor finds that nodes differ from each other, or from their files. */
-  drift: { ...OF_CHECK, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
+  drift: { ...CHECK_ADVICE, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
   witness: {
     kind: 'witness',
     text: '{reason}',
-    risk: BY_HAND,
+    risk: MANUAL_FAILOVER_RISK,
     next: commandStep('doctor', '{remedy} The doctor tries it from each node.'),
     section: 'automatic-failover-is-not-armed',
     causes: { 'writes-blocked': 'site' },
@@ -213,7 +213,7 @@ export const REPLICATION_CONDITIONS = {
   'not-armed': {
     kind: 'not-armed',
     text: '{reason}',
-    risk: BY_HAND,
+    risk: MANUAL_FAILOVER_RISK,
     next: commandStep('auto-failover status', 'It arms itself once that cause is gone. Read the details.'),
     section: 'automatic-failover-is-not-armed',
     variants: {
@@ -227,7 +227,7 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   'no-secondary': {
-    ...OF_SECONDARY,
+    ...SECONDARY_SECTION,
     kind: 'no-secondary',
     text: '{site} has no DR secondary.',
     risk: 'No other cluster can take over if this one is lost.',

@@ -65,13 +65,13 @@ export function assessDeployment(
   generated?: Generated,
 ): DeploymentReport {
   const { visits } = survey;
-  const rivals = unreportedPrimaries(visits, observed);
+  const otherPrimaries = unreportedPrimaries(visits, observed);
   const missing = [
-    ...rivals,
-    ...survey.missing.filter(({ node }) => !rivals.some((rival) => rival.node === node)),
+    ...otherPrimaries,
+    ...survey.missing.filter(({ node }) => !otherPrimaries.some((rival) => rival.node === node)),
   ];
-  const isSplit = rivals.length > 0 || clustersOf(primariesOf(visits)).length > 1;
-  const ofFiles = generated ? compareFiles(survey, generated) : [];
+  const isSplit = otherPrimaries.length > 0 || clustersOf(primariesOf(visits)).length > 1;
+  const fileResults = generated ? compareFiles(survey, generated) : [];
   const gaps: Partial<Record<DoctorCheckName, readonly Gap[]>> = {
     configuration: visits
       .filter(({ report }) => !report.checks.some(({ name }) => name === 'configuration'))
@@ -79,19 +79,19 @@ export function assessDeployment(
         node,
         gap: 'The configuration of a node that runs an earlier release, or without a file',
       })),
-    files: ofFiles.filter((result) => 'gap' in result),
+    files: fileResults.filter((result) => 'gap' in result),
   };
   const all: readonly Located[] = [
     ...missing.map(({ node, problem }) => ({ ...problem, node })),
     ...roleChecks({ ...survey, missing }),
     ...settingChecks(visits),
-    ...ofFiles.filter((result) => 'state' in result),
+    ...fileResults.filter((result) => 'state' in result),
     ...clockChecks(visits),
     ...untriedRoutes(visits),
     ...ownChecks(survey),
     ...publicChecks(survey),
   ];
-  const findings = merged(all.filter(isFinding).map(withCode)).map((finding) =>
+  const findings = mergeFindings(all.filter(isFinding).map(withCode)).map((finding) =>
     isSplit && finding.name === 'public-name'
       ? {
           ...finding,
@@ -99,7 +99,7 @@ export function assessDeployment(
         }
       : finding,
   );
-  const ofNode = (node: string) => worstOf(findings.filter(({ nodes }) => nodes.includes(node)));
+  const stateOfNode = (node: string) => worstOf(findings.filter(({ nodes }) => nodes.includes(node)));
   const total = visits.length + missing.length;
   const unchecked =
     missing.length === 0 ? '' : ` ${missing.length} of ${counted(total, 'known node')} could not be checked.`;
@@ -115,7 +115,7 @@ export function assessDeployment(
         cluster_name,
         role: `${role}, ${active ? 'active' : 'standby'}`,
         version,
-        state: ofNode(node),
+        state: stateOfNode(node),
       })),
       ...missing.map(({ node, cluster_name }) => ({
         node,
@@ -160,7 +160,7 @@ function worstOf(checks: readonly NodeCheck[]): DoctorState {
   return WORST_FIRST.find((state) => checks.some((check) => check.state === state)) ?? 'go';
 }
 
-function merged(checks: readonly Located[]): readonly DeploymentFinding[] {
+function mergeFindings(checks: readonly Located[]): readonly DeploymentFinding[] {
   const findings = new Map<string, DeploymentFinding>();
   for (const { node, ...check } of checks) {
     const key = JSON.stringify([check.name, check.subject, check.state, check.reason]);
@@ -202,13 +202,15 @@ function unreportedPrimaries(visits: Visits, observed: readonly ObservedCluster[
  */
 function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
   const checks = visits.flatMap(({ node, report }) => report.checks.map((check) => ({ ...check, node })));
-  const ofName = checks.filter(({ name, subject }) => name === 'certificates' && subject === PUBLIC_NAME);
+  const publicNameChecks = checks.filter(
+    ({ name, subject }) => name === 'certificates' && subject === PUBLIC_NAME,
+  );
   const isTerminated =
     publicHealth !== undefined &&
     !('problem' in publicHealth) &&
     primariesOf(visits).length > 0 &&
-    ofName.every(isFinding);
-  return isTerminated ? checks.filter((check) => !ofName.includes(check)) : checks;
+    publicNameChecks.every(isFinding);
+  return isTerminated ? checks.filter((check) => !publicNameChecks.includes(check)) : checks;
 }
 
 function roleChecks({ visits, missing }: Survey): readonly Located[] {
@@ -289,8 +291,8 @@ function clockChecks(visits: Visits): readonly Located[] {
   return visits.flatMap(({ node, aheadMs: [min, max] }): readonly Located[] => {
     const skewMs = Math.max(min - median.aheadMs[1], median.aheadMs[0] - max);
     if (skewMs < SKEW_MS_MAX) return [];
-    const way = min > median.aheadMs[1] ? 'ahead of' : 'behind';
-    const reason = `The clock is at least ${Math.floor(skewMs / 1000)} s ${way} that of ${median.node}.`;
+    const direction = min > median.aheadMs[1] ? 'ahead of' : 'behind';
+    const reason = `The clock is at least ${Math.floor(skewMs / 1000)} s ${direction} that of ${median.node}.`;
     return [
       {
         name: 'clocks',

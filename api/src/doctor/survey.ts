@@ -53,7 +53,7 @@ type Target = { readonly address: string; readonly cluster_name: string; readonl
 const ROUNDS_MAX = 8;
 
 /** The remedy for a node whose API address could not be found. */
-export const NAME_IT = 'Pass its API address with -nodes, or run the doctor on that node.';
+export const PASS_NODES_REMEDY = 'Pass its API address with -nodes, or run the doctor on that node.';
 
 const SEALED = unknownCheck(
   'nodes',
@@ -73,7 +73,7 @@ const OTHER_NODE = unknownCheck(
 const UNCONFIRMED = unknownCheck(
   'nodes',
   'No replication link has confirmed this address, so no token was sent.',
-  `Start and unseal that cluster. ${NAME_IT}`,
+  `Start and unseal that cluster. ${PASS_NODES_REMEDY}`,
 );
 const LOCAL_TOKEN = unknownCheck(
   'nodes',
@@ -158,7 +158,7 @@ function targetsOf(reports: readonly NodeReport[]): readonly Target[] {
         authenticated: true,
       })),
   );
-  const ofPeers = reports
+  const peerTargets = reports
     .flatMap(({ peers }) => peers)
     .filter((peer) => !reports.some(({ cluster_id }) => cluster_id === peer.cluster_id))
     .flatMap(({ api_address, cluster_addresses, cluster_name, authenticated }) =>
@@ -167,7 +167,7 @@ function targetsOf(reports: readonly NodeReport[]): readonly Target[] {
         ...(cluster_addresses.length > 1 ? cluster_addresses : []).map((at) => onHostOf(at, api_address)),
       ].map((address) => ({ address, cluster_name, authenticated })),
     );
-  return [...members, ...ofPeers];
+  return [...members, ...peerTargets];
 }
 
 /** An API address that several nodes share is that of a load balancer. */

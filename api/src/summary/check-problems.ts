@@ -74,7 +74,7 @@ function isReportable(
   primary: Site | undefined,
 ): boolean {
   const active = site.nodes.find((node) => node.state === 'active');
-  const isEcho = site !== primary && (primary === undefined || primary.status !== undefined);
+  const isReportedByPrimary = site !== primary && (primary === undefined || primary.status !== undefined);
   if (subject === 'this node' && active?.unfit) return false;
   switch (name) {
     case 'link':
@@ -89,9 +89,9 @@ function isReportable(
     case 'storage':
       return subject !== 'raft' && state === 'stop' && !active?.damaged;
     case 'seal':
-      return !isEcho || subject === '';
+      return !isReportedByPrimary || subject === '';
     case 'auto-failover':
-      return !isEcho && site.status?.auto_failover?.mode === 'on';
+      return !isReportedByPrimary && site.status?.auto_failover?.mode === 'on';
     default:
       return true;
   }

@@ -52,7 +52,7 @@ export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
 };
 
 /** A site that some source has named, before it is queried. */
-type Lead = KnownSite & Reported<ObservedCluster>;
+type SiteCandidate = KnownSite & Reported<ObservedCluster>;
 type Token = { type: string; orphan: boolean; policies: readonly string[]; expire_time: string | null };
 
 const DR = 'sys/replication/dr';
@@ -83,11 +83,11 @@ export async function collectFacts(sources: Sources): Promise<Facts> {
   const readerOf = (site: Site) =>
     site.isAsked ? read : network?.at(addressOf(site), isPortable && isConfirmed(site, status));
 
-  const visit = async (lead: Lead): Promise<Site> => {
+  const visit = async (candidate: SiteCandidate): Promise<Site> => {
     const listed = topology?.find(
-      (one) => one.api_address === lead.api_address && one.cluster_name === lead.cluster_name,
+      (one) => one.api_address === candidate.api_address && one.cluster_name === candidate.cluster_name,
     );
-    const site = await siteOf(lead, listed, asked, sources);
+    const site = await siteOf(candidate, listed, asked, sources);
     if (site.isAsked) return withStatus(site, verdict ? { ...status, verdict } : status);
     const reader = site.nodes.some(isUp) && site.state !== 'left' && !status?.source && readerOf(site);
     if (!reader) return site;
@@ -100,7 +100,7 @@ export async function collectFacts(sources: Sources): Promise<Facts> {
     const isLonger = nodes.length > site.nodes.length;
     return withStatus(isLonger ? { ...site, nodes, hasAllNodes: true } : site, theirs);
   };
-  const sites = await Promise.all(leadsOf(who, asked, sources).map(visit));
+  const sites = await Promise.all(siteCandidates(who, asked, sources).map(visit));
   const primary = servingSite(sites);
   // The topology has the nodes' health only for a token without a use limit.
   const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
@@ -160,7 +160,11 @@ function healthIn(cluster: Reported<TopologyCluster> | undefined): readonly Node
   return (cluster?.health ?? []).map((node) => ({ api_address: '', state: 'down', ...node }));
 }
 
-function leadsOf(who: Reported<WhoServes> | undefined, asked: NodeHealth, sources: Sources): readonly Lead[] {
+function siteCandidates(
+  who: Reported<WhoServes> | undefined,
+  asked: NodeHealth,
+  sources: Sources,
+): readonly SiteCandidate[] {
   const { status, known = [] } = sources;
   const blank = { cluster_name: '', cluster_id: '', api_address: asked.api_address };
   const self = { cluster_name: status?.cluster_name ?? '', this_cluster: true };
@@ -173,23 +177,23 @@ function leadsOf(who: Reported<WhoServes> | undefined, asked: NodeHealth, source
       ...seen,
       nodes: known.find(({ cluster_id }) => cluster_id === seen.cluster_id)?.nodes ?? [],
     }));
-  const leads = known.map((site) => ({
+  const candidates = known.map((site) => ({
     ...site,
     this_cluster:
       site.cluster_id === asked.cluster_id ||
       [site.api_address, ...(site.nodes ?? [])].includes(asked.api_address),
   }));
-  const isNew = asked.state !== 'down' && !leads.some(({ this_cluster }) => this_cluster);
-  return isNew ? [{ ...blank, ...self }] : leads;
+  const isNew = asked.state !== 'down' && !candidates.some(({ this_cluster }) => this_cluster);
+  return isNew ? [{ ...blank, ...self }] : candidates;
 }
 
 async function siteOf(
-  lead: Lead,
+  candidate: SiteCandidate,
   listed: Reported<TopologyCluster> | undefined,
   asked: NodeHealth,
   { network, sightings, status }: Sources,
 ): Promise<Site> {
-  const { cluster_name, cluster_id, api_address, this_cluster: isAsked = false } = lead;
+  const { cluster_name, cluster_id, api_address, this_cluster: isAsked = false } = candidate;
   const probed = healthIn(listed);
   const derived =
     listed?.nodes &&
@@ -197,7 +201,7 @@ async function siteOf(
       api_address,
       listed.nodes.map(({ address = '' }) => address),
     );
-  const all = probed.length > 0 ? probed.map((node) => node.api_address) : (derived ?? lead.nodes ?? []);
+  const all = probed.length > 0 ? probed.map((node) => node.api_address) : (derived ?? candidate.nodes ?? []);
   // The operator can often reach a site that the other site cannot, and the reverse.
   const checkHealth = async (address: string) => {
     const seen = probed.find((node) => node.api_address === address);
@@ -213,16 +217,16 @@ async function siteOf(
     .filter((node) => node !== undefined)
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
-  const speaker = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
+  const representative = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
   const seenServing = sightings?.find((seen) => seen.cluster_id === cluster_id && seen.serves);
-  const hearsay = seenServing ? 'serving' : (listed?.state ?? lead.state ?? 'unreachable');
+  const reportedState = seenServing ? 'serving' : (listed?.state ?? candidate.state ?? 'unreachable');
   return {
     cluster_name,
     cluster_id,
     api_address,
     isAsked,
-    state: stateOf(nodes, speaker, hearsay, isAsked),
-    epoch: speaker?.epoch ?? seenServing?.epoch ?? lead.epoch ?? 0,
+    state: stateOf(nodes, representative, reportedState, isAsked),
+    epoch: representative?.epoch ?? seenServing?.epoch ?? candidate.epoch ?? 0,
     nodes,
     hasAllNodes,
   };
@@ -230,13 +234,14 @@ async function siteOf(
 
 function stateOf(
   nodes: readonly NodeHealth[],
-  speaker: NodeHealth | undefined,
-  hearsay: Site['state'],
+  representative: NodeHealth | undefined,
+  reportedState: Site['state'],
   isAsked: boolean,
 ): Site['state'] {
-  if (hearsay === 'left') return hearsay;
-  if (speaker?.role) return isAsked && speaker.role === 'disabled' ? 'serving' : STATE_OF_ROLE[speaker.role];
-  if (nodes.every(({ state }) => state === 'down')) return hearsay;
+  if (reportedState === 'left') return reportedState;
+  if (representative?.role)
+    return isAsked && representative.role === 'disabled' ? 'serving' : STATE_OF_ROLE[representative.role];
+  if (nodes.every(({ state }) => state === 'down')) return reportedState;
   return nodes.some(({ state }) => state === 'sealed') ? 'sealed' : 'unreachable';
 }
 
@@ -265,9 +270,9 @@ function isConfirmed(site: Site, status: ReportedStatus | undefined): boolean {
 }
 
 async function primaryFacts(site: Site, read: Read, own: Reported<Token> | undefined): Promise<PrimaryFacts> {
-  const ofBackups = checksOf(site).filter(({ name }) => name === 'backup');
+  const backupChecks = checksOf(site).filter(({ name }) => name === 'backup');
   // The backup status reads each destination, so it is asked only for what the checks do not say.
-  const backupsPass = ofBackups.length > 0 && ofBackups.every(({ state }) => state === 'go');
+  const backupsPass = backupChecks.length > 0 && backupChecks.every(({ state }) => state === 'go');
   const [token, backups, lost] = await Promise.all([
     site.isAsked ? own : read<Token>(LOOKUP),
     backupsPass ? undefined : read<BackupStatus>(`${DR}/backup/status`),

@@ -103,8 +103,9 @@ function missingNodes(site: Site): readonly Occurrence[] {
       occurrenceOf('node-down', { site, variant: 'check', text: `${clusterLabel(site)}: ${raft.reason}` }),
     ];
   // A cluster stops announcing a node that has been down for a while.
-  const lacksOne = raft === undefined && site.hasAllNodes && site.nodes.length === 2 && site.nodes[0]?.raft;
-  return lacksOne ? [occurrenceOf('node-down', { site, variant: 'unlisted' })] : [];
+  const hasUnlistedNode =
+    raft === undefined && site.hasAllNodes && site.nodes.length === 2 && site.nodes[0]?.raft;
+  return hasUnlistedNode ? [occurrenceOf('node-down', { site, variant: 'unlisted' })] : [];
 }
 
 function missingNode(node: NodeHealth, site: Site): Occurrence {

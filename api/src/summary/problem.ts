@@ -69,7 +69,9 @@ export function problemsOf(
   const stopped = sites.filter((site) => sites.length <= 2 && !isRunning(site));
   const rank = (one: Occurrence) => SEVERITIES.indexOf(adviceOf(one).severity);
   const causeOf = (one: Occurrence): Occurrence | undefined => {
-    const cause = all.find((other) => isIn(CONDITIONS[one.code].causes?.[other.code], other, one, stopped));
+    const cause = all.find((other) =>
+      isCauseInScope(CONDITIONS[one.code].causes?.[other.code], other, one, stopped),
+    );
     return cause && (causeOf(cause) ?? cause);
   };
   const causes = new Map(all.map((one) => [one, causeOf(one)]));
@@ -99,7 +101,7 @@ export function commandAt(address: string, name: string, ...args: readonly strin
   return [name, ...[`-address=${address}`, ...args].map(shellWord)].join(' ');
 }
 
-function isIn(
+function isCauseInScope(
   scope: Scope | undefined,
   cause: Occurrence,
   { site, nodes = [] }: Occurrence,

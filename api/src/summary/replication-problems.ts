@@ -80,30 +80,30 @@ function rejoinProblem(site: Site, primary: Site): Occurrence {
     : tookOverAutomatically(primary);
   const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason };
   // A fenced cluster has been contacted by its successor, so the link has worked.
-  const byHand = site.state === 'replaced' ? undefined : 'unlinked';
-  return occurrenceOf('fenced', { site, values, variant: isAutomatic ? 'rejoining' : byHand });
+  const manualVariant = site.state === 'replaced' ? undefined : 'unlinked';
+  return occurrenceOf('fenced', { site, values, variant: isAutomatic ? 'rejoining' : manualVariant });
 }
 
 function linkProblem(site: Site, primary: Site): Occurrence | undefined {
   const failing = (wanted: string) =>
     checksOf(site).find((check) => check.name === wanted && check.state !== 'go');
-  const isCut = site.status
+  const isLinkDown = site.status
     ? failing('link') !== undefined
     : primary.status !== undefined && !isConnected(site, primary);
   const followed = site.status?.serving?.cluster_id;
   const isFormerPrimary = site.epoch < primary.epoch && awaitsFormerPrimary(primary);
-  if (isCut && (followed ? followed !== primary.cluster_id : isFormerPrimary))
+  if (isLinkDown && (followed ? followed !== primary.cluster_id : isFormerPrimary))
     return rejoinProblem(site, primary);
   const lag = failing('lag') ?? failing('epoch');
-  if (!isCut && lag === undefined) return undefined;
+  if (!isLinkDown && lag === undefined) return undefined;
   const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason: lag?.reason ?? '' };
   return primary.status?.protection?.protected
-    ? occurrenceOf(isCut ? 'link-down' : 'secondary-behind', { site, values })
+    ? occurrenceOf(isLinkDown ? 'link-down' : 'secondary-behind', { site, values })
     : occurrenceOf('unprotected', {
         site: primary,
         target: site,
         values,
-        variant: isCut ? undefined : 'behind',
+        variant: isLinkDown ? undefined : 'behind',
       });
 }
 
@@ -132,19 +132,21 @@ function protectionProblems(site: Site): readonly Occurrence[] {
  * were unwanted, so putting them back is never advised.
  */
 function lostProblems(site: Site, { revocable, undecided, sets }: LostWork): readonly Occurrence[] {
-  const ofFailover = sets.filter(({ isOfRestore }) => !isOfRestore);
-  const event = ofFailover.length > 0 ? 'failover' : 'restore';
-  const variant = ofFailover.length < sets.length ? 'restore' : undefined;
+  const failoverSets = sets.filter(({ isOfRestore }) => !isOfRestore);
+  const event = failoverSets.length > 0 ? 'failover' : 'restore';
+  const variant = failoverSets.length < sets.length ? 'restore' : undefined;
   return [
     occurrenceOf('revived', { site, variant, values: { event, count: revocable } }),
-    ...ofFailover.map(({ id, ready }) => occurrenceOf('lost-writes', { site, values: { id, count: ready } })),
-    ...ofFailover.map(({ id, undecided: count }) =>
+    ...failoverSets.map(({ id, ready }) =>
+      occurrenceOf('lost-writes', { site, values: { id, count: ready } }),
+    ),
+    ...failoverSets.map(({ id, undecided: count }) =>
       occurrenceOf('lost-writes', { site, variant: 'conflicts', values: { id, count } }),
     ),
     occurrenceOf('lost-writes', {
       site,
       variant: 'revocations',
-      values: { count: ofFailover.length && undecided },
+      values: { count: failoverSets.length && undecided },
     }),
   ].filter(({ values }) => values?.['count'] !== 0);
 }

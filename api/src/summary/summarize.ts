@@ -61,14 +61,14 @@ export function summarize(facts: Facts): Summary {
   const primary = servingSite(facts.sites.filter((site) => site !== exported));
   const sites = facts.sites.filter((site) => isMember(site, primary));
   // A lone node without a status cannot tell which cluster serves.
-  const isBlind = sites.length <= 1 && sites[0]?.status === undefined;
+  const isServingUnknown = sites.length <= 1 && sites[0]?.status === undefined;
   const gaps = gapsOf(facts, sites, primary);
   const occurrences =
     exported && !primary
       ? [occurrenceOf('writes-blocked', { site: exported, variant: 'exported' })]
       : [
           ...(primary ? [...replicationProblems(primary, facts), ...primaryProblems(primary, facts)] : []),
-          ...(primary || (isBlind && sites.some(responds)) ? [] : outageProblems(facts)),
+          ...(primary || (isServingUnknown && sites.some(responds)) ? [] : outageProblems(facts)),
           ...sites.flatMap((site) => [
             ...nodeProblems(site, facts, primary === undefined),
             ...checkProblems(site, primary, facts),
@@ -110,8 +110,8 @@ function siteLine(site: Site, occurrences: readonly Occurrence[]): string {
   const { nodes, hasAllNodes } = site;
   const up = nodes.length - nodesInState(site, 'down').length;
   const sealed = nodesInState(site, 'sealed').length;
-  const ofThem = sealed > 0 ? ` (${sealed} sealed)` : '';
-  const count = hasAllNodes && nodes.length > 1 ? `, ${up} of ${nodes.length} nodes up${ofThem}` : '';
+  const sealedSuffix = sealed > 0 ? ` (${sealed} sealed)` : '';
+  const count = hasAllNodes && nodes.length > 1 ? `, ${up} of ${nodes.length} nodes up${sealedSuffix}` : '';
   // The status of a site across a partition may be unread.
   const mustRejoin = occurrences.some((one) => one.code === 'fenced' && one.site === site);
   const isIdle = site.state === 'standby' && (mustRejoin || site.status?.role === 'idle');
@@ -210,7 +210,7 @@ function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {
 
 function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const { lost_writes, protection } = primary.status ?? {};
-  const ofSets = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
+  const setNotes = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
     const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
     if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
     // A stranded set is also the only record of a lost revocation.
@@ -218,6 +218,6 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
     return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
   });
   return awaitsFormerPrimary(primary) && protection?.protected && !awaitsStrandedCount(primary)
-    ? [lost_writes?.summary ?? '', ...ofSets]
-    : ofSets;
+    ? [lost_writes?.summary ?? '', ...setNotes]
+    : setNotes;
 }

@@ -183,12 +183,12 @@ function proxyOf({ proxyEnv }: TransportSettings, request: Exchange, url: URL): 
 function routeOf(url: URL, proxy: URL | undefined, settings: TransportSettings): Route {
   const kept = cachedRoutes.get(settings) ?? new Map<string, Route>();
   const name = `${url.protocol} ${proxy}`;
-  const way = kept.get(name) ?? {
+  const cached = kept.get(name) ?? {
     tls: [url.protocol, proxy?.protocol].includes('https:') ? settings.tls.trust() : undefined,
     agent: settings.keepsAlive && connectionPool(),
   };
-  if (settings.keepsAlive) cachedRoutes.set(settings, kept.set(name, way));
-  return way;
+  if (settings.keepsAlive) cachedRoutes.set(settings, kept.set(name, cached));
+  return cached;
 }
 
 function headerObject(request: Exchange): Record<string, string | string[]> {

@@ -101,8 +101,8 @@ export function printRefused(call: BaseCall, failed: string, error: unknown): Ex
   if (!(error instanceof RequestError)) throw error;
   call.terminal.error(`${failed}: ${error.message}`);
   if (error instanceof ApiError && error.status === 404) {
-    const said = secretOfError(error);
-    if (hasContent(said)) printSecret(call.terminal, said);
+    const errorSecret = secretOfError(error);
+    if (hasContent(errorSecret)) printSecret(call.terminal, errorSecret);
   }
   return 2;
 }

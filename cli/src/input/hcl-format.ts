@@ -104,7 +104,7 @@ class Reader {
   entries(close: '}' | ']' | 'end'): readonly Entry[] {
     const found: Entry[] = [];
     let lead: Token[] = [];
-    const standing = (): void => {
+    const flushLeadComments = (): void => {
       for (const one of lead) {
         const { line, lastLine } = one;
         found.push({ lead: [], head: '', assigned: false, body: one.text, tail: '', line, lastLine });
@@ -114,10 +114,10 @@ class Reader {
     for (;;) {
       const next = this.#next;
       const last = lead.at(-1);
-      if (last !== undefined && next.line > last.lastLine + 1) standing();
+      if (last !== undefined && next.line > last.lastLine + 1) flushLeadComments();
       if (next.kind === 'comment') lead.push(this.#take());
       else if (next.text === close && next.kind !== 'value') {
-        standing();
+        flushLeadComments();
         if (next.kind === 'mark') this.#at += 1;
         return found;
       } else {
@@ -134,8 +134,8 @@ class Reader {
     const assigned = this.#next.text === '=' && this.#next.kind === 'mark';
     if (assigned) this.#take();
     // Anything that is not HCL, such as JSON, is left unchanged.
-    const sound = inList || (assigned ? keys.length === 1 : keys.length > 0 && this.#next.text === '{');
-    if (!sound) {
+    const isValid = inList || (assigned ? keys.length === 1 : keys.length > 0 && this.#next.text === '{');
+    if (!isValid) {
       const invisible = firstInvisible(keys.join(''));
       const found = invisible === undefined ? '' : ` (invisible character ${invisible})`;
       throw new HclSyntaxError(`At ${line}:1: expected a name, then "=" or a block${found}`);

@@ -155,8 +155,8 @@ function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, 
   const name = textOf(serving.cluster_name) || textOf(serving.cluster_id);
   const address = textOf(serving.api_address) || textOf(serving.cluster_address);
   const place = [name, address].filter((part) => part !== '').join(' at ') || 'no known cluster';
-  const heard = textOf(serving.last_heard);
-  const since = heard && ` since ${utcOf(heard, Date.now())}`;
+  const lastContact = textOf(serving.last_heard);
+  const since = lastContact && ` since ${utcOf(lastContact, Date.now())}`;
   return [
     ['Fenced', 'true: another cluster was promoted, and this one serves no client requests'],
     ['Serves Now', serving.silent === true ? `unknown${since}; it was ${place}` : place],

@@ -261,12 +261,12 @@ export class SelfTests {
   async #testStorage({ isStandby }: Run): Promise<Outcomes> {
     const { core, ha, fitness } = this.#deps;
     const { ledger } = core.barrier;
-    const room = ha.raftRoom?.();
+    const freeSpace = ha.raftRoom?.();
     // A commit makes these same checks first.
     const problem =
-      room?.whyQuorumFull ?? ((await ledger.hasFreeSpace()) ? undefined : 'no space left on device');
+      freeSpace?.whyQuorumFull ?? ((await ledger.hasFreeSpace()) ? undefined : 'no space left on device');
     if (problem !== undefined) return { storage: { problem }, commits: 'skipped', disk: 'skipped' };
-    const disk = outcomeOf(room?.isShort ? 'only the reserve of Raft storage is free' : undefined);
+    const disk = outcomeOf(freeSpace?.isShort ? 'only the reserve of Raft storage is free' : undefined);
     const storage = 'passed';
     // Without the Raft log no node could take over, and the active one still serves reads. So the query stays unanswered.
     if (isStandby && this.#query?.commits)
@@ -314,7 +314,7 @@ export class SelfTests {
   async #testRoutesOfActive(): Promise<Outcomes> {
     const { core, ha, fitness } = this.#deps;
     const skipped = { witness: 'skipped', secondary: 'skipped', primary: 'skipped' } as const;
-    if (!this.#missesRoutes() || !ha.otherNodes?.().length) return skipped;
+    if (!this.#areRoutesFailing() || !ha.otherNodes?.().length) return skipped;
     const needsGrant =
       core.replication.guard.lease()?.state === 'lapsed' &&
       (!this.#usesWitness() || fitness.isFailing('witness'));
@@ -326,7 +326,7 @@ export class SelfTests {
     ]).finally(() => {
       this.#isTestingRoutes = false;
     });
-    return this.#missesRoutes() && witness !== 'passed' ? { witness, secondary, primary } : skipped;
+    return this.#areRoutesFailing() && witness !== 'passed' ? { witness, secondary, primary } : skipped;
   }
 
   /**
@@ -342,7 +342,7 @@ export class SelfTests {
   }
 
   /** Whether the active node's real calls out of the site fail. A primary needs no witness while it gets grants. */
-  #missesRoutes(): boolean {
+  #areRoutesFailing(): boolean {
     const { replication } = this.#deps.core;
     if (replication.drMode() === 'secondary')
       return this.#usesWitness() && replication.witness.view().witness?.state === 'unreachable';
@@ -380,14 +380,14 @@ export class SelfTests {
    */
   async #testPeer(role: 'primary' | 'secondary'): Promise<SelfTestOutcome> {
     const { core, outside } = this.#deps;
-    const ask = (address: string) =>
+    const probeAddress = (address: string) =>
       this.#call(async (signal) => {
         const url = `${address.replace(/\/+$/, '')}/v1/sys/health`;
         const { status } = await outside.http({ method: 'GET', url, unverified: true }, signal);
         if ((status === DR_SECONDARY_STATUS) !== (role === 'secondary'))
           throw new Fault(`${url} responded with status ${status}`);
       });
-    const outcomes = await Promise.all((await core.replication.peerAddresses()).map(ask));
+    const outcomes = await Promise.all((await core.replication.peerAddresses()).map(probeAddress));
     return outcomes.includes('passed') ? 'passed' : (outcomes[0] ?? 'skipped');
   }
 

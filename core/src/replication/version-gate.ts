@@ -42,7 +42,7 @@ type Reader = {
  * A root key rotation is the response to a leak and must not wait for a disconnected node or secondary, so those count with the
  * version that they last reported.
  */
-const URGENT: Feature = 'root-key-rotation';
+const ROTATION_FEATURE: Feature = 'root-key-rotation';
 /** The IDs of the readers that supported it when they were last seen. */
 const SEEN_KEY = 'own/replication/rotation-ready';
 const SEEN_MAX = 512;
@@ -70,7 +70,7 @@ export class VersionGate {
     return this.#blockers(
       tx,
       feature,
-      feature === URGENT ? await seenIn(tx) : former ? [`dr/${former}`] : [],
+      feature === ROTATION_FEATURE ? await seenIn(tx) : former ? [`dr/${former}`] : [],
     );
   }
 
@@ -86,7 +86,7 @@ export class VersionGate {
       .map(({ name, features, isIndirect }) =>
         features === undefined
           ? `${name} is not connected, so its version is unknown`
-          : `${name} runs a version without it${isIndirect && feature === URGENT ? OR_UNSEEN : ''}`,
+          : `${name} runs a version without it${isIndirect && feature === ROTATION_FEATURE ? OR_UNSEEN : ''}`,
       );
   }
 
@@ -114,10 +114,12 @@ export class VersionGate {
 
   /** The features that another node of this cluster lacks. A DR secondary reports them to its primary. */
   nodesLack(): Features {
-    const heard = this.#deps.dr.deps.otherNodes?.() ?? [];
-    const hasUnseen = this.#isUrgentGated() && anyUnseen(this.#nodes(), this.#seen);
+    const heartbeats = this.#deps.dr.deps.otherNodes?.() ?? [];
+    const hasUnseen = this.#isRotationGated() && anyUnseen(this.#nodes(), this.#seen);
     return FEATURES.filter(
-      (name) => (name === URGENT && hasUnseen) || heard.some(({ features }) => !features?.includes(name)),
+      (name) =>
+        (name === ROTATION_FEATURE && hasUnseen) ||
+        heartbeats.some(({ features }) => !features?.includes(name)),
     );
   }
 
@@ -125,13 +127,13 @@ export class VersionGate {
   async readersLack(): Promise<Features> {
     const { deps, state } = this.#deps.dr;
     const hasUnseen =
-      this.#isUrgentGated() &&
+      this.#isRotationGated() &&
       state.row().mode === 'primary' &&
       (await deps.barrier.read(async (tx) => anyUnseen(await this.#drSecondaries(tx), await seenIn(tx))));
     const [ofNodes, sessions] = [this.nodesLack(), state.sessions()];
     return FEATURES.filter(
       (name) =>
-        (name === URGENT && hasUnseen) ||
+        (name === ROTATION_FEATURE && hasUnseen) ||
         ofNodes.includes(name) ||
         sessions.some(
           ({ abilities, nodesLack }) => !abilities.features.includes(name) || nodesLack?.includes(name),
@@ -143,8 +145,8 @@ export class VersionGate {
   async remember(): Promise<void> {
     const { dr, raft } = this.#deps;
     const { barrier, otherNodes } = dr.deps;
-    if (!this.#isUrgentGated()) return;
-    const nodes = raft ? [{ id: raft.nodeId, features: [URGENT] }, ...(otherNodes?.() ?? [])] : [];
+    if (!this.#isRotationGated()) return;
+    const nodes = raft ? [{ id: raft.nodeId, features: [ROTATION_FEATURE] }, ...(otherNodes?.() ?? [])] : [];
     const changed = await barrier.read(async (tx) => {
       const readers: readonly Omit<Reader, 'name'>[] = [
         ...nodes.map(({ id, features = [] }) => ({ id: `node/${id}`, features })),
@@ -155,7 +157,7 @@ export class VersionGate {
       const before = readers.length === 0 ? [] : await seenIn(tx);
       const seen = new Set(before);
       for (const { id, features } of readers) {
-        if (features?.includes(URGENT)) seen.add(id);
+        if (features?.includes(ROTATION_FEATURE)) seen.add(id);
         else if (features !== undefined) seen.delete(id);
       }
       this.#seen = [...seen];
@@ -164,16 +166,16 @@ export class VersionGate {
     if (changed) await barrier.transact(async (tx) => putJson(tx, SEEN_KEY, changed.slice(-SEEN_MAX)));
   }
 
-  #isUrgentGated(): boolean {
-    return !this.#deps.dr.deps.barrier.ledger.features().includes(URGENT);
+  #isRotationGated(): boolean {
+    return !this.#deps.dr.deps.barrier.ledger.features().includes(ROTATION_FEATURE);
   }
 
   /** A Raft cluster knows its members. With other storage, a node is known while its heartbeat is listed. */
   #nodes(): readonly Reader[] {
     const { dr, raft } = this.#deps;
-    const heard = dr.deps.otherNodes?.() ?? [];
+    const heartbeats = dr.deps.otherNodes?.() ?? [];
     if (raft === undefined) {
-      return heard.map(({ id, hostname, apiAddress, features = [] }) => ({
+      return heartbeats.map(({ id, hostname, apiAddress, features = [] }) => ({
         id: `node/${id}`,
         name: `node "${hostname}" (${apiAddress})`,
         features,
@@ -181,7 +183,7 @@ export class VersionGate {
     }
     const others = raft.nodeIds().filter((id) => id !== raft.nodeId);
     return others.map((id) => {
-      const heartbeat = heard.find((node) => node.id === id);
+      const heartbeat = heartbeats.find((node) => node.id === id);
       return { id: `node/${id}`, name: `node "${id}"`, features: heartbeat && (heartbeat.features ?? []) };
     });
   }

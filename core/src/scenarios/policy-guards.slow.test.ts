@@ -10,7 +10,7 @@ import { compileAcl } from '../model/policy/compile.ts';
 import { parsePolicy } from '../model/policy/policy.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import { accessQuestion } from '../requests/kernel/authorization/access-question.ts';
-import { PATH_ALIASES, PERFORMED } from '../requests/kernel/authorization/equivalent-paths.ts';
+import { IMPLIED_OPERATIONS, PATH_ALIASES } from '../requests/kernel/authorization/equivalent-paths.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 
 const ALL = '"create", "read", "update", "delete", "list"';
@@ -292,7 +292,7 @@ test('a denial holds for the second name of a path, and sys/capabilities says so
 test('the tables of equivalent paths and the declared stand-ins name what exists', () => {
   const endpoints = HANDLERS.routes.map(({ endpoint }) => endpoint);
   const paths = endpoints.map(({ backend, path }) => `${backend}/${path}/`);
-  for (const named of [...PATH_ALIASES, ...PERFORMED].flat(2)) {
+  for (const named of [...PATH_ALIASES, ...IMPLIED_OPERATIONS].flat(2)) {
     const start = `${named.replace(/\/\{.*/, '').replace('mounts/auth', 'mounts')}/`;
     assert.ok(
       paths.some((path) => path.startsWith(start)),

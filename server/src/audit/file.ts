@@ -215,20 +215,20 @@ async function openAppending(path: string, mode: number | undefined, rules: File
     throw new Fault(`could not open ${target}: ${reasonOf(cause)}`, cause);
   });
   try {
-    const facts = await handle.stat();
+    const stats = await handle.stat();
     const isNull = target === '/dev/null';
-    if (!facts.isFile() && !isNull) {
+    if (!stats.isFile() && !isNull) {
       throw badRequest('audit file is not a regular file, a named pipe, /dev/stdout or /dev/stderr');
     }
-    if ((facts.mode & 0o111) !== 0 && !isNull) throw badRequest('audit file has executable permissions');
-    if (facts.nlink > 1) throw badRequest('audit file has a second name (hard link)');
-    if (mode !== undefined && facts.isFile()) await handle.chmod(mode);
+    if ((stats.mode & 0o111) !== 0 && !isNull) throw badRequest('audit file has executable permissions');
+    if (stats.nlink > 1) throw badRequest('audit file has a second name (hard link)');
+    if (mode !== undefined && stats.isFile()) await handle.chmod(mode);
     const rotation = rules.rotation && !isNull ? new Rotation(target, rules.rotation) : undefined;
     return {
       handle,
       place: target,
       rotation,
-      torn: facts.size > 0 && (await lastByte(target, facts.size)) !== LINE_BREAK,
+      torn: stats.size > 0 && (await lastByte(target, stats.size)) !== LINE_BREAK,
     };
   } catch (error) {
     await handle.close();

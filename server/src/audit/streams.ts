@@ -21,7 +21,7 @@ class StreamDevice implements AuditDevice {
   readonly #close: () => void;
   readonly #readerMsMax: number;
   #waiting = 0;
-  #away = false;
+  #isStalled = false;
 
   constructor(stream: Writable, place: string, readerMsMax: number, close: () => void = () => undefined) {
     this.#stream = stream;
@@ -31,19 +31,19 @@ class StreamDevice implements AuditDevice {
   }
 
   write(line: string): Promise<void> {
-    if (this.#away || this.#waiting >= AUDIT_LINES_WAITING_MAX) {
-      return Promise.reject(new (this.#away ? Fault : Congested)(`nobody reads ${this.place}`));
+    if (this.#isStalled || this.#waiting >= AUDIT_LINES_WAITING_MAX) {
+      return Promise.reject(new (this.#isStalled ? Fault : Congested)(`nobody reads ${this.place}`));
     }
     this.#waiting += 1;
     return new Promise((resolve, reject) => {
       const late = setTimeout(() => {
-        this.#away = true;
+        this.#isStalled = true;
         reject(new Fault(`nobody reads ${this.place}`));
       }, this.#readerMsMax);
       this.#stream.write(`${line}\n`, (error) => {
         clearTimeout(late);
         this.#waiting -= 1;
-        this.#away = false;
+        this.#isStalled = false;
         if (error) reject(error);
         else resolve();
       });

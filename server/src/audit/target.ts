@@ -42,10 +42,10 @@ export async function resolveTarget(path: string, rules: PathRules): Promise<Aud
     const stream = streamAt(next);
     if (stream !== undefined) return { kind: stream };
     const place = await allowedPath(next, rules.forbidden);
-    const facts = await lstat(place).catch(() => undefined);
-    if (facts?.isSymbolicLink() !== true) return { kind: 'file', path: place };
+    const stats = await lstat(place).catch(() => undefined);
+    if (stats?.isSymbolicLink() !== true) return { kind: 'file', path: place };
     const owners = rules.linkOwners ?? [0, process.getuid?.() ?? 0];
-    if (!owners.includes(facts.uid)) {
+    if (!owners.includes(stats.uid)) {
       throw badRequest('audit file is a symbolic link of another user; specify its target');
     }
     next = resolve(dirname(place), await readlink(place));

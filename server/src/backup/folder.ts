@@ -66,15 +66,15 @@ async function write(path: string, content: Content, signal: Signal): Promise<vo
 async function list(folder: string, prefix: string): Promise<readonly StoredFile[]> {
   const names = ((await readdir(folder).catch(unlessAbsent)) ?? []).filter((name) => name.startsWith(prefix));
   const files: StoredFile[] = [];
-  const look = async (name: string) => {
-    const facts = await stat(join(folder, name)).catch(unlessAbsent);
-    if (facts?.isFile() !== true) return;
-    if (!name.endsWith(PARTIAL)) files.push({ name, bytes: facts.size });
+  const inspectFile = async (name: string) => {
+    const stats = await stat(join(folder, name)).catch(unlessAbsent);
+    if (stats?.isFile() !== true) return;
+    if (!name.endsWith(PARTIAL)) files.push({ name, bytes: stats.size });
     // Delete an abandoned partial file. Errors are ignored, because a restore may read from a read-only folder.
-    else if (Date.now() - facts.mtimeMs > ABANDONED_MS) await rm(join(folder, name)).catch(() => undefined);
+    else if (Date.now() - stats.mtimeMs > ABANDONED_MS) await rm(join(folder, name)).catch(() => undefined);
   };
   for (let at = 0; at < names.length; at += STATS_AT_ONCE) {
-    await Promise.all(names.slice(at, at + STATS_AT_ONCE).map(look));
+    await Promise.all(names.slice(at, at + STATS_AT_ONCE).map(inspectFile));
   }
   return files;
 }

@@ -27,8 +27,8 @@ const SPACE_FACTOR = 3;
  * Prefixes of folder names. Servers share the temporary directory, so a name includes the host and the process. It includes the
  * start time too, because in a container each start has the same process ID.
  */
-const OF_HOST = `holdfast-scratch-${hostname()}+`;
-const OF_PROCESS = `${OF_HOST}${process.pid}-${Math.floor(performance.timeOrigin)}-`;
+const HOST_PREFIX = `holdfast-scratch-${hostname()}+`;
+const PROCESS_PREFIX = `${HOST_PREFIX}${process.pid}-${Math.floor(performance.timeOrigin)}-`;
 
 const remove = (path: string) => rm(path, { recursive: true, force: true });
 
@@ -50,7 +50,7 @@ export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['s
         `the scratch server needs ${Math.ceil((SPACE_FACTOR * bytes) / 1e6)} MB of free disk in ${parent}`,
       );
     }
-    const folder = await mkdtemp(join(parent, OF_PROCESS));
+    const folder = await mkdtemp(join(parent, PROCESS_PREFIX));
     try {
       const open = content === 'ledger' ? openEmbeddedStore : openScratchEngine;
       const engine = await open(folder, { type: 'file', log: log.named('backup') });
@@ -70,7 +70,7 @@ export async function clearScratch(storage: StorageConfig, log: Log): Promise<vo
   if (storage.kind === 'memory') return;
   const parent = parentOf(storage);
   for (const name of await readdir(parent).catch(() => [])) {
-    if (name.startsWith(OF_PROCESS) || (storage.kind !== 'embedded' && !isOfEndedProcess(name))) continue;
+    if (name.startsWith(PROCESS_PREFIX) || (storage.kind !== 'embedded' && !isOfEndedProcess(name))) continue;
     await remove(join(parent, name)).catch((error: unknown) =>
       log.write('warn', 'could not remove a scratch folder; the next start retries', {
         reason: String(error),
@@ -84,8 +84,8 @@ function parentOf(storage: StorageConfig): string {
 }
 
 function isOfEndedProcess(name: string): boolean {
-  if (!name.startsWith(OF_HOST)) return false;
-  const pid = Number.parseInt(name.slice(OF_HOST.length), 10);
+  if (!name.startsWith(HOST_PREFIX)) return false;
+  const pid = Number.parseInt(name.slice(HOST_PREFIX.length), 10);
   try {
     // Signal 0 only tests whether it exists.
     process.kill(pid, 0);

@@ -10,8 +10,8 @@ export class FrameAssembler {
   readonly #bytesMax: number;
   readonly #buffers: FrameBuffers;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
-  readonly #whole: Bytes[] = [];
-  #wholeBytes = 0;
+  readonly #complete: Bytes[] = [];
+  #completeBytes = 0;
   /** The array being filled: the length, or the frame that follows it. */
   #target: Bytes = this.#length;
   #filled = 0;
@@ -23,7 +23,7 @@ export class FrameAssembler {
 
   /** Memory of the frames that wait for `take`; 0 when there is none. */
   get waitingBytes(): number {
-    return this.#wholeBytes;
+    return this.#completeBytes;
   }
 
   /**
@@ -42,8 +42,8 @@ export class FrameAssembler {
         if (length > this.#bytesMax) return length;
         this.#target = this.#buffers.take(length) ?? new Uint8Array(length);
       } else {
-        this.#whole.push(this.#target);
-        this.#wholeBytes += OVERHEAD_BYTES + this.#target.length;
+        this.#complete.push(this.#target);
+        this.#completeBytes += OVERHEAD_BYTES + this.#target.length;
         this.#target = this.#length;
       }
       this.#filled = 0;
@@ -51,8 +51,8 @@ export class FrameAssembler {
   }
 
   take(): Bytes | undefined {
-    const frame = this.#whole.shift();
-    if (frame !== undefined) this.#wholeBytes -= OVERHEAD_BYTES + frame.length;
+    const frame = this.#complete.shift();
+    if (frame !== undefined) this.#completeBytes -= OVERHEAD_BYTES + frame.length;
     return frame;
   }
 }

@@ -46,7 +46,7 @@ export class FrameSocket implements Connection {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.on('data', (chunk: Buffer) => this.feed(chunk));
-    socket.on('drain', () => this.#changed());
+    socket.on('drain', () => this.#wakeWaiters());
     socket.on('end', () => this.#end());
     socket.on('close', () => this.#end());
     socket.on('error', (error) => {
@@ -72,18 +72,18 @@ export class FrameSocket implements Connection {
       this.close();
     }
     if (this.#frames.waitingBytes > READ_AHEAD_BYTES) this.#socket.pause();
-    if (this.hasFrame()) this.#changed();
+    if (this.hasFrame()) this.#wakeWaiters();
   }
 
   async send(frame: Bytes): Promise<void> {
     if (frame.length > FRAME_BYTES_MAX)
       throw new Fault(`a frame of ${frame.length} bytes is too large to send`);
-    if (this.#ended || this.#socket.destroyed) throw this.#over();
+    if (this.#ended || this.#socket.destroyed) throw this.#closedError();
     if (this.#outbox.length === 0 && frame.length <= PART_BYTES) this.#write(frame, 0);
     else if (this.#outbox.push(frame) === 1) this.#flush(0);
     while (this.#outbox.length > 0 || this.#socket.writableNeedDrain) {
-      if (this.#ended || this.#socket.destroyed) throw this.#over();
-      await this.#change();
+      if (this.#ended || this.#socket.destroyed) throw this.#closedError();
+      await this.#nextChange();
     }
   }
 
@@ -97,7 +97,7 @@ export class FrameSocket implements Connection {
         if (this.#failure !== undefined) throw this.#failure;
         return undefined;
       }
-      await this.#change();
+      await this.#nextChange();
     }
   }
 
@@ -114,7 +114,7 @@ export class FrameSocket implements Connection {
   #flush(offset: number): void {
     const [frame] = this.#outbox;
     if (frame === undefined) {
-      this.#changed();
+      this.#wakeWaiters();
       return;
     }
     this.#write(frame, offset, () => {
@@ -144,22 +144,22 @@ export class FrameSocket implements Connection {
     this.#socket.uncork();
   }
 
-  #over(): Fault {
+  #closedError(): Fault {
     return this.#failure ?? new Fault(`the connection to ${this.remoteAddress} is closed`);
   }
 
   #end(): void {
     this.#ended = true;
-    this.#changed();
+    this.#wakeWaiters();
   }
 
-  #changed(): void {
+  #wakeWaiters(): void {
     const waiting = this.#wake;
     this.#wake = [];
     for (const wake of waiting) wake();
   }
 
-  #change(): Promise<void> {
+  #nextChange(): Promise<void> {
     return new Promise((resolve) => this.#wake.push(resolve));
   }
 }

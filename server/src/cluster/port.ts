@@ -60,7 +60,7 @@ export function clusterPort(
   const kept = new Set<Socket>();
   let servers: Promise<readonly Server[]> | undefined;
 
-  const called = (name: string | undefined): Served | undefined =>
+  const serviceNamed = (name: string | undefined): Served | undefined =>
     name ? served.get(name) : [...served.values()].find(({ unnamed }) => unnamed);
 
   /**
@@ -76,7 +76,7 @@ export function clusterPort(
     },
     ALPNCallback({ servername, protocols }) {
       offered.set(this, protocols);
-      const alpn = called(servername)?.alpn;
+      const alpn = serviceNamed(servername)?.alpn;
       return protocols.find((protocol) => protocol === alpn);
     },
     requestCert: true,
@@ -87,7 +87,7 @@ export function clusterPort(
 
   tls.on('secureConnection', (socket) => {
     handshaking.delete(nameOf(socket));
-    const service = called(requestedServerName(socket));
+    const service = serviceNamed(requestedServerName(socket));
     const certificate = socket.getPeerX509Certificate();
     if (
       service === undefined ||
@@ -113,12 +113,13 @@ export function clusterPort(
     socket.destroy();
   });
 
-  let shown: TlsMaterial | undefined;
+  let defaultMaterial: TlsMaterial | undefined;
   /** Sets the default certificate, for callers that send no server name. Node calls SNICallback only for callers that send one. */
-  const showUnnamed = (): void => {
-    const material = called(undefined)?.material();
-    if (material === undefined || (shown !== undefined && sameMaterial(material, shown))) return;
-    shown = material;
+  const setDefaultCertificate = (): void => {
+    const material = serviceNamed(undefined)?.material();
+    if (material === undefined || (defaultMaterial !== undefined && sameMaterial(material, defaultMaterial)))
+      return;
+    defaultMaterial = material;
     tls.setSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
   };
 
@@ -129,7 +130,7 @@ export function clusterPort(
       socket.destroy();
       return;
     }
-    showUnnamed();
+    setDefaultCertificate();
     // Drop the oldest. Refusing the newest would let anyone keep all callers out with idle connections.
     const [oldest] = handshaking.values();
     if (handshaking.size >= handshakesMax) oldest?.destroy();
@@ -182,9 +183,9 @@ function contextOf(service: Served | undefined, protocols: readonly string[]): S
   const { contexts = [] } = service;
   const [, context] = contexts.find(([known]) => sameMaterial(known, material)) ?? [];
   if (context !== undefined) return context;
-  const made = createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
-  service.contexts = [[material, made], ...contexts.slice(0, all.retired?.length ?? 0)];
-  return made;
+  const created = createSecureContext({ ...credentials(material), minVersion: 'TLSv1.3' });
+  service.contexts = [[material, created], ...contexts.slice(0, all.retired?.length ?? 0)];
+  return created;
 }
 
 /** The server name that a client sent. Node's types declare it only for client sockets. */

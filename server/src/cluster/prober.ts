@@ -130,10 +130,10 @@ function handshakeOf(socket: TLSSocket): Handshake {
 
 function failureOf(hop: TraceFailure['hop'], thrown: unknown): TraceFailure {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-  const said = `${'code' in error ? error.code : error.message} ${error.name}`;
-  const cause = CAUSES.find(([pattern]) => pattern.test(said))?.[1] ?? 'other';
+  const errorText = `${'code' in error ? error.code : error.message} ${error.name}`;
+  const cause = CAUSES.find(([pattern]) => pattern.test(errorText))?.[1] ?? 'other';
   const reason = cause === 'silent' ? 'timed out' : sanitized(reasonOf(error));
-  return { hop: said.includes('NO_APPLICATION_PROTOCOL') ? 'alpn' : hop, cause, reason };
+  return { hop: errorText.includes('NO_APPLICATION_PROTOCOL') ? 'alpn' : hop, cause, reason };
 }
 
 function objectIn(body: string): Readonly<Record<string, unknown>> {

@@ -121,7 +121,7 @@ export async function callApi(
 ): Promise<ApiReply> {
   const tls = await trustOf(url, access);
   const headers = { ...(token !== undefined && { 'x-vault-token': token }), 'x-vault-request': 'true' };
-  const question = {
+  const request = {
     method,
     url: new URL(`/v1/${path}`, url),
     headers,
@@ -132,7 +132,7 @@ export async function callApi(
     msMax: TIMEOUT_MS,
   };
   try {
-    const reply = await exchange(question);
+    const reply = await exchange(request);
     return { ...reply, body: Buffer.from(reply.body).toString('utf8') };
   } catch (fault) {
     if (!(fault instanceof Fault && fault.cause instanceof Error)) throw fault;

@@ -25,7 +25,7 @@ type Table<T> = Readonly<Record<string, T>>;
 /** A template function. It takes the remaining addresses and `count` arguments. */
 type Step = {
   readonly count: number;
-  readonly run: (left: Addresses, first: string, second: string) => Addresses | string;
+  readonly run: (remaining: Addresses, first: string, second: string) => Addresses | string;
 };
 
 const RFC_1918 = '10.0.0.0/8|172.16.0.0/12|192.168.0.0/16';
@@ -69,8 +69,8 @@ const SELECTORS: Table<(value: string) => Test> = {
   flags: flagged,
   rfc: ofRfc,
   rfcs: ofRfc,
-  size: (value) => (one) => value.split('|').map(whole).includes(one.maskBits),
-  type: (value) => (one) => rowsOf(TYPES, 'type', value).some((test) => test(one)),
+  size: (value) => (one) => value.split('|').map(parseInteger).includes(one.maskBits),
+  type: (value) => (one) => lookUpAll(TYPES, 'type', value).some((test) => test(one)),
 };
 
 const ORDERS: Table<Order> = {
@@ -95,17 +95,17 @@ const STEPS: Table<Step> = {
   GetPrivateIP: { count: 0, run: (all) => best(all.filter(isPrivate)) },
   GetPublicIP: { count: 0, run: (all) => best(all.filter(isPublic)) },
   GetInterfaceIP: { count: 1, run: (all, name) => best(ofInterface(all, name)) },
-  include: { count: 2, run: (left, selector, value) => left.filter(selected(selector, value)) },
+  include: { count: 2, run: (remaining, selector, value) => remaining.filter(selected(selector, value)) },
   exclude: {
     count: 2,
-    run: (left, selector, value) => left.filter((one) => !selected(selector, value)(one)),
+    run: (remaining, selector, value) => remaining.filter((one) => !selected(selector, value)(one)),
   },
   sort: { count: 1, run: sorted },
   unique: { count: 1, run: unique },
-  limit: { count: 1, run: (left, count) => left.slice(0, whole(count)) },
-  offset: { count: 1, run: (left, count) => left.slice(whole(count)) },
-  attr: { count: 1, run: (left, name) => attributes(left, name)[0] ?? '' },
-  join: { count: 2, run: (left, name, separator) => attributes(left, name).join(separator) },
+  limit: { count: 1, run: (remaining, count) => remaining.slice(0, parseInteger(count)) },
+  offset: { count: 1, run: (remaining, count) => remaining.slice(parseInteger(count)) },
+  attr: { count: 1, run: (remaining, name) => attributes(remaining, name)[0] ?? '' },
+  join: { count: 2, run: (remaining, name, separator) => attributes(remaining, name).join(separator) },
 };
 
 /** Expands each template in `text`. Throws Error with a message for the operator if a template is invalid or finds no address. */
@@ -123,16 +123,17 @@ export function fillAddressTemplate(text: string, host: () => Addresses = hostAd
 }
 
 function evaluate(pipeline: string, all: Addresses): string {
-  let left: Addresses | string = all;
+  let remaining: Addresses | string = all;
   for (const [name = '', ...args] of callsOf(pipeline)) {
-    const { count, run } = row(STEPS, 'function', name);
+    const { count, run } = lookUp(STEPS, 'function', name);
     if (args.length !== count) throw new Error(`${name} takes ${count} argument${count === 1 ? '' : 's'}`);
-    if (typeof left === 'string') throw new Error(`${name} needs a list of interfaces, but got a string`);
-    left = run(left, args[0] ?? '', args[1] ?? '');
+    if (typeof remaining === 'string')
+      throw new Error(`${name} needs a list of interfaces, but got a string`);
+    remaining = run(remaining, args[0] ?? '', args[1] ?? '');
   }
-  if (typeof left !== 'string')
+  if (typeof remaining !== 'string')
     throw new Error('it returns a list of interfaces; end it with | attr "address"');
-  return left;
+  return remaining;
 }
 
 /** Splits a pipeline into calls, and each call into words. Strings are in double quotes or backticks, as in Go. */
@@ -145,7 +146,7 @@ function callsOf(pipeline: string): readonly (readonly string[])[] {
   return calls;
 }
 
-function row<T>(table: Table<T>, kind: string, name: string): T {
+function lookUp<T>(table: Table<T>, kind: string, name: string): T {
   const found = Object.hasOwn(table, name) ? table[name] : undefined;
   if (found !== undefined) return found;
   const names = Object.keys(table);
@@ -154,20 +155,20 @@ function row<T>(table: Table<T>, kind: string, name: string): T {
   );
 }
 
-function rowsOf<T>(table: Table<T>, kind: string, names: string): readonly T[] {
-  return names.split('|').map((name) => row(table, kind, name.trim().toLowerCase()));
+function lookUpAll<T>(table: Table<T>, kind: string, names: string): readonly T[] {
+  return names.split('|').map((name) => lookUp(table, kind, name.trim().toLowerCase()));
 }
 
 function selected(selector: string, value: string): Test {
-  return row(SELECTORS, 'selector', selector.toLowerCase())(value);
+  return lookUp(SELECTORS, 'selector', selector.toLowerCase())(value);
 }
 
 function flagged(names: string): Test {
-  return (one) => rowsOf(FLAGS, 'flag', names).every((test) => test(one));
+  return (one) => lookUpAll(FLAGS, 'flag', names).every((test) => test(one));
 }
 
 function ofRfc(numbers: string): Test {
-  return within(rowsOf(RFCS, 'RFC', numbers).join('|'));
+  return within(lookUpAll(RFCS, 'RFC', numbers).join('|'));
 }
 
 function within(networks: string): Test {
@@ -184,7 +185,7 @@ function pattern(text: string): RegExp {
   }
 }
 
-function whole(text: string): number {
+function parseInteger(text: string): number {
   if (!/^[+-]?\d+$/.test(text)) throw new Error(`"${text}" is not a whole number`);
   return Number(text);
 }
@@ -196,17 +197,17 @@ function ofInterface(all: Addresses, name: string): Addresses {
   return named.filter((one) => isVersion4(one) || isForwardable(one));
 }
 
-function best(left: Addresses): string {
-  return sorted(left, 'type,default')[0]?.address ?? '';
+function best(remaining: Addresses): string {
+  return sorted(remaining, 'type,default')[0]?.address ?? '';
 }
 
-function sorted(left: Addresses, criteria: string): Addresses {
+function sorted(remaining: Addresses, criteria: string): Addresses {
   const orders = criteria.split(',').map((criterion): Order => {
     const name = criterion.trim().toLowerCase();
-    const order = row(ORDERS, 'order', name.replace(/^[+-]/, ''));
+    const order = lookUp(ORDERS, 'order', name.replace(/^[+-]/, ''));
     return name.startsWith('-') ? (a, b) => order(b, a) : order;
   });
-  return left.toSorted((a, b) => orders.reduce((result, order) => result || order(a, b), 0));
+  return remaining.toSorted((a, b) => orders.reduce((result, order) => result || order(a, b), 0));
 }
 
 function before(test: Test): Order {
@@ -225,13 +226,13 @@ function sortable(address: string): string {
 }
 
 /** Drops each address that has the attribute of its predecessor. */
-function unique(left: Addresses, name: string): Addresses {
-  const values = attributes(left, name);
-  return left.filter((_, at) => values[at] !== values[at - 1]);
+function unique(remaining: Addresses, name: string): Addresses {
+  const values = attributes(remaining, name);
+  return remaining.filter((_, at) => values[at] !== values[at - 1]);
 }
 
-function attributes(left: Addresses, name: string): readonly string[] {
-  return left.map(row(ATTRIBUTES, 'attribute', name.toLowerCase()));
+function attributes(remaining: Addresses, name: string): readonly string[] {
+  return remaining.map(lookUp(ATTRIBUTES, 'attribute', name.toLowerCase()));
 }
 
 function hostAddresses(): Addresses {

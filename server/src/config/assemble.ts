@@ -34,7 +34,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const OWN_PREFIX = 'HOLDFAST_';
 
 /** Returns the environment with each `HOLDFAST_<name>` also set as `VAULT_<name>`, which it overrides. */
-export function withOwnNames(environment: Environment): Environment {
+export function withHoldfastVariables(environment: Environment): Environment {
   const own = Object.entries(environment)
     .filter(([name]) => name.startsWith(OWN_PREFIX))
     .map(([name, value]) => [`VAULT_${name.slice(OWN_PREFIX.length)}`, value]);
@@ -62,11 +62,11 @@ export function assemble(
   findings: Findings,
 ): ServerConfig {
   // After other mistakes something may be missing only because its block was not understood.
-  const whole = !findings.any;
-  if (whole && settings.storage === undefined) {
+  const isValidSoFar = !findings.any;
+  if (isValidSoFar && settings.storage === undefined) {
     findings.generalProblem('no storage: a "storage" block must be given');
   }
-  if (whole && settings.listeners.length === 0) {
+  if (isValidSoFar && settings.listeners.length === 0) {
     findings.generalProblem('no listener: at least one "listener" block is needed');
   }
   const storage = storageOf(settings.storage, environment, findings);

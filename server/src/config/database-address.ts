@@ -136,7 +136,7 @@ export function parseDatabaseAddress(pasted: string, environment: Environment): 
   }
   for (const [name, { harmless, instead }] of Object.entries(UNSUPPORTED)) {
     const value = setting(name);
-    if (value !== undefined && !harmless.includes(value)) wrong(`"${name}" is not supported: ${instead}`);
+    if (value !== undefined && !harmless.includes(value)) fail(`"${name}" is not supported: ${instead}`);
   }
   const user = setting('user') ?? userInfo().username;
   const certificate = setting('sslcert');
@@ -174,9 +174,9 @@ type Setting = (name: string) => string | undefined;
 function modeOf(setting: Setting, bindsChannel: boolean): TlsMode {
   const given = setting('sslmode') ?? (setting('requiressl') === '1' ? 'require' : 'prefer');
   const mode =
-    TLS_MODES.find((known) => known === given) ?? wrong(`"sslmode" must be one of ${TLS_MODES.join(', ')}`);
+    TLS_MODES.find((known) => known === given) ?? fail(`"sslmode" must be one of ${TLS_MODES.join(', ')}`);
   if (mode === 'disable')
-    return bindsChannel ? wrong('"channel_binding=require" needs TLS: change "sslmode"') : mode;
+    return bindsChannel ? fail('"channel_binding=require" needs TLS: change "sslmode"') : mode;
   if (mode.startsWith('verify')) return mode;
   if (setting('sslrootcert') === 'system') return 'verify-full';
   if (setting('sslcrl') !== undefined) return 'verify-ca';
@@ -188,19 +188,19 @@ function tlsVersion(setting: Setting, name: string): SecureVersion | undefined {
   if (given === undefined) return undefined;
   return (
     TLS_VERSIONS.find((version) => version.toLowerCase() === given) ??
-    wrong(`"${name}" must be one of ${TLS_VERSIONS.join(', ')}`)
+    fail(`"${name}" must be one of ${TLS_VERSIONS.join(', ')}`)
   );
 }
 
 /** `require_auth` lists the methods that are allowed, or with "!" before each those that are not. */
 function authOf(required: string | undefined, binding = 'prefer'): DatabaseAddress['auth'] {
   if (!['disable', 'prefer', 'require'].includes(binding))
-    wrong('"channel_binding" must be one of disable, prefer, require');
+    fail('"channel_binding" must be one of disable, prefer, require');
   const listed = required?.split(',') ?? [];
   const excludes = listed.every((method) => method.startsWith('!'));
   const names = listed.map((method) => (excludes ? method.slice(1) : method));
   if (!names.every((name) => [...AUTH_METHODS, 'gss', 'sspi', 'oauth'].includes(name)))
-    wrong(
+    fail(
       `"require_auth" must list methods of ${AUTH_METHODS.join(', ')}, either all or none of them with "!"`,
     );
   return {
@@ -211,7 +211,7 @@ function authOf(required: string | undefined, binding = 'prefer'): DatabaseAddre
 
 /** `postgres://user:password@host:port,host:port/database?name=value`. */
 function fromUrl(text: string): Settings {
-  if (isAmbiguousUrl(text)) wrong(AMBIGUOUS_URL);
+  if (isAmbiguousUrl(text)) fail(AMBIGUOUS_URL);
   const [, authority = '', path = '', query = ''] =
     /^[a-z]+:\/\/([^/?]*)(?:\/([^?]*))?(?:\?(.*))?/is.exec(text) ?? [];
   const at = authority.lastIndexOf('@');
@@ -219,7 +219,7 @@ function fromUrl(text: string): Settings {
   const hosts = authority
     .slice(at + 1)
     .split(',')
-    .map((part) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(part) ?? wrong('a host is not "name:port"'));
+    .map((part) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(part) ?? fail('a host is not "name:port"'));
   const settings: Record<string, string> = {
     user: decoded(user),
     password: decoded(password ?? ''),
@@ -257,14 +257,14 @@ function fromKeywords(text: string): Settings {
     end = word.lastIndex;
   }
   if (text.slice(end).trim() !== '') {
-    wrong(
+    fail(
       'it is neither a URL that begins with "postgres://" nor keyword/value pairs such as "host=db user=vault"',
     );
   }
   return settings;
 }
 
-function wrong(why: string): never {
+function fail(why: string): never {
   throw new Error(why);
 }
 

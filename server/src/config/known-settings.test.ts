@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { SAFETY_DEFAULTS } from '@holdfast/core/replication/dr/safety/settings';
-import { withOwnNames } from './assemble.ts';
+import { withHoldfastVariables } from './assemble.ts';
 import { parseConfig } from './load.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import type { ServerConfig } from './server-config.ts';
@@ -377,7 +377,7 @@ test('the environment overrides the file', () => {
 });
 
 test('HOLDFAST_ variables override VAULT_ variables', () => {
-  const environment = withOwnNames({
+  const environment = withHoldfastVariables({
     VAULT_API_ADDR: 'http://a:1',
     HOLDFAST_API_ADDR: 'http://b:1',
     VAULT_UI: 'true',

@@ -321,8 +321,8 @@ function readSwitches(reader: BlockReader, findings: Findings) {
     'name the groups that need no token in "enable_unauthenticated_access" at the top of the file';
   refuseTrue(reader, 'disable_unauthed_rekey_endpoints', closed);
   refuseTrue(reader, 'disable_unauthed_generate_root_endpoints', closed);
-  const redacted = Object.entries(REDACTED).flatMap(([name, members]) =>
-    reader.bool(name)?.value === true ? members : [],
+  const redacted = Object.entries(REDACTED).flatMap(([name, fields]) =>
+    reader.bool(name)?.value === true ? fields : [],
   );
   return {
     requireRequestHeader: reader.bool('require_request_header')?.value ?? false,

@@ -60,10 +60,10 @@ function foreignData(folder: string): string | undefined {
  * The file is left unchanged.
  */
 function whyUnwritable(path: string): string | undefined {
-  const there = existsSync(path);
+  const existed = existsSync(path);
   try {
     closeSync(openSync(path, 'a', 0o644));
-    if (!there) unlinkSync(path);
+    if (!existed) unlinkSync(path);
     return undefined;
   } catch (error) {
     return messageOf(error);

@@ -40,20 +40,20 @@ export function changedNames(
   return names.filter((name) => before.get(name) !== after.get(name)).sort();
 }
 
-/** Whether `name` is one of the top-level settings and blocks `tops`, or is inside one. */
-export function isAmong(name: string, tops: readonly string[]): boolean {
-  return tops.map(folded).includes(folded(name.replace(/\..*/s, '')));
+/** Whether `name` is one of the top-level settings and blocks `topLevelNames`, or is inside one. */
+export function isAmong(name: string, topLevelNames: readonly string[]): boolean {
+  return topLevelNames.map(folded).includes(folded(name.replace(/\..*/s, '')));
 }
 
-/** Returns `before`, with the top-level settings and blocks `tops` taken from `after`. */
-export function withAdopted(
+/** Returns `before`, with the top-level settings and blocks `topLevelNames` taken from `after`. */
+export function withDigestsFrom(
   before: SettingDigests | undefined,
   after: SettingDigests | undefined,
-  tops: readonly string[],
+  topLevelNames: readonly string[],
 ): SettingDigests {
   return new Map([
-    ...[...(before ?? [])].filter(([name]) => !isAmong(name, tops)),
-    ...[...(after ?? [])].filter(([name]) => isAmong(name, tops)),
+    ...[...(before ?? [])].filter(([name]) => !isAmong(name, topLevelNames)),
+    ...[...(after ?? [])].filter(([name]) => isAmong(name, topLevelNames)),
   ]);
 }
 

@@ -70,7 +70,7 @@ export function keyOperations(
   const widthOf = (key: KeyObject): number => CURVE_BYTES[key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 0;
 
   /** Whether node:crypto hashes the message itself. */
-  const isWhole = (scheme: SignatureScheme): boolean =>
+  const hashesMessage = (scheme: SignatureScheme): boolean =>
     scheme.kind === 'ed25519' || (scheme.prehashed !== true && scheme.hash !== 'none');
 
   /** Options of node:crypto for a message that it hashes itself. */
@@ -162,12 +162,12 @@ export function keyOperations(
   }
 
   /** Whether the key matches the scheme. OpenSSL would accept another kind of key, and follow the key. */
-  const suits = (key: KeyObject, scheme: SignatureScheme): boolean =>
+  const matchesScheme = (key: KeyObject, scheme: SignatureScheme): boolean =>
     key.asymmetricKeyType ===
     { 'rsa-pkcs1v15': 'rsa', 'rsa-pss': 'rsa', ecdsa: 'ec', dsa: 'dsa', ed25519: 'ed25519' }[scheme.kind];
 
   /** Runs `work`. Returns undefined if OpenSSL reports that the data does not fit the key. */
-  function fitting<T>(work: () => T): T | undefined {
+  function unlessTooLarge<T>(work: () => T): T | undefined {
     try {
       return work();
     } catch (error) {
@@ -190,7 +190,7 @@ export function keyOperations(
 
   return {
     argumentsOf: (key, scheme) =>
-      suits(key, scheme) && isWhole(scheme)
+      matchesScheme(key, scheme) && hashesMessage(scheme)
         ? [algorithmOf(scheme), { key, ...optionsOf(scheme, key.type === 'private') }]
         : undefined,
 
@@ -208,9 +208,9 @@ export function keyOperations(
 
     sign(given, scheme, message) {
       const key = privateOf(given);
-      if (!suits(key, scheme)) throw new Error(`a key of another kind cannot sign by ${scheme.kind}`);
-      return fitting(() =>
-        isWhole(scheme)
+      if (!matchesScheme(key, scheme)) throw new Error(`a key of another kind cannot sign by ${scheme.kind}`);
+      return unlessTooLarge(() =>
+        hashesMessage(scheme)
           ? crypto.sign(algorithmOf(scheme), message, { key, ...optionsOf(scheme, true) })
           : signHashed(key, scheme, message),
       );
@@ -218,11 +218,11 @@ export function keyOperations(
 
     verify(given, scheme, message, signature) {
       // Load the library first, so that a failure to load is not reported as an invalid signature.
-      if (!isWhole(scheme)) ofDigests();
+      if (!hashesMessage(scheme)) ofDigests();
       try {
         const key = publicOf(given);
-        if (!suits(key, scheme)) return false;
-        return isWhole(scheme)
+        if (!matchesScheme(key, scheme)) return false;
+        return hashesMessage(scheme)
           ? crypto.verify(algorithmOf(scheme), message, { key, ...optionsOf(scheme, false) }, signature)
           : verifyHashed(key, scheme, message, signature);
       } catch {
@@ -232,7 +232,9 @@ export function keyOperations(
     },
 
     encrypt: (given, padding, message) =>
-      fitting(() => crypto.publicEncrypt({ key: publicOf(given), ...paddingOptions(padding) }, message)),
+      unlessTooLarge(() =>
+        crypto.publicEncrypt({ key: publicOf(given), ...paddingOptions(padding) }, message),
+      ),
 
     decrypt(given, padding, ciphertext) {
       const key = privateOf(given);

@@ -97,7 +97,7 @@ const waitingBytes = new Shares(WAITING_BYTES_MAX, NESTED_FRACTION);
 export function onThread<Name extends keyof Operations>(
   name: Name,
   input: Parameters<Operations[Name]>,
-  asker?: Requester,
+  requester?: Requester,
   owner: Owner = [],
 ): Promise<ReturnType<Operations[Name]>> {
   const [queue, limits] = isLong(name, input)
@@ -105,18 +105,18 @@ export function onThread<Name extends keyof Operations>(
     : [short, SHORT];
   const copies = input.map(copied);
   const bytes = copies.reduce<number>((sum, part) => sum + bytesOf(part), 0);
-  const turn = [...owner, asker?.queueKey ?? keyOf(input)];
-  if (queue.lengthOf(turn) >= limits.own) {
+  const queuePath = [...owner, requester?.queueKey ?? keyOf(input)];
+  if (queue.lengthOf(queuePath) >= limits.own) {
     const whose = name === 'generate' ? 'new keys of this mount' : 'operations with this key';
     return Promise.reject(new OverShare('key_threads', 429, `too many ${whose} are waiting; try again`));
   }
-  const releaseBytes = limits.all.available(turn) > 0 && waitingBytes.take(turn, bytes);
+  const releaseBytes = limits.all.available(queuePath) > 0 && waitingBytes.take(queuePath, bytes);
   if (!releaseBytes) {
     return Promise.reject(
       new OverShare('key_threads', 503, 'too many operations with keys are waiting; try again'),
     );
   }
-  const releasePlace = limits.all.add(turn);
+  const releasePlace = limits.all.add(queuePath);
   const release = () => {
     releasePlace();
     releaseBytes();
@@ -129,7 +129,7 @@ export function onThread<Name extends keyof Operations>(
       resolve: resolve as (value: unknown) => void,
       reject,
     };
-    queue.add(turn, job, asker?.signal, () => {
+    queue.add(queuePath, job, requester?.signal, () => {
       release();
       reject(new Refusal(503, 'the request was cancelled'));
     });

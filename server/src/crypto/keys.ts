@@ -88,7 +88,7 @@ function keysBy(run: Run): Keys {
     generatePair: async (type, asker) => quickPair(type) ?? run('generate', [type], asker),
     async sign(source, scheme, message) {
       const { key, asker } = privateOf(source);
-      return fitted(await runFor(key, message)('sign', [key, scheme, message], asker));
+      return requireResult(await runFor(key, message)('sign', [key, scheme, message], asker));
     },
     verify(source, scheme, message, signature) {
       const { key, asker } = publicOf(source);
@@ -96,7 +96,7 @@ function keysBy(run: Run): Keys {
     },
     async encrypt(source, padding, message) {
       const { key, asker } = publicOf(source);
-      return fitted(await runFor(key, message)('encrypt', [key, padding, message], asker));
+      return requireResult(await runFor(key, message)('encrypt', [key, padding, message], asker));
     },
     async decrypt(source, padding, ciphertext) {
       const { key, asker } = privateOf(source);
@@ -106,7 +106,7 @@ function keysBy(run: Run): Keys {
   };
 }
 
-function fitted(found: Uint8Array | undefined): Bytes {
+function requireResult(found: Uint8Array | undefined): Bytes {
   if (found === undefined) throw new Refusal(400, TOO_LONG);
   return plain(found);
 }
@@ -126,26 +126,26 @@ function read(source: Bytes | string): Key | undefined {
     const block = extractKeyPem(source);
     return block === undefined
       ? undefined
-      : (opened(() => crypto.createPrivateKey(block)) ?? opened(() => crypto.createPublicKey(block)));
+      : (tryReadKey(() => crypto.createPrivateKey(block)) ?? tryReadKey(() => crypto.createPublicKey(block)));
   }
   const key = Buffer.from(source);
   return (
-    opened(() => crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' })) ??
-    opened(() => crypto.createPublicKey({ key, format: 'der', type: 'spki' }))
+    tryReadKey(() => crypto.createPrivateKey({ key, format: 'der', type: 'pkcs8' })) ??
+    tryReadKey(() => crypto.createPublicKey({ key, format: 'der', type: 'spki' }))
   );
 }
 
 function readJwk(jwk: Jwk): Key | undefined {
   const key = { ...jwk };
   return jwk.d === undefined
-    ? opened(() => crypto.createPublicKey({ key, format: 'jwk' }))
-    : opened(() => crypto.createPrivateKey({ key: { ...withCrtExponents(jwk) }, format: 'jwk' }));
+    ? tryReadKey(() => crypto.createPublicKey({ key, format: 'jwk' }))
+    : tryReadKey(() => crypto.createPrivateKey({ key: { ...withCrtExponents(jwk) }, format: 'jwk' }));
 }
 
 function readCertificate(der: Bytes): CertificateKeyInfo | undefined {
   try {
     const certificate = new crypto.X509Certificate(der);
-    return { publicKey: opened(() => certificate.publicKey), isAuthority: certificate.ca };
+    return { publicKey: tryReadKey(() => certificate.publicKey), isAuthority: certificate.ca };
   } catch {
     return undefined;
   }
@@ -167,7 +167,7 @@ function undefinedOnError(open: () => KeyObject | undefined): KeyObject | undefi
   }
 }
 
-function opened(open: () => KeyObject): Key | undefined {
+function tryReadKey(open: () => KeyObject): Key | undefined {
   const key = undefinedOnError(open);
   const named = key && kindOf(key);
   if (key === undefined || named === undefined) return undefined;

@@ -57,14 +57,16 @@ export async function deploymentCaOf(
         `is missing, and an existing deployment never gets a new CA: ${restore}, or use your own CA with tls { ca = "external" }`,
       );
     const commonName = `Holdfast CA ${publicHost(description)}`.slice(0, COMMON_NAME_CHARACTERS_MAX);
-    const made = await createAuthority({
+    const created = await createAuthority({
       commonName,
       notBefore: now - BACKDATE_MS,
       notAfter: now + CA_TTL_MS,
       curve: CURVE,
     });
     // One file, so that no interruption leaves a key without its certificate.
-    content = Buffer.from(pemOf('PRIVATE KEY', made.privateKey) + pemOf('CERTIFICATE', made.certificate));
+    content = Buffer.from(
+      pemOf('PRIVATE KEY', created.privateKey) + pemOf('CERTIFICATE', created.certificate),
+    );
   }
   const key = privateKeyIn(pemText(content));
   const [certificate] = key && isOurCurve(key) ? chainFor(key, content) : [];
@@ -112,7 +114,7 @@ export async function certify(
   const names = [...new Set([host, publicHost(description), ...description.tls.extraNames, ...inCluster])];
   const holder = { host, names, key, path: `${LAYOUT.node(host)}/${NODE_FILES.certificate}` };
   if (authority.kind === 'generated') await issue(issuing, authority, holder);
-  else await takeSigned(issuing, authority.bundle, holder);
+  else await acceptSigned(issuing, authority.bundle, holder);
 }
 
 async function issue(
@@ -138,7 +140,7 @@ async function issue(
   draft.want(path, pemOf('CERTIFICATE', certificate), 'derived', reason);
 }
 
-async function takeSigned(
+async function acceptSigned(
   { draft, now, renewsAll }: IssueContext,
   bundle: string,
   holder: Holder,
@@ -158,9 +160,9 @@ async function takeSigned(
   } else {
     // A certificate that an earlier run accepted may have expired or lack a new name. That is not an error, because stopping here
     // would prevent writing the signing request for its replacement.
-    const [taken] = certificatesIn(installed);
-    const wasTaken = certificatesIn(signed).some(({ raw }) => taken?.raw.equals(raw));
-    if (signed !== undefined && !wasTaken)
+    const [accepted] = certificatesIn(installed);
+    const wasAccepted = certificatesIn(signed).some(({ raw }) => accepted?.raw.equals(raw));
+    if (signed !== undefined && !wasAccepted)
       return draft.problem(LAYOUT.signed(host), `cannot be used: ${why}`);
     draft.unsigned.push(host);
     if (installed !== undefined) {

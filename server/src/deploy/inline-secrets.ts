@@ -46,7 +46,7 @@ const REMEDY = 'keep it in a file in secrets/';
  * many are harmless. No note repeats the value.
  */
 export function credentialNotes(file: string, items: readonly HclItem[]): readonly string[] {
-  return doubtful(items).map(({ item, parent }) => {
+  return suspectedCredentials(items).map(({ item, parent }) => {
     const remedy = REMEDIES[parent === 'env' ? parent : folded(nameOf(item))] ?? REMEDY;
     return `${positionText(sourcePosition(file, positionOf(item)))}: "${nameOf(item)}" may contain a credential, and is copied into files for git. If it does, replace the credential, and ${remedy} (docs/deploy-reference.md#secrets).`;
   });
@@ -63,11 +63,14 @@ export function withoutCredential(line: string): string {
     return line;
   }
   // The line does not show its block, so a name in capitals counts as a variable.
-  const isHidden = doubtful(items, /^"?[A-Z]/.test(setting) ? 'env' : '').length > 0;
+  const isHidden = suspectedCredentials(items, /^"?[A-Z]/.test(setting) ? 'env' : '').length > 0;
   return isHidden ? `${start}${setting.slice(0, setting.indexOf('='))}= (hidden)` : line;
 }
 
-function doubtful(items: readonly HclItem[], parent = ''): readonly { item: HclItem; parent: string }[] {
+function suspectedCredentials(
+  items: readonly HclItem[],
+  parent = '',
+): readonly { item: HclItem; parent: string }[] {
   return items.flatMap((item) => {
     const texts = textsOf(item.value);
     const label = parent === 'env' ? nameOf(item) : '';
@@ -78,7 +81,7 @@ function doubtful(items: readonly HclItem[], parent = ''): readonly { item: HclI
     });
     return [
       ...(isDoubtful ? [{ item, parent }] : []),
-      ...doubtful(itemsOf(item.value), folded(nameOf(item))),
+      ...suspectedCredentials(itemsOf(item.value), folded(nameOf(item))),
     ];
   });
 }

@@ -46,13 +46,13 @@ export function nodeConfig(
       tls_key_file: `${folder}/${NODE_FILES.key}`,
     });
   const extended = (ours: readonly HclItem[], theirs: readonly HclItem[]) => {
-    const taken = theirs.filter((item) => isNamed(item, ...ours.map(nameOf)));
-    for (const item of taken)
+    const conflicting = theirs.filter((item) => isNamed(item, ...ours.map(nameOf)));
+    for (const item of conflicting)
       findings.problem(
         sourcePosition(file, positionOf(item)),
         `"config" cannot set "${nameOf(item)}", which is generated`,
       );
-    return [...ours, ...theirs.filter((item) => !taken.includes(item))];
+    return [...ours, ...theirs.filter((item) => !conflicting.includes(item))];
   };
   const extra = (name: string) =>
     site.config.filter((item) => isNamed(item, name)).flatMap(({ value }) => itemsOf(value));
@@ -127,14 +127,14 @@ function raftItems(description: Description, site: Site, host: string, folder: s
 function validate(lines: readonly Line[], site: Site, findings: Findings): void {
   // The URL of a hook may be a reference, which only the host can resolve.
   const text = linesText(lines).replace(/(?<=\burl += ")(?:env|file):\/\/[^"\\]*/g, 'https://hook.invalid');
-  for (const complaint of complaintsAbout(text, site)) {
+  for (const complaint of loaderMessages(text, site)) {
     const [, line, message = complaint] = /^[^: ]+:(\d+):\d+: (.*)$/s.exec(complaint) ?? [];
     const from = lines[Number(line) - 1]?.from;
     findings.problem(from ? sourcePosition(site.place.file, from) : site.place, message);
   }
 }
 
-function complaintsAbout(text: string, { kubernetes }: Site): readonly string[] {
+function loaderMessages(text: string, { kubernetes }: Site): readonly string[] {
   const pod = kubernetes && {
     VAULT_K8S_NAMESPACE: kubernetes.namespace,
     VAULT_K8S_POD_NAME: `${HELM.release}-0`,

@@ -78,9 +78,14 @@ function treeOf(file: string, findings: Findings): HclObject | undefined {
 function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
   const { file, findings } = top;
   const start = sourcePosition(file, START);
-  need(top, start, 'public_addr', 'the URL at which clients reach the load balancers');
-  need(top, start, 'load_balancers', 'the IP addresses from which the load balancers connect, or []');
-  const publicAddr = one(top, 'public_addr', names.ORIGIN);
+  requireSetting(top, start, 'public_addr', 'the URL at which clients reach the load balancers');
+  requireSetting(
+    top,
+    start,
+    'load_balancers',
+    'the IP addresses from which the load balancers connect, or []',
+  );
+  const publicAddr = readName(top, 'public_addr', names.ORIGIN);
   const shared = readShared(top, SHARED_DEFAULTS);
   const [first, second, third] = top.blocks('site', 1).map(({ labels: [label = ''], body, place }) => {
     const name = names.checked('the name of a site', { value: label, place }, names.LABEL, findings) ?? '';
@@ -98,21 +103,21 @@ function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {
   const witness = readWitness(top);
   const [stanza] = witness ? stanzas(top, 'witness') : [];
   const directories = inBlock(top, 'directories', (reader) => ({
-    config: one(reader, 'config', names.HOST_PATH) ?? '/etc/holdfast',
-    data: one(reader, 'data', names.HOST_PATH) ?? '/var/lib/holdfast',
-    log: one(reader, 'log', names.PATH) ?? '/var/log/holdfast',
-    plugins: one(reader, 'plugins', names.PATH),
+    config: readName(reader, 'config', names.HOST_PATH) ?? '/etc/holdfast',
+    data: readName(reader, 'data', names.HOST_PATH) ?? '/var/lib/holdfast',
+    log: readName(reader, 'log', names.PATH) ?? '/var/log/holdfast',
+    plugins: readName(reader, 'plugins', names.PATH),
   }));
   const rest = {
-    loadBalancers: several(top, 'load_balancers', names.PROXY_RANGE, 0) ?? [],
+    loadBalancers: readNames(top, 'load_balancers', names.PROXY_RANGE, 0) ?? [],
     witness: witness && stanza && { ...witness, stanza },
-    auditFiles: several(top, 'audit_files', names.AUDIT_PATH, 1) ?? [
+    auditFiles: readNames(top, 'audit_files', names.AUDIT_PATH, 1) ?? [
       `${directories.log}/audit.log`,
       'stdout',
     ],
-    alertmanagers: several(top, 'alertmanagers', names.ALERTMANAGER, 0) ?? [],
+    alertmanagers: readNames(top, 'alertmanagers', names.ALERTMANAGER, 0) ?? [],
     ...readShares(top),
-    administrators: several(top, 'administrators', names.USER, 1) ?? ['admin'],
+    administrators: readNames(top, 'administrators', names.USER, 1) ?? ['admin'],
     tls: inBlock(top, 'tls', readTls),
   };
   const primary = top.string('primary');
@@ -140,7 +145,7 @@ function readSite(reader: BlockReader, name: string, place: SourcePosition, inhe
   const nodes = pods
     ? readKubernetes(pods, place)
     : {
-        hosts: (listed && several(reader, 'hosts', names.HOST, 0)) ?? [],
+        hosts: (listed && readNames(reader, 'hosts', names.HOST, 0)) ?? [],
         voters: listed?.value.length ?? 0,
         kubernetes: undefined,
       };
@@ -164,14 +169,14 @@ function readKubernetes(
   reader: BlockReader,
   place: SourcePosition,
 ): Pick<Site, 'hosts' | 'voters' | 'kubernetes'> {
-  need(reader, place, 'address', 'the DNS name of the service of this site');
-  need(reader, place, 'image', names.IMAGE.wanted);
+  requireSetting(reader, place, 'address', 'the DNS name of the service of this site');
+  requireSetting(reader, place, 'image', names.IMAGE.wanted);
   const nodes = {
-    hosts: [one(reader, 'address', names.HOST) ?? ''],
+    hosts: [readName(reader, 'address', names.HOST) ?? ''],
     voters: reader.int('replicas', 0)?.value ?? 3,
     kubernetes: {
-      image: one(reader, 'image', names.IMAGE) ?? '',
-      namespace: one(reader, 'namespace', names.LABEL) ?? 'vault',
+      image: readName(reader, 'image', names.IMAGE) ?? '',
+      namespace: readName(reader, 'namespace', names.LABEL) ?? 'vault',
     },
   };
   reader.finish('refuse');
@@ -191,7 +196,7 @@ function readShared(reader: BlockReader, inherited: Shared): Shared {
         ports.int(name, 1, PORT_MAX)?.value ?? inherited.ports[name];
       return { api: port('api'), cluster: port('cluster'), metrics: port('metrics') };
     }),
-    listenAddress: one(reader, 'listen_address', names.IP_ADDRESS) ?? inherited.listenAddress,
+    listenAddress: readName(reader, 'listen_address', names.IP_ADDRESS) ?? inherited.listenAddress,
     seals: seals.length > 0 ? seals : inherited.seals,
     config: [
       ...inherited.config.filter((item) => isNamed(item, 'hook') || !isNamed(item, ...config.map(nameOf))),
@@ -221,7 +226,7 @@ function readTls(reader: BlockReader): Description['tls'] {
   return {
     ca: reader.choice('ca', ['generated', 'external'])?.value ?? 'generated',
     ttlMs: ttl?.value ?? 365 * DAY_MS,
-    extraNames: several(reader, 'extra_names', names.HOST, 0) ?? [],
+    extraNames: readNames(reader, 'extra_names', names.HOST, 0) ?? [],
   };
 }
 
@@ -239,15 +244,15 @@ function inBlock<T>(parent: BlockReader, name: string, read: (reader: BlockReade
   return value;
 }
 
-function need(reader: BlockReader, place: SourcePosition, name: string, meaning: string): void {
+function requireSetting(reader: BlockReader, place: SourcePosition, name: string, meaning: string): void {
   if (reader.plain(name) === undefined) reader.findings.problem(place, `"${name}" is required: ${meaning}`);
 }
 
-function one(reader: BlockReader, name: string, kind: names.NameKind): string | undefined {
+function readName(reader: BlockReader, name: string, kind: names.NameKind): string | undefined {
   return names.checked(`"${name}"`, reader.string(name), kind, reader.findings);
 }
 
-function several(
+function readNames(
   reader: BlockReader,
   name: string,
   kind: names.NameKind,

@@ -23,18 +23,18 @@ export async function startDev(
   vault: DevVault,
   options: { readonly rootTokenId: string | undefined; readonly kv: 'none' | '1' | '2' },
 ): Promise<DevSecrets> {
-  const made = await vault.seal.initialize({
+  const initialized = await vault.seal.initialize({
     shares: 1,
     threshold: 1,
     pgpKeys: [],
     rootTokenPgpKey: undefined,
   });
-  const [share] = made.shares;
+  const [share] = initialized.shares;
   if (share === undefined) throw new Error('initialization gave no key share');
   const unsealKey = toBase64(share);
   await vault.seal.unseal(share);
   wipe(share);
-  let rootToken = made.rootToken;
+  let rootToken = initialized.rootToken;
   if (options.rootTokenId !== undefined) {
     await call(vault, rootToken, 'auth/token/create', {
       id: options.rootTokenId,

@@ -5,7 +5,7 @@
 
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
-import { type Environment, withGivenNames, withOwnNames } from '../config/assemble.ts';
+import { type Environment, withGivenNames, withHoldfastVariables } from '../config/assemble.ts';
 import { ConfigError } from '../config/findings.ts';
 import { loadConfig } from '../config/load.ts';
 import type { ServerConfig } from '../config/server-config.ts';
@@ -50,7 +50,7 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
 export async function diagnose({ configPaths, skip, began, ...given }: DiagnoseOptions): Promise<Diagnosis> {
   restrictFileMode();
   disableReports();
-  const environment = withOwnNames(given.environment);
+  const environment = withHoldfastVariables(given.environment);
   const skipped = skip.map((name) => name.trim().toLowerCase()).map((name) => SHORT_NAMES.get(name) ?? name);
   // Keep the process alive during the checks. Deadline timers and some sockets do not.
   using _alive = setInterval(() => undefined, 60_000);

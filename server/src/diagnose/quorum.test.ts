@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import type { Report } from '../raft/member/status.ts';
 import { Check } from './check.ts';
-import { judgeRestart, type ObservedNode } from './quorum.ts';
+import { type ObservedNode, reportRestartSafety } from './quorum.ts';
 
 const store: StoreStatus = {
   state: 'complete',
@@ -47,7 +47,7 @@ test('a restart passes only if the quorum stays, and another voter is known to b
   ];
   for (const [self, peers, expected] of cases) {
     const check = new Check('', { isSkipped: () => false, began: () => undefined });
-    judgeRestart(check, self, peers);
+    reportRestartSafety(check, self, peers);
     const { status, message, warnings } = check.result();
     assert.match([status, message, ...warnings].join(' '), expected);
   }

@@ -33,24 +33,28 @@ export async function checkQuorum(
   self: NodeRecord,
   multiplier: number,
 ): Promise<void> {
-  const ask = async (node: NodeRecord, attempt = 1): Promise<ObservedNode> => {
+  const query = async (node: NodeRecord, attempt = 1): Promise<ObservedNode> => {
     const seen = await inspect(dialler, node, multiplier);
     if (seen.kind !== 'report' || !seen.isVoter || takesPart(seen) || attempt === ATTEMPTS_MAX) return seen;
     await pause(RETRY_MS * multiplier);
-    return ask(node, attempt + 1);
+    return query(node, attempt + 1);
   };
   const [own, ...peers] = await Promise.all([
-    ask(self),
-    ...nodes.filter((node) => node !== self).map((node) => ask(node)),
+    query(self),
+    ...nodes.filter((node) => node !== self).map((node) => query(node)),
   ]);
-  judgeRestart(check, own, peers);
+  reportRestartSafety(check, own, peers);
 }
 
 /**
  * Reports to `check` whether, without `self`, the cluster keeps its quorum and has a node that can become active. A `silent` node
  * accepted the connection but sent no report.
  */
-export function judgeRestart(check: Check, self: ObservedNode, peers: readonly ObservedNode[]): undefined {
+export function reportRestartSafety(
+  check: Check,
+  self: ObservedNode,
+  peers: readonly ObservedNode[],
+): undefined {
   if (peers.some(({ kind }) => kind === 'caller-removed')) return check.fail(REMOVED);
   const newest = Math.max(
     ...[self, ...peers].map((node) => (node.kind === 'report' && node.report.store?.applied) || 0),
@@ -61,14 +65,14 @@ export function judgeRestart(check: Check, self: ObservedNode, peers: readonly O
   }
   const others = peers.filter(({ isVoter }) => isVoter);
   const quorum = quorumOf(others.length + Number(self.isVoter));
-  const left = others.filter(takesPart).length;
-  check.note(`${left} of ${others.length} other voters respond; the quorum is ${quorum}`);
-  if (left + Number(self.isVoter) < quorum)
+  const responding = others.filter(takesPart).length;
+  check.note(`${responding} of ${others.length} other voters respond; the quorum is ${quorum}`);
+  if (responding + Number(self.isVoter) < quorum)
     return check.warn('the cluster has no quorum until more voters run');
   if (!self.isVoter || !takesPart(self)) return;
   if (others.length < quorum)
     return check.warn('with fewer than three voters, the cluster is unavailable during a restart');
-  if (left < quorum)
+  if (responding < quorum)
     return check.fail('a restart now would cost the cluster its quorum: start the other voters first');
   const successors = others.map((node) => fitnessOf(node, newest).kind);
   if (successors.includes('fit') || (self.kind === 'report' && self.isSealed)) return;

@@ -113,12 +113,12 @@ async function checkFolder(
   type: 'raft' | 'file',
   env: Env,
 ): Promise<SealEntries | undefined> {
-  const made = await copyOfStore(path);
-  if (typeof made === 'string') {
-    check.note(`the store was read, but not opened as by a start: ${made}`);
+  const copyOrReason = await copyOfStore(path);
+  if (typeof copyOrReason === 'string') {
+    check.note(`the store was read, but not opened as by a start: ${copyOrReason}`);
     return readFolder(path, type);
   }
-  await using copy = made;
+  await using copy = copyOrReason;
   const inOriginal = (text: string) => text.replaceAll(copy.path, path);
   const log = check.logAs((text) => `a start would report: ${inOriginal(text)}`);
   return await openAsStart(copy.path, join(path, MEMBER_FOLDER), type, { ...env, log }).catch(

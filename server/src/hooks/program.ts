@@ -13,7 +13,7 @@ import { killGroup } from '../process/guard.ts';
 import { OUTPUT_BYTES_MAX, outputText } from './output.ts';
 
 /** The variables that the program inherits. Any other may hold a credential of the seal or the storage. */
-const PASSED = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR'];
+const INHERITED_VARIABLES = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR'];
 /** How long to wait for remaining output after the program exits. A background process that it started may keep the pipes open. */
 const DRAIN_MS_MAX = 200;
 
@@ -52,7 +52,7 @@ async function run(config: ExecHookConfig, event: HookEvent, signal: Signal): Pr
 
 function environmentOf({ env, passEnv }: ExecHookConfig, event: HookEvent): NodeJS.ProcessEnv {
   return Object.fromEntries([
-    ...[...PASSED, ...passEnv].map((name) => [name, process.env[name]]),
+    ...[...INHERITED_VARIABLES, ...passEnv].map((name) => [name, process.env[name]]),
     ...Object.entries(env),
     ...Object.entries(event).map(([field, value]) => [
       `HOLDFAST_EVENT_${field.toUpperCase()}`,

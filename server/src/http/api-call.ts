@@ -86,13 +86,13 @@ export function createApiCalls(deps: {
     const ofAnySize = SNAPSHOT_PATHS.has(target.path);
     // The listener's write timeout would end a long restore. The upload has its own limit.
     if (ofAnySize) response.setTimeout(0);
-    let held: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
+    let bufferedBody: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
-      held ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
-      return held;
+      bufferedBody ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
+      return bufferedBody;
     };
     const here = async (): Promise<HttpResult> => {
-      const content = ofAnySize ? EMPTY : (held ?? (await body()));
+      const content = ofAnySize ? EMPTY : (bufferedBody ?? (await body()));
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
@@ -120,7 +120,9 @@ export function createApiCalls(deps: {
       const origin = writeOrigin({ method, ingress, rules });
       // Forward a copy of a large body. The other node may respond before it has received all of it, and this node then frees the
       // original.
-      const sent = isHeld ? await body() : held && (await runPaced(concatInSteps([held]), pace));
+      const sent = isHeld
+        ? await body()
+        : bufferedBody && (await runPaced(concatInSteps([bufferedBody]), pace));
       return {
         request,
         response,
@@ -146,7 +148,8 @@ export function createApiCalls(deps: {
     try {
       const answer = await inCluster();
       if ('relayed' in answer) return answer;
-      if (answer.handedOver) return { declined: { body: held ?? EMPTY, handedOver: answer.handedOver } };
+      if (answer.handedOver)
+        return { declined: { body: bufferedBody ?? EMPTY, handedOver: answer.handedOver } };
       if (answer.successor === undefined) return answer;
       if (call.ingress.fromPredecessor) return { ...answer, status: MISDIRECTED };
       const msMax = rules.requestMsMax ?? deps.requestMsMax;
@@ -159,8 +162,9 @@ export function createApiCalls(deps: {
         outgoing,
       });
     } finally {
-      budget.give(held?.length ?? 0);
-      if (held !== undefined && held.length > BUFFERED_BYTES_MAX) void runPaced(release(held), pace);
+      budget.give(bufferedBody?.length ?? 0);
+      if (bufferedBody !== undefined && bufferedBody.length > BUFFERED_BYTES_MAX)
+        void runPaced(release(bufferedBody), pace);
     }
   };
 }
@@ -183,8 +187,8 @@ function parse(
   { certificates, appended }: Certificates,
   entropy: Entropy,
 ): Steps<Request> {
-  const told = without(request.headersDistinct, ORIGIN_HEADER);
-  const headers = client.forwarded ? told : without(told, 'x-forwarded-for');
+  const received = without(request.headersDistinct, ORIGIN_HEADER);
+  const headers = client.forwarded ? received : without(received, 'x-forwarded-for');
   return readRequest(
     {
       method: request.method ?? '',

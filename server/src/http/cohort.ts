@@ -18,10 +18,10 @@ export const COHORT_WORKER_WRITES_MAX = 16;
 /** The function that a request calls to join the next cohort, unless that has `max` members; its promise resolves at the start. */
 export function createCohorts(): (max?: number) => Promise<void> {
   let start: Promise<void> | undefined;
-  let members = 0;
+  let size = 0;
   return (max = COHORT_REQUESTS_MAX) => {
-    if (start === undefined || members >= max) {
-      members = 0;
+    if (start === undefined || size >= max) {
+      size = 0;
       start = new Promise((resolve) => {
         setImmediate(() => {
           start = undefined;
@@ -29,7 +29,7 @@ export function createCohorts(): (max?: number) => Promise<void> {
         });
       });
     }
-    members += 1;
+    size += 1;
     return start;
   };
 }

@@ -29,7 +29,7 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
   const accepted = new Set<Socket>();
   const ended = Promise.withResolvers<void>();
   const open = new Map<Socket, number>();
-  const shaking = new Map<string, Socket>();
+  const handshaking = new Map<string, Socket>();
   const upgraded = new Map<Socket, () => void>();
   let ending = false;
   const key = (socket: Socket): string => `${socket.remoteAddress ?? ''} ${socket.remotePort ?? 0}`;
@@ -42,12 +42,12 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
     server.on('connection', (socket: Socket) => {
       const name = key(socket);
       pool.admit(socket);
-      shaking.set(name, socket);
-      socket.once('close', () => shaking.delete(name));
+      handshaking.set(name, socket);
+      socket.once('close', () => handshaking.delete(name));
     });
     server.on('secureConnection', (socket: Socket) => {
-      pool.secured(shaking.get(key(socket)), socket);
-      shaking.delete(key(socket));
+      pool.secured(handshaking.get(key(socket)), socket);
+      handshaking.delete(key(socket));
       add(socket);
     });
   } else {
@@ -89,12 +89,12 @@ export function trackConnections(server: Server, secure: boolean, pool: Connecti
     end() {
       ending = true;
       for (const shutDown of upgraded.values()) shutDown();
-      for (const socket of shaking.values()) socket.destroy();
+      for (const socket of handshaking.values()) socket.destroy();
       for (const [socket, requests] of open) if (requests === 0) socket.destroySoon();
       if (accepted.size === 0) ended.resolve();
       return ended.promise;
     },
-    beforeHandshake: (secured) => shaking.get(key(secured)),
+    beforeHandshake: (secured) => handshaking.get(key(secured)),
     destroyAll() {
       for (const socket of [...open.keys(), ...accepted]) socket.destroy();
     },

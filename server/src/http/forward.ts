@@ -246,11 +246,11 @@ function exchange(
     let isOpen = false;
     /** Whether the complete request may have reached the other node. */
     let arrived = false;
-    let asked = false;
+    let bodyRequested = false;
     const clientGone = (): void => {
       sent.destroy();
     };
-    const looking = setInterval(() => {
+    const checkTimer = setInterval(() => {
       if (isOpen) takesLong();
       outgoing.isCurrent().then(
         (current) => current || sent.destroy(),
@@ -258,12 +258,12 @@ function exchange(
       );
     }, CHECK_INTERVAL_MS);
     const settle = (): void => {
-      clearInterval(looking);
+      clearInterval(checkTimer);
     };
     const notRun = (): void => {
       settle();
       response.off('close', clientGone);
-      if (!asked) resolve(undefined);
+      if (!bodyRequested) resolve(undefined);
       else
         reject(new Refusal(503, 'the active node changed before it received the whole request: try again'));
     };
@@ -276,7 +276,7 @@ function exchange(
     });
     sent.on('continue', () => {
       if (body !== undefined) return;
-      asked = true;
+      bodyRequested = true;
       request.pipe(sent);
       request.once('end', () => {
         arrived = true;

@@ -86,7 +86,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       });
       handleClientError(error, request.socket);
     });
-    front.serve(request, response, current, wayOf(request));
+    front.serve(request, response, current, ingressOf(request));
   };
   const onHandshake = async (request: IncomingMessage, early: Buffer): Promise<void> => {
     const { SocketResponse } = await import('./events/socket-response.ts');
@@ -95,10 +95,10 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     for (const socket of new Set([request.socket, socketOf(request)]))
       connections.upgraded(socket, () => response.shutDown());
     mergeRepeatedHeaders(request);
-    front.serve(request, response, current, { ...wayOf(request), webSocket: true });
+    front.serve(request, response, current, { ...ingressOf(request), webSocket: true });
   };
   const isVerified = config.tls?.clientCaFile !== undefined;
-  const wayOf = (request: IncomingMessage): Ingress => ({
+  const ingressOf = (request: IncomingMessage): Ingress => ({
     secure,
     client: proxied.client(request.socket),
     connectedMs: ageOf(socketOf(request)),

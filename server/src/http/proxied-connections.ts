@@ -40,12 +40,12 @@ export function unwrapProxied(
   /** Keyed by the real remote address, because the TLS socket is a different object from the one below it. */
   const clients = new Map<string, Peer>();
   const listeners = server.listeners('connection');
-  let told = Number.NEGATIVE_INFINITY;
+  let lastWarnedAt = Number.NEGATIVE_INFINITY;
 
   const refuse = (socket: Socket, problem: string): void => {
     const now = deps.clock.monotonic();
-    if (now - told >= LOG_INTERVAL_MS) {
-      told = now;
+    if (now - lastWarnedAt >= LOG_INTERVAL_MS) {
+      lastWarnedAt = now;
       deps.log.write('warn', problem, { client: socket.remoteAddress ?? '' });
     }
     socket.destroy();
@@ -53,26 +53,26 @@ export function unwrapProxied(
 
   server.removeAllListeners('connection');
   server.on('connection', (socket: unknown) => {
-    const goOn = (): void => {
+    const proceed = (): void => {
       for (const listener of listeners) Reflect.apply(listener, server, [socket]);
     };
     const { authorized, proxies, others } = rules() ?? {};
-    if (others === undefined || !(socket instanceof Socket)) return goOn();
+    if (others === undefined || !(socket instanceof Socket)) return proceed();
     const proxy = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
     if (proxies?.includes(proxy)) deps.metrics?.gauge(PROXY_CONTACT, deps.clock.now() / 1000, { proxy });
-    const believed = authorized === undefined || addressIn(authorized, socket.remoteAddress ?? '');
-    if (!believed && others === 'refused') {
+    const isTrusted = authorized === undefined || addressIn(authorized, socket.remoteAddress ?? '');
+    if (!isTrusted && others === 'refused') {
       refuse(socket, 'refused a connection from an address that is not in proxy_protocol_authorized_addrs');
       return;
     }
     takeHeader(socket, (client) => {
       if (client === 'malformed') return refuse(socket, 'refused a connection with a malformed PROXY header');
-      if (client !== undefined && believed) {
+      if (client !== undefined && isTrusted) {
         const name = endName(socket);
         clients.set(name, client);
         socket.once('close', () => clients.delete(name));
       }
-      goOn();
+      proceed();
     });
   });
   return {

@@ -29,13 +29,13 @@ export function* checkLimits({ body, token }: Request, limits: RequestLimits): S
       check('max_json_string_value_length', Buffer.byteLength(value));
     } else if (typeof value === 'object' && value !== null && exactNumberText(value) === undefined) {
       const isList = Array.isArray(value);
-      const members = Object.values(value);
-      const keys = isList ? 0 : members.length;
+      const children = Object.values(value);
+      const keys = isList ? 0 : children.length;
       tokens += 1 + keys;
       strings += keys;
       check('max_json_depth', depth);
-      check(isList ? 'max_json_array_element_count' : 'max_json_object_entry_count', members.length);
-      for (const member of members) waiting.push([member, depth + 1]);
+      check(isList ? 'max_json_array_element_count' : 'max_json_object_entry_count', children.length);
+      for (const child of children) waiting.push([child, depth + 1]);
     }
     check('max_json_token', tokens);
     check('max_json_token_count', tokens);

@@ -36,8 +36,8 @@ export async function runRequest(options: {
   readonly outgoing: (isCurrent: Outgoing['isCurrent']) => Promise<Outgoing>;
 }): Promise<HttpResult | Relayed> {
   const { handler, forwarder, head } = options;
-  const lookMsMax = ACTIVE_NODE_WAIT_MS_MAX * forwarder.multiplier;
-  let until = performance.now() + lookMsMax;
+  const searchMsMax = ACTIVE_NODE_WAIT_MS_MAX * forwarder.multiplier;
+  let until = performance.now() + searchMsMax;
   let refused = false;
   let declined = false;
   const unforwarded = (apiAddress: string): HttpResult => {
@@ -53,7 +53,7 @@ export async function runRequest(options: {
         declined = true;
         // Restart the deadline. A standby node may have spent it waiting for its storage, and the search for the active node
         // begins only now.
-        until = performance.now() + lookMsMax;
+        until = performance.now() + searchMsMax;
         continue;
       }
       if (performance.now() > until) return answer;

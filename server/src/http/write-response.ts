@@ -38,7 +38,7 @@ export function refusalResult(refusal: Refusal): HttpResult {
 
 /** Spells `content-type` as `Content-Type`. HTTP ignores case, but scripts that search the headers do not. */
 function spelled(name: string): string {
-  return name.replace(/(?:^|-)[a-z]/g, (letters) => letters.toUpperCase());
+  return name.replace(/(?:^|-)[a-z]/g, (match) => match.toUpperCase());
 }
 
 /** Bytes that are encrypted and handed to the system in one step. */

@@ -52,14 +52,14 @@ function toOcspResponse(basic: ocsp.BasicOCSPResponse, id: CertificateId): OcspR
       der: derOf(certificate),
       message: new Uint8Array(certificate.tbsCertificateRaw ?? []),
     })),
-    certStatus: single && verdictOf(single),
+    certStatus: single && statusOf(single),
     revokesSerial: responses.some(
       ({ certID, certStatus }) => certStatus.revoked && serialOf(certID) === serialOf(asked),
     ),
   };
 }
 
-function verdictOf({ certStatus, thisUpdate, nextUpdate }: ocsp.SingleResponse): OcspStatus {
+function statusOf({ certStatus, thisUpdate, nextUpdate }: ocsp.SingleResponse): OcspStatus {
   return {
     status: certStatus.revoked ? 'revoked' : certStatus.good === null ? 'good' : 'unknown',
     thisUpdate: thisUpdate.getTime(),

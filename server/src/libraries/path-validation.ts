@@ -87,7 +87,7 @@ export function validatePath(path: readonly Bytes[], rules: PathRules): PathFail
       if (!certificate) return { check: 'other', depth, reason: 'malformed certificate' };
       certificates.push(own(certificate, openssl.freeCertificate));
     }
-    return verdictOn(certificates, rules, own);
+    return verifyChain(certificates, rules, own);
   } finally {
     for (const release of releases.reverse()) release();
     // node:crypto reads the same queue, and would report these errors as its own.
@@ -95,7 +95,7 @@ export function validatePath(path: readonly Bytes[], rules: PathRules): PathFail
   }
 }
 
-function verdictOn(certificates: readonly Pointer[], rules: PathRules, own: Own): PathFailure | undefined {
+function verifyChain(certificates: readonly Pointer[], rules: PathRules, own: Own): PathFailure | undefined {
   const stackOf = (items: readonly Pointer[]) => {
     const stack = own(openssl.newStack(), openssl.freeStack);
     for (const item of items) succeed(openssl.push(stack, item));

@@ -143,7 +143,7 @@ async function send(
   const optionsOf = (trust?: Trust) => cachedTlsOptions(trust, keeper);
   const route = { url, tls, optionsOf, proxy, verifiesProxy: true, socketPath, resolve };
   const open = (agent?: Agent) => openRequest(route, { method, headers, signal, agent }).end(body);
-  if (keeper && outgoing.isRepeatable && !outgoing.isConfigured && hasClearEnd(outgoing))
+  if (keeper && outgoing.isRepeatable && !outgoing.isConfigured && hasUnambiguousFraming(outgoing))
     return overKeptConnection(route, keeper, open);
   const shared = outgoing.connection && agentUntil(outgoing.connection);
   return new Promise((answered, reject) => open(shared).on('response', answered).on('error', reject));
@@ -153,7 +153,11 @@ async function send(
  * Whether the request's framing is unambiguous. The headers and body of an AWS login are the client's. If the server could see
  * the end of that request elsewhere, the next login on the connection might get its response.
  */
-function hasClearEnd({ method, headers, body = '' }: Pick<Exchange, 'method' | 'headers' | 'body'>): boolean {
+function hasUnambiguousFraming({
+  method,
+  headers,
+  body = '',
+}: Pick<Exchange, 'method' | 'headers' | 'body'>): boolean {
   if (body.length > 0 && method !== 'POST' && method !== 'PUT') return false;
   return Object.entries(headers).every(([name, value]) =>
     name.toLowerCase() === 'content-length'

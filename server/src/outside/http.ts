@@ -36,7 +36,7 @@ export const httpOutside: Outside = {
     let outgoing = first;
     let url = parseUrl(outgoing.url);
     for (let hop = 0; hop <= REDIRECTS_MAX; hop++) {
-      const reply = await sendFollowingRedirects(url, outgoing, signal, keeper);
+      const reply = await sendOnce(url, outgoing, signal, keeper);
       const { location } = reply.headers;
       const isRedirect = REDIRECTS_AS_GET.has(reply.status) || REDIRECTS_WITH_BODY.has(reply.status);
       if (outgoing.unverified || outgoing.followsNoRedirect || !isRedirect || location === undefined)
@@ -75,7 +75,7 @@ function withoutHeader(outgoing: OutboundRequest, name: string): OutboundRequest
   return { ...outgoing, headers };
 }
 
-async function sendFollowingRedirects(
+async function sendOnce(
   url: URL,
   outgoing: OutboundRequest,
   signal: Signal,

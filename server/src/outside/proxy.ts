@@ -139,9 +139,9 @@ async function httpConnect(socket: Socket, proxy: URL, url: URL): Promise<void> 
   });
   const [{ statusCode }] = await process.getBuiltinModule('node:events').once(request.end(), 'connect');
   if (statusCode === 200) return;
-  const said = process.getBuiltinModule('node:http').STATUS_CODES[statusCode] ?? '';
+  const statusText = process.getBuiltinModule('node:http').STATUS_CODES[statusCode] ?? '';
   throw new DialError(
-    `the proxy returned ${statusCode} ${said}`,
+    `the proxy returned ${statusCode} ${statusText}`,
     isTransientStatus(statusCode) ? 'EHOSTUNREACH' : undefined,
   );
 }
@@ -152,8 +152,8 @@ async function socksHandshake(socket: Socket, proxy: URL, url: URL): Promise<voi
     if (bytes.length > 255) throw new Error('SOCKS takes at most 255 bytes for a host, user or password');
     return [bytes.length, ...bytes];
   };
-  const ask = (question: readonly number[], answerBytes: number) => {
-    socket.write(Buffer.from(question));
+  const ask = (message: readonly number[], answerBytes: number) => {
+    socket.write(Buffer.from(message));
     return readBytes(socket, answerBytes);
   };
   const [version, method] = await ask(basicAuthOf(proxy) === undefined ? [5, 1, 0] : [5, 2, 0, 2], 2);

@@ -55,7 +55,7 @@ async function build(
   { cert, key, passphrase, ...settings }: Trust,
   authorities: readonly string[],
 ): Promise<SecureContext> {
-  const made = process.getBuiltinModule('node:tls').createSecureContext({
+  const secureContext = process.getBuiltinModule('node:tls').createSecureContext({
     ...settings,
     ...((cert ?? key) !== undefined && keyPair(cert ?? '', key ?? '', passphrase)),
     // Start with no CAs, and add them in steps below. Passing them here would block the event loop, and omitting `ca` would trust
@@ -65,7 +65,7 @@ async function build(
   });
   for (const [at, authority] of authorities.entries()) {
     if (at > 0 && at % CAS_PER_STEP === 0) await new Promise(setImmediate);
-    made.context.addCACert(authority);
+    secureContext.context.addCACert(authority);
   }
-  return made;
+  return secureContext;
 }

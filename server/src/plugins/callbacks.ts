@@ -49,7 +49,7 @@ export function callbacksOf(given: PluginHost | undefined, apiLevel: string, pac
         return {};
       }),
     },
-    Observations: { RecordObservation: nothing() },
+    Observations: { RecordObservation: emptyReply() },
   };
   return Object.fromEntries(
     Object.entries(services).flatMap(([service, methods]) =>
@@ -79,7 +79,7 @@ function storageOf(host: () => PluginHost, pace: () => Pace): Callbacks {
     ListPage: served(PAGE, KEYS, ({ prefix, after, limit }) =>
       listed(host().storage.list(prefix, { after, limit: limit > 0 ? limit : Number.POSITIVE_INFINITY })),
     ),
-    IsTransactional: nothing(),
+    IsTransactional: emptyReply(),
   };
 }
 
@@ -106,8 +106,8 @@ function factsOf(host: () => PluginHost, apiLevel: string): Callbacks {
     })),
     Tainted: served(EMPTY, FLAG, async () => ({ value: (await mount()).isTainted })),
     LocalMount: served(EMPTY, FLAG, async () => ({ value: (await mount()).isLocal })),
-    CachingDisabled: nothing(),
-    MlockEnabled: nothing(),
+    CachingDisabled: emptyReply(),
+    MlockEnabled: emptyReply(),
     PluginEnv: served(EMPTY, { value: [1, () => VERSION] }, async () => ({ value: { version, metadata } })),
     ClusterInfo: served(EMPTY, { name: [1, 'string'], id: [2, 'string'] }, () => host().cluster()),
   };
@@ -137,8 +137,8 @@ function servicesOf(host: () => PluginHost, pace: () => Pace): Callbacks {
     RegisterRotationJob: noRotation,
     RegisterRotationJobWithResponse: noRotation,
     // No job exists. An error would keep a configuration from Vault Enterprise from being read, or its schedule from being removed.
-    GetRotationInformation: nothing(),
-    DeregisterRotationJob: nothing(),
+    GetRotationInformation: emptyReply(),
+    DeregisterRotationJob: emptyReply(),
   };
 }
 
@@ -166,7 +166,7 @@ function served<const Q extends Schema, const A extends Schema>(
 }
 
 /** A callback that returns an empty reply, in which every field is zero or false. */
-function nothing(): Callback {
+function emptyReply(): Callback {
   const reply = Promise.resolve(Buffer.alloc(0));
   return () => reply;
 }

@@ -48,7 +48,7 @@ export function configChanges({ config, listeners }: Running, next: ServerConfig
   const reload = changed.filter(isReloaded);
   const restart = changed.filter((name) => !isReloaded(name));
   for (const listener of listeners) {
-    const wanted = successorOf(listener, next);
+    const wanted = reloadedStanzaOf(listener, next);
     if (wanted === undefined) {
       restart.push(`the listener ${listener.config.address}`);
       continue;
@@ -67,7 +67,7 @@ export function configChanges({ config, listeners }: Running, next: ServerConfig
 }
 
 /** The stanza of `next` that a reload applies to `listener`. Undefined if its address is gone, or if TLS was switched on or off. */
-export function successorOf({ config }: Listener, next: ServerConfig): ListenerConfig | undefined {
+export function reloadedStanzaOf({ config }: Listener, next: ServerConfig): ListenerConfig | undefined {
   const wanted = next.listeners.find(({ address }) => address === config.address);
   return (wanted?.tls === undefined) === (config.tls === undefined) ? wanted : undefined;
 }
@@ -80,7 +80,7 @@ export function examineDisk(running: Running, read: () => ServerConfig, now: num
     const renewed = next.listeners.flatMap((wanted) => {
       if (wanted.tls === undefined) return [];
       const { options } = loadTls(wanted.tls, now);
-      const loaded = running.listeners.find((one) => successorOf(one, next) === wanted)?.settings().tls;
+      const loaded = running.listeners.find((one) => reloadedStanzaOf(one, next) === wanted)?.settings().tls;
       return (['cert', 'ca'] as const)
         .filter((part) => loaded?.[part] !== undefined && options[part] !== undefined)
         .filter((part) => loaded?.[part] !== options[part])

@@ -93,16 +93,16 @@ function jsonLine(entry: LogEntry): string {
 const CONTROL = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 
 function escapeControls(text: string): string {
-  return text.replace(CONTROL, (letter) => {
-    if (letter === '\n') return '\\n';
-    if (letter === '\r') return '\\r';
-    if (letter === '\t') return '\\t';
-    return `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return text.replace(CONTROL, (character) => {
+    if (character === '\n') return '\\n';
+    if (character === '\r') return '\\r';
+    if (character === '\t') return '\\t';
+    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
 }
 
 function quoted(value: string | number | boolean): string {
   if (typeof value !== 'string') return String(value);
   if (value !== '' && /^[^\s"=\\]+$/.test(value) && value.search(CONTROL) < 0) return value;
-  return `"${escapeControls(value.replace(/["\\]/g, (letter) => `\\${letter}`))}"`;
+  return `"${escapeControls(value.replace(/["\\]/g, (character) => `\\${character}`))}"`;
 }

@@ -48,7 +48,7 @@ export function memoryOf(meminfo: string): Readonly<Record<string, number>> {
   for (const [, name = '', amount = '', unit] of meminfo.matchAll(/^([^:\n]+):\s+(\d+)( kB)?$/gm)) {
     given.set(name, Number(amount) * (unit === undefined ? 1 : 1024));
   }
-  const read = Object.entries(MEMORY).map(([member, name]) => [member, given.get(name) ?? 0]);
+  const read = Object.entries(MEMORY).map(([field, name]) => [field, given.get(name) ?? 0]);
   const cached = (given.get('Cached') ?? 0) + (given.get('SReclaimable') ?? 0);
   return { ...Object.fromEntries(read), cached, wired: 0, laundry: 0 };
 }

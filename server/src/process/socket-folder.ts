@@ -26,16 +26,16 @@ export async function privateSocketFolder(
     ...[tmpdir(), '/tmp', '/dev/shm'].map((place) => resolve(place, `holdfast-${name}`)),
   ];
   for (const prefix of prefixes) {
-    let made: string | undefined;
+    let created: string | undefined;
     try {
-      made = await mkdtemp(prefix);
-      if (Buffer.byteLength(made) > FOLDER_BYTES_MAX) throw new Fault(`${made}: the path is too long`);
-      const probe = await listenAt(join(made, 'probe'), (socket) => socket.destroy());
+      created = await mkdtemp(prefix);
+      if (Buffer.byteLength(created) > FOLDER_BYTES_MAX) throw new Fault(`${created}: the path is too long`);
+      const probe = await listenAt(join(created, 'probe'), (socket) => socket.destroy());
       await once(probe.close(), 'close');
-      return made;
+      return created;
     } catch (error) {
       problems.push(messageOf(error));
-      if (made !== undefined) await rm(made, { recursive: true, force: true });
+      if (created !== undefined) await rm(created, { recursive: true, force: true });
     }
   }
   throw new Fault(`no directory can hold the sockets of ${user}; set TMPDIR to one (${problems.join('; ')})`);

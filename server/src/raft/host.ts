@@ -58,8 +58,8 @@ export class MachineHost implements RaftHost {
   hasMember: RaftHost['hasMember'] = () => hasMember(this.#folder);
   discardMember: RaftHost['discardMember'] = () => deleteMember(this.#folder);
   checkTarget: RaftHost['checkTarget'] = async (target) => (await calls()).checkTarget(target);
-  addressesOf: RaftHost['addressesOf'] = async (...asked) => (await calls()).addressesOf(...asked);
-  call: RaftHost['call'] = async (...asked) => (await calls()).call(...asked);
+  addressesOf: RaftHost['addressesOf'] = async (...args) => (await calls()).addressesOf(...args);
+  call: RaftHost['call'] = async (...args) => (await calls()).call(...args);
   startReplica: RaftHost['startReplica'] = async (deps) =>
     (await import('@holdfast/core/cluster/replica/replica')).Replica.start(deps);
   loadUpgrade: RaftHost['loadUpgrade'] = async () => ({

@@ -45,7 +45,7 @@ export const call: RaftHost['call'] = async ({ address, tls, path, body, timeout
   try {
     let url = new URL(`/v1/${path}`, address);
     for (let redirects = 0; ; redirects++) {
-      const question = {
+      const request = {
         method: body === undefined ? 'GET' : 'PUT',
         url,
         headers: { 'x-vault-request': 'true', 'content-type': 'application/json' },
@@ -54,7 +54,7 @@ export const call: RaftHost['call'] = async ({ address, tls, path, body, timeout
         replyBytesMax: REPLY_BYTES_MAX,
         isDirect: true,
       };
-      const reply = await exchange(question, AbortSignal.any([timeout, stop.signal]));
+      const reply = await exchange(request, AbortSignal.any([timeout, stop.signal]));
       // A standby node that cannot forward names the active one.
       const next = reply.status === 307 ? URL.parse(String(reply.headers['location'])) : null;
       if (next?.protocol !== url.protocol || next.pathname !== url.pathname || redirects === REDIRECTS_MAX) {

@@ -43,11 +43,11 @@ export class LastRun {
   /** Checks whether the original is still running, and returns the evidence for the operator. An ordinary restart sends no query. */
   async findOriginal(): Promise<string | undefined> {
     if (this.#stored === undefined) return undefined;
-    const { clusterId, ...there } = this.#stored;
-    if (isDeepStrictEqual(there, this.#here)) return undefined;
-    const msMax = there.apiAddress === this.#here.apiAddress ? OWN_ADDRESS_MS_MAX : REQUEST_MS_MAX;
-    const found = await clusterIdAt(there.apiAddress, msMax).catch(() => undefined);
-    return found === clusterId ? `the original node is running at ${there.apiAddress}` : undefined;
+    const { clusterId, ...lastLocation } = this.#stored;
+    if (isDeepStrictEqual(lastLocation, this.#here)) return undefined;
+    const msMax = lastLocation.apiAddress === this.#here.apiAddress ? OWN_ADDRESS_MS_MAX : REQUEST_MS_MAX;
+    const found = await clusterIdAt(lastLocation.apiAddress, msMax).catch(() => undefined);
+    return found === clusterId ? `the original node is running at ${lastLocation.apiAddress}` : undefined;
   }
 
   /** Records this run. Undefined deletes the file. It never rejects, and a failed write is repeated by the next call. */

@@ -69,8 +69,8 @@ async function put(
   };
   const tls = url.protocol === 'https:' ? await tlsOf(agent) : undefined;
   const { socketPath } = agent;
-  const question = { method: 'PUT', url, headers, body: JSON.stringify(body ?? {}), tls, socketPath };
-  const reply = await callConfigured({ ...question, isRetriedByCaller: true }, signal);
+  const request = { method: 'PUT', url, headers, body: JSON.stringify(body ?? {}), tls, socketPath };
+  const reply = await callConfigured({ ...request, isRetriedByCaller: true }, signal);
   if (reply.status === 200) return;
   throw statusFault(
     reply.status,

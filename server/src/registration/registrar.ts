@@ -125,9 +125,9 @@ export class Registrar {
 
   async #withdraw(signal: Signal): Promise<void> {
     const registry = this.#registry;
-    const mayPass = (error: unknown) => error instanceof Outage || isTransientNetworkError(error);
+    const isTransient = (error: unknown) => error instanceof Outage || isTransientNetworkError(error);
     const withdraw = () => registry.withdraw(signal);
-    await withRetries({ env: this.#env, signal }, WITHDRAW_RETRIES_MAX, mayPass, withdraw).catch(
+    await withRetries({ env: this.#env, signal }, WITHDRAW_RETRIES_MAX, isTransient, withdraw).catch(
       (error: unknown) => {
         this.#env.log.write('warn', 'could not deregister', {
           entry: registry.entry,

@@ -25,8 +25,8 @@ export function startRegistration(
 ): Registration {
   const registryOf = (given: RegistrationConfig) =>
     given.type === 'consul' ? consulService(given) : podLabels(given, version);
-  const world = { ...env, log: env.log.named('service_registration') };
-  const registrar = new Registrar(world, registryOf(config), () => stateOf(core()));
+  const registrarEnv = { ...env, log: env.log.named('service_registration') };
+  const registrar = new Registrar(registrarEnv, registryOf(config), () => stateOf(core()));
   return { reload: (next) => registrar.replace(registryOf(next)), stop: () => registrar.stop() };
 }
 

@@ -52,9 +52,9 @@ export function kindOfStatus(status: number): SealErrorKind {
   return status === 400 || status === 404 || status === 409 ? 'key-unusable' : 'unreachable';
 }
 
-async function sendJson(question: ConfiguredRequest, signal: AbortSignal): Promise<JsonReply> {
+async function sendJson(request: ConfiguredRequest, signal: AbortSignal): Promise<JsonReply> {
   try {
-    const { status, headers, body } = await callConfigured(question, signal);
+    const { status, headers, body } = await callConfigured(request, signal);
     return { status, headers, json: jsonObjectOf(body) };
   } catch (error) {
     throw new SealError('unreachable', messageOf(error));

@@ -48,12 +48,12 @@ export function valueInFile(content: string): Bytes | undefined {
 }
 
 async function mustBeFileStorage(directory: string): Promise<void> {
-  const names = reading(() => readdirSync(directory));
+  const names = readOrRefuse(() => readdirSync(directory));
   const save = 'run "operator raft snapshot save" against its server, and restore that file';
   // Before the test for file storage: a migration to Raft in place leaves the old files beside the current data.
   if (names.includes('vault.db'))
     throw badRequest(`${directory} is the Raft storage of Vault or OpenBao: ${save}`);
-  if (names.includes('core') && reading(() => readdirSync(join(directory, 'core'))).includes('_keyring'))
+  if (names.includes('core') && readOrRefuse(() => readdirSync(join(directory, 'core'))).includes('_keyring'))
     return;
   // Not a static import: it loads the storage engines.
   const { STORE_FOLDERS } = await import('../storage/embedded.ts');
@@ -64,7 +64,7 @@ async function mustBeFileStorage(directory: string): Promise<void> {
 
 /** Yields the storage entries under `directory`, in key order. */
 function* entriesBelow(directory: string, prefix: string): Generator<Message> {
-  const keys = reading(() =>
+  const keys = readOrRefuse(() =>
     readdirSync(directory, { withFileTypes: true }).flatMap((found) => {
       const target = found.isSymbolicLink() ? statSync(join(directory, found.name)) : found;
       if (target.isDirectory()) return [`${found.name}/`];
@@ -80,9 +80,9 @@ function* entriesBelow(directory: string, prefix: string): Generator<Message> {
 }
 
 function valueAt(path: string): Bytes {
-  if (reading(() => statSync(path)).size > FOREIGN_MESSAGE_BYTES_MAX)
+  if (readOrRefuse(() => statSync(path)).size > FOREIGN_MESSAGE_BYTES_MAX)
     throw badRequest(`${path} is larger than ${FOREIGN_MESSAGE_BYTES_MAX >> 20} MiB`);
-  const value = valueInFile(reading(() => readFileSync(path, 'latin1')));
+  const value = valueInFile(readOrRefuse(() => readFileSync(path, 'latin1')));
   if (value !== undefined) return value;
   throw badRequest(
     `${path} is truncated or damaged: stop Vault and copy the file again, or delete it if Vault cannot read it either`,
@@ -102,7 +102,7 @@ async function* piecesOf(entries: Iterable<Message>): AsyncGenerator<Bytes> {
   yield encodeMessages(batch);
 }
 
-function reading<T>(read: () => T): T {
+function readOrRefuse<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {

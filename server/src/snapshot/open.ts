@@ -35,8 +35,8 @@ export type OpenedSnapshot<T> = ArchiveRead<T> & { readonly meta: SnapshotMeta }
 
 /** Wraps an uploaded snapshot. Errors of `source` itself pass through. */
 export function archiveFile(source: AsyncIterable<Uint8Array>): ArchiveFile {
-  let opened: Members | undefined;
-  const members = () => (opened ??= new Members(new Input(source)));
+  let opened: TarReader | undefined;
+  const members = () => (opened ??= new TarReader(new GunzipReader(source)));
   return { foreign: () => members().foreign(), read: (take) => members().read(take) };
 }
 
@@ -45,24 +45,24 @@ export function openSnapshot<T>(
   source: AsyncIterable<Uint8Array>,
   take: (state: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<OpenedSnapshot<T>> {
-  return new Members(new Input(source)).read(take);
+  return new TarReader(new GunzipReader(source)).read(take);
 }
 
 /** Reads the metadata at the start of a snapshot, without verifying it. Undefined if there is none. */
 export async function readSnapshotMeta(source: AsyncIterable<Uint8Array>): Promise<SnapshotMeta | undefined> {
-  const input = new Input(source);
-  const members = new Members(input);
+  const input = new GunzipReader(source);
+  const members = new TarReader(input);
   await members.stateHead().catch(() => undefined);
   input.end();
   return members.meta();
 }
 
-class Members {
-  readonly #input: Input;
+class TarReader {
+  readonly #input: GunzipReader;
   readonly #small = new Map<string, Buffer>();
   #stateHead: Promise<TarMember> | undefined;
 
-  constructor(input: Input) {
+  constructor(input: GunzipReader) {
     this.#input = input;
   }
 
@@ -112,7 +112,7 @@ class Members {
       await input.take(tarPadding(size).length);
       if ((await this.#readSmall()) !== undefined) throw notASnapshot();
       await input.finish();
-      return { taken, ...this.#checked(state.hash) };
+      return { taken, ...this.#verifyChecksums(state.hash) };
     } catch (error) {
       throw input.causeOf(error);
     } finally {
@@ -139,7 +139,7 @@ class Members {
     throw notASnapshot();
   }
 
-  #checked(stateHash: Hash): Omit<OpenedSnapshot<unknown>, 'taken'> {
+  #verifyChecksums(stateHash: Hash): Omit<OpenedSnapshot<unknown>, 'taken'> {
     const metaFile = this.#small.get('meta.json');
     const sums = this.#small.get('SHA256SUMS');
     if (metaFile === undefined || sums === undefined) throw notASnapshot();
@@ -166,7 +166,7 @@ function notASnapshot(): Refusal {
 }
 
 /** The decompressed bytes, read in the portions that are needed. */
-class Input {
+class GunzipReader {
   readonly #gunzip = createGunzip({ chunkSize: PIECE_BYTES });
   readonly #source: Readable;
   readonly #chunks: AsyncIterator<Buffer>;
@@ -195,7 +195,7 @@ class Input {
     const parts: Buffer[] = [];
     let left = count;
     while (left > 0) {
-      const part = await this.#some(left);
+      const part = await this.#readUpTo(left);
       parts.push(part);
       left -= part.length;
     }
@@ -205,7 +205,7 @@ class Input {
   /** What is left of a member, piece by piece. */
   async *member(state: { left: number; readonly hash: Hash }): AsyncGenerator<Uint8Array> {
     while (state.left > 0) {
-      const part = await this.#some(state.left);
+      const part = await this.#readUpTo(state.left);
       state.left -= part.length;
       state.hash.update(part);
       yield part;
@@ -239,7 +239,7 @@ class Input {
     return error;
   }
 
-  async #some(most: number): Promise<Buffer> {
+  async #readUpTo(most: number): Promise<Buffer> {
     while (this.#rest.length === 0) {
       const next = await this.#chunks.next();
       if (next.done) throw new Truncated('the file ends');

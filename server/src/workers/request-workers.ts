@@ -87,7 +87,7 @@ export class RequestWorkers {
     this.#log = deps.env.log.named('workers');
     this.#meter = new LoadMeter(deps.pool);
     this.writer = new WorkerPool(deps.env);
-    deps.registry.onRead(() => this.#collect());
+    deps.registry.onRead(() => this.#publishMetrics());
   }
 
   /** What the listener at this index of the configuration needs. */
@@ -105,7 +105,7 @@ export class RequestWorkers {
   async start(): Promise<void> {
     this.#state = { kind: 'waiting' };
     if (this.#plan.onDemand) return;
-    const started = this.#want(this.#plan.workersMax).then(() =>
+    const started = this.#scaleTo(this.#plan.workersMax).then(() =>
       Promise.all([...this.#workers].map((worker) => worker.started())),
     );
     await Promise.race([started, pause(START_WAIT_MS_MAX, undefined, { ref: false })]);
@@ -146,7 +146,8 @@ export class RequestWorkers {
   /** True when a worker has taken the connection, of which nothing has been read yet. */
   #dispatch(listener: number, socket: Socket): boolean {
     const state = this.#state;
-    if (state.kind === 'waiting' && this.#deps.pool.size() >= CONNECTIONS_PER_THREAD_MIN) this.#watch();
+    if (state.kind === 'waiting' && this.#deps.pool.size() >= CONNECTIONS_PER_THREAD_MIN)
+      this.#startTicking();
     if (state.kind !== 'running') return false;
     const worker = this.#choose();
     const descriptor = worker && state.duplicate(socket);
@@ -189,7 +190,7 @@ export class RequestWorkers {
     };
   }
 
-  #watch(): void {
+  #startTicking(): void {
     if (this.#timer !== undefined) return;
     this.#meter.read();
     this.#freeCores.reset();
@@ -227,7 +228,7 @@ export class RequestWorkers {
       busiest >= SATURATED && this.#areUseful() && workersFor(this.#plan, loads) > this.#targetCount;
     if (!isNeeded) this.#freeCores.reset();
     const freeCores = isNeeded ? this.#freeCores.tick() : undefined;
-    void this.#want(workersFor(this.#plan, loads, freeCores ?? 0));
+    void this.#scaleTo(workersFor(this.#plan, loads, freeCores ?? 0));
   }
 
   /** A tick without load keeps the share, so that the next connections are placed as the last ones were. */
@@ -245,9 +246,9 @@ export class RequestWorkers {
   }
 
   /** Starts workers until there are `count`, or as many as were wanted before. Never rejects. */
-  async #want(count: number): Promise<void> {
+  async #scaleTo(count: number): Promise<void> {
     this.#targetCount = Math.max(this.#targetCount, count);
-    if (this.#targetCount > 0 && this.#state.kind === 'waiting') await this.#load();
+    if (this.#targetCount > 0 && this.#state.kind === 'waiting') await this.#loadDuplicate();
     if (this.#state.kind !== 'running' || performance.now() < this.#restartAt) return;
     try {
       while (this.#workers.size < this.#targetCount) this.#add();
@@ -256,19 +257,19 @@ export class RequestWorkers {
     }
   }
 
-  async #load(): Promise<void> {
+  async #loadDuplicate(): Promise<void> {
     const loading: State = { kind: 'loading' };
     this.#state = loading;
     try {
       const duplicate = (await import('../process/duplicate.ts')).openDuplicate();
       if (this.#state !== loading) return;
       this.#state = { kind: 'running', duplicate };
-      this.#watch();
+      this.#startTicking();
     } catch (error) {
       if (this.#state === loading && transientDiskProblem(error) !== undefined) {
         // The next tick tries again.
         this.#state = { kind: 'waiting' };
-        return this.#watch();
+        return this.#startTicking();
       }
       this.#state = { kind: 'off' };
       clearInterval(this.#timer);
@@ -280,9 +281,9 @@ export class RequestWorkers {
 
   #add(): void {
     const { env, front, listeners, requestMsMax, requestsInFlight, bodyBytes } = this.#deps;
-    const taken = [...this.#workers].map(({ thread }) => thread);
+    const usedIndexes = [...this.#workers].map(({ thread }) => thread);
     let thread = 1;
-    while (taken.includes(thread)) thread += 1;
+    while (usedIndexes.includes(thread)) thread += 1;
     const settings = listeners.map((listener) => listener.settings());
     const worker = new WorkerThread(
       { thread, listeners: settings, requestMsMax, requestsInFlight, bodyBytes },
@@ -295,7 +296,7 @@ export class RequestWorkers {
           assert(rules !== undefined, 'a request of an unknown listener');
           front.serve(request, response, rules, ingress);
         },
-        onReady: (ready) => this.#greet(ready),
+        onReady: (ready) => this.#sendInitialState(ready),
       },
     );
     this.#workers.add(worker);
@@ -305,7 +306,7 @@ export class RequestWorkers {
     });
   }
 
-  #greet(worker: WorkerThread): void {
+  #sendInitialState(worker: WorkerThread): void {
     for (const [listener, chains] of this.#chains.entries()) {
       worker.send({ kind: 'chains', listener, chains: chains.all() });
     }
@@ -321,7 +322,7 @@ export class RequestWorkers {
     this.#log.write('error', message, { cause });
   }
 
-  #collect(): void {
+  #publishMetrics(): void {
     const { registry } = this.#deps;
     const running = [...this.#workers].filter((worker) => worker.isRunning());
     for (const worker of this.#workers) worker.drainMetrics();

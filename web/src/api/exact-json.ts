@@ -21,7 +21,7 @@ export function isJsonObject(value: unknown): value is Json {
 
 /** Parses JSON losslessly. Throws LineError, which names the line of the first error and never a value. */
 export function parseJson(text: string): unknown {
-  const scan = new Scan(text);
+  const scan = new JsonParser(text);
   const value = scan.value(0);
   scan.take(BLANK);
   scan.need(scan.at === text.length);
@@ -89,7 +89,7 @@ const COMMON_FAULTS = [
 /** Deeper nesting is rejected, because a browser's stack is finite. */
 const DEPTH_MAX = 500;
 
-class Scan {
+class JsonParser {
   at = 0;
   readonly text: string;
 

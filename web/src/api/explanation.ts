@@ -110,13 +110,13 @@ const RULES: readonly Rule[] = [
 export function explain(error: ServerError, loggedIn: boolean): Explanation {
   const [, , topic, text] =
     RULES.find(([statuses, words]) => statuses.includes(error.status) && words.test(error.message)) ??
-    otherwise(error);
+    defaultRule(error);
   // Even a 500 with a known cause can follow the commit, for example when the response cannot be audited.
   const isInDoubt = error.status === 500 || text.endsWith(IN_DOUBT);
   return { topic, text: error.advice ?? deniedText(error, loggedIn) ?? text, isInDoubt };
 }
 
-function otherwise({ status }: ServerError): Rule {
+function defaultRule({ status }: ServerError): Rule {
   return status < 500
     ? [
         [status],

@@ -83,8 +83,8 @@ export function capabilitiesOn(acl: Json, path: string): readonly string[] {
   const bare = path.replace(/\/$/, '');
   const named = exact.get(path) ?? exact.get(bare);
   if (named !== undefined) return named.capabilities;
-  const best = (asked: string) =>
-    patterns.find((rule) => asked.startsWith(rule.literal) && matchesPath(rule, asked));
+  const best = (candidate: string) =>
+    patterns.find((rule) => candidate.startsWith(rule.literal) && matchesPath(rule, candidate));
   const folder = best(path);
   const entry = bare === path ? undefined : best(bare);
   if (folder && entry?.capabilities.length === 0 && moreSpecific(entry, folder) > 0) return [];
@@ -99,14 +99,14 @@ export function* grantsBelow(acl: Json, prefix: string): Generator<Grant> {
   for (const rule of [...exact.values(), ...patterns]) {
     if (rule.capabilities.length === 0 || (isBuiltIn && rule.segments[0] === '+')) continue;
     if (!prefix.startsWith(rule.literal) && !rule.literal.startsWith(prefix)) continue;
-    const path = narrowed(rule, prefix);
+    const path = fillWildcards(rule, prefix);
     const capabilities = path.startsWith(prefix) && matchesPath(rule, path) ? capabilitiesOn(acl, path) : [];
     if (capabilities.length > 0) yield { path, capabilities };
   }
 }
 
 /** The pattern with its wildcards filled from `prefix`, as far as that goes. */
-function narrowed({ segments, last, glob }: Pattern, prefix: string): string {
+function fillWildcards({ segments, last, glob }: Pattern, prefix: string): string {
   const given = prefix.split('/');
   if (given.length > segments.length + 1) return prefix + ANY_SUFFIX;
   return [...segments, last]

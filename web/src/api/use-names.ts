@@ -49,11 +49,11 @@ export function useNames(
   const { pageSize, batchSize = NAMES_PER_BATCH, ...callOptions } = options;
   const key = JSON.stringify([endpoint.backend, endpoint.path, values, callOptions]);
   const [state, setState] = useState<State | undefined>();
-  const [asked, setAsked] = useState<{ readonly key: string; readonly after: string }>({ key, after: '' });
+  const [cursor, setCursor] = useState<{ readonly key: string; readonly after: string }>({ key, after: '' });
   const [round, setRound] = useState(0);
-  const after = asked.key === key ? asked.after : '';
+  const after = cursor.key === key ? cursor.after : '';
   const again = useCallback(() => {
-    setAsked({ key, after: '' });
+    setCursor({ key, after: '' });
     setRound((number) => number + 1);
   }, [key]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key stands for endpoint, values and options
@@ -79,11 +79,11 @@ export function useNames(
             ([name, info]) => [name, object(info) ?? {}] as const,
           );
           setState((before) => {
-            const kept = after === '' || before?.key !== key ? NOTHING : before;
+            const previous = after === '' || before?.key !== key ? NOTHING : before;
             return {
               key,
-              names: kept.names.concat(names),
-              infos: new Map([...kept.infos, ...infos]),
+              names: previous.names.concat(names),
+              infos: new Map([...previous.infos, ...infos]),
               more: names.length < answered.length,
               error: undefined,
             };
@@ -103,16 +103,16 @@ export function useNames(
       clearTimeout(timer);
     };
   }, [key, after, round, pageSize, batchSize]);
-  const mine = state?.key === key ? state : undefined;
-  const { names, infos } = mine ?? NOTHING;
-  const mayReadMore = mine?.error === undefined && names.length < NAMES_MAX;
+  const currentState = state?.key === key ? state : undefined;
+  const { names, infos } = currentState ?? NOTHING;
+  const mayReadMore = currentState?.error === undefined && names.length < NAMES_MAX;
   return {
     names,
     infos,
-    loading: mine === undefined,
-    error: mine?.error,
-    more: mine?.more ?? false,
-    readMore: mayReadMore ? () => setAsked({ key, after: names.at(-1) ?? '' }) : undefined,
+    loading: currentState === undefined,
+    error: currentState?.error,
+    more: currentState?.more ?? false,
+    readMore: mayReadMore ? () => setCursor({ key, after: names.at(-1) ?? '' }) : undefined,
     again,
   };
 }

@@ -22,7 +22,7 @@ export function useSearch(query: string, path: string, limit = MATCHES_MAX): Sea
     if (query === '') return;
     const abort = new AbortController();
     const { signal } = abort;
-    const ask = async (before: readonly Match[], after: string): Promise<void> => {
+    const fetchPage = async (before: readonly Match[], after: string): Promise<void> => {
       const { data } = await call(
         sysSearch,
         'read',
@@ -36,9 +36,11 @@ export function useSearch(query: string, path: string, limit = MATCHES_MAX): Sea
       const next = text(data['next']);
       const state = next === '' ? 'done' : matches.length < limit ? 'searching' : 'full';
       setFound({ matches, state });
-      if (state === 'searching') await ask(matches, next);
+      if (state === 'searching') await fetchPage(matches, next);
     };
-    ask([], '').catch((error: unknown) => signal.aborted || setFound({ matches: [], state: 'idle', error }));
+    fetchPage([], '').catch(
+      (error: unknown) => signal.aborted || setFound({ matches: [], state: 'idle', error }),
+    );
     return () => abort.abort();
   }, [query, path, limit]);
   return found;

@@ -28,8 +28,8 @@ export function addLag(history: LagHistory, dr: DrStatus | undefined, at: number
     (dr.mode === 'primary' && id !== OWN_LAG);
   const lines = new Map<string, readonly LagSample[]>();
   for (const id of new Set([...history.keys(), ...now.keys()])) {
-    const kept = isOfRole(id) ? (history.get(id) ?? []) : [];
-    const known = [...kept, { at, ...(now.get(id) ?? UNKNOWN) }];
+    const previous = isOfRole(id) ? (history.get(id) ?? []) : [];
+    const known = [...previous, { at, ...(now.get(id) ?? UNKNOWN) }];
     const line = known.filter((sample) => at - sample.at <= LAG_WINDOW_MS);
     if (line.some((sample) => sample.records !== undefined || sample.seconds !== undefined) || now.has(id)) {
       lines.set(id, line);

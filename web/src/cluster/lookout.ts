@@ -30,7 +30,7 @@ const STATES: readonly ObservedCluster['state'][] = [
  * queried only while the server does not respond.
  */
 export function usePeerProbe(always = false): WhoServes | undefined {
-  const rests = useCluster().reachable && !always;
+  const isPaused = useCluster().reachable && !always;
   const peers = usePeers();
   const urls = peers
     .map(({ api_address, cluster_id }) => servingUrl(api_address)?.concat(cluster_id))
@@ -43,20 +43,20 @@ export function usePeerProbe(always = false): WhoServes | undefined {
     return () => started?.terminate();
   }, [urls]);
   useEffect(() => {
-    if (rests || worker === undefined) return;
-    const ask = () => worker.postMessage(urls.split(' '));
-    let timer = setTimeout(ask);
+    if (isPaused || worker === undefined) return;
+    const probe = () => worker.postMessage(urls.split(' '));
+    let timer = setTimeout(probe);
     worker.onmessage = ({ data }) => {
       setAnswers(list(data));
       clearTimeout(timer);
-      timer = setTimeout(ask, PROBE_MS);
+      timer = setTimeout(probe, PROBE_MS);
     };
     return () => {
       worker.onmessage = null;
       clearTimeout(timer);
       setAnswers(undefined);
     };
-  }, [rests, worker, urls]);
+  }, [isPaused, worker, urls]);
   return answers && whoServes(peers.map((peer, at) => observed(peer, answers[at])));
 }
 

@@ -38,17 +38,17 @@ function isTypable(name: string): boolean {
 }
 
 /** Names another cluster within a sentence: by its name, or else by its role (`the primary`) with its address or ID. */
-export function servingLabel(serving: Serving | undefined, part: string): string {
-  if (serving === undefined) return part;
+export function servingLabel(serving: Serving | undefined, role: string): string {
+  if (serving === undefined) return role;
   if (!GENERATED.test(serving.name)) return serving.name;
   const address = serving.apiAddress || serving.clusterAddress;
-  if (address !== '') return `${part} ${authorityOf(address)}`;
-  return part;
+  if (address !== '') return `${role} ${authorityOf(address)}`;
+  return role;
 }
 
 /** Like `servingLabel`, but without the address, for text that has already given it. */
-export function shortLabel(serving: Serving | undefined, part: string): string {
-  return serving === undefined || GENERATED.test(serving.name) ? part : serving.name;
+export function shortLabel(serving: Serving | undefined, role: string): string {
+  return serving === undefined || GENERATED.test(serving.name) ? role : serving.name;
 }
 
 /** Formats a label for the start of a sentence. A configured name keeps its case. */

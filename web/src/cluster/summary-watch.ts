@@ -37,7 +37,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new situation needs new audited reads
   useEffect(() => {
     const abort = new AbortController();
-    let read = auditedOnce(readerUntil(abort.signal));
+    let read = cacheAuditedReads(readerUntil(abort.signal));
     let backups = '';
     let timer: ReturnType<typeof setTimeout> | undefined;
     const round = async (): Promise<void> => {
@@ -47,7 +47,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
       // A new or repaired backup shows in the readiness checks first.
       const checks = status?.verdict?.checks?.filter(({ name }) => name === 'backup') ?? [];
       const current = checks.map(({ subject, state }) => `${subject} ${state}`).join();
-      if (current !== backups) [read, backups] = [auditedOnce(readerUntil(abort.signal)), current];
+      if (current !== backups) [read, backups] = [cacheAuditedReads(readerUntil(abort.signal)), current];
       const facts = await collectFacts({
         now: Date.now(),
         isDenied,
@@ -70,7 +70,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
 }
 
 /** Caches audited reads, because an idle page must not fill the audit log. */
-function auditedOnce(read: Read): Read {
+function cacheAuditedReads(read: Read): Read {
   const answers = new Map<string, Promise<unknown>>();
   return async <T>(path: string, query?: Readonly<Record<string, string>>) => {
     if (isStatusPath(path)) return read<T>(path, query);

@@ -83,7 +83,7 @@ type Outcome = { readonly json?: Json; readonly status?: number; readonly error?
  * The outcome of a request that is not sent. A listener with a chroot namespace has no replication status, and would audit each
  * refusal.
  */
-const UNASKED: Outcome = {};
+const NOT_REQUESTED: Outcome = {};
 
 /**
  * The status code requested from sys/health for a fenced primary. Nothing else in that response distinguishes it from a primary
@@ -108,9 +108,9 @@ export function watchCluster(): () => void {
   const tick = async (): Promise<void> => {
     clearTimeout(timer);
     round += 1;
-    const mine = round;
+    const pollNumber = round;
     await refresh();
-    if (!ended && mine === round) {
+    if (!ended && pollNumber === round) {
       timer = setTimeout(tick, pauseMs(isAwaiting(), document.hidden));
     }
   };
@@ -147,7 +147,7 @@ let lastStoredPoll = 0;
 /** Polls once, and resolves when the stores hold the results. */
 export async function refresh(): Promise<void> {
   lastStartedPoll += 1;
-  const mine = lastStartedPoll;
+  const pollNumber = lastStartedPoll;
   const waitedMs = timeoutMs;
   const begun = performance.now();
   const options = { token: null, namespace: '', signal: AbortSignal.timeout(waitedMs) };
@@ -158,24 +158,24 @@ export async function refresh(): Promise<void> {
     outcomeOfRequest(() => call(sysHealth, 'read', ALL_OK, options)),
     chrootStore.get() === ''
       ? outcomeOfRequest(() => call(sysReplicationStatus, 'read', {}, options))
-      : UNASKED,
+      : NOT_REQUESTED,
   ]);
   const isDisabled = replication.error?.errors.includes(STATUS_CLOSED) ?? false;
   if (isDisabled || seal.json?.['version'] === '' || health.json?.['cluster_name'] === '') {
     hardenedStore.set(true);
     if (!hasSentToken && statusToken() !== undefined) return refresh();
   }
-  const told = health.json === undefined ? undefined : parseHealth(health.json);
+  const parsedHealth = health.json === undefined ? undefined : parseHealth(health.json);
   // Without its status, a DR secondary would look like a cluster with a login, and redirect the user away from the link they
   // opened.
   const isUnsure =
     isUnanswered(replication.error) &&
     clusterStore.get().dr === undefined &&
-    (told === undefined || told.drMode === 'secondary');
+    (parsedHealth === undefined || parsedHealth.drMode === 'secondary');
   timeoutMs = nextTimeout(waitedMs, performance.now() - begun, seal.json !== undefined && !isUnsure);
   // Polls overlap, and the results of an older one are stale.
-  if (mine < lastStoredPoll) return;
-  lastStoredPoll = mine;
+  if (pollNumber < lastStoredPoll) return;
+  lastStoredPoll = pollNumber;
   const before = clusterStore.get();
   if (seal.json === undefined) {
     const lag = addLag(before.lag, undefined, performance.now());
@@ -184,7 +184,7 @@ export async function refresh(): Promise<void> {
   }
   learnChroot(seal.json);
   if (isUnsure) return;
-  if (told?.time !== undefined) learnServerTime(told.time, sent, Date.now());
+  if (parsedHealth?.time !== undefined) learnServerTime(parsedHealth.time, sent, Date.now());
   const at = performance.now();
   const redacted = isDisabled || chrootStore.get() !== '';
   const dr = drOf(replication.json);
@@ -193,7 +193,7 @@ export async function refresh(): Promise<void> {
   publish({
     statusLostAt: isLost ? (before.statusLostAt ?? before.at) : undefined,
     seal: parseSeal(seal.json),
-    health: told ?? before.health,
+    health: parsedHealth ?? before.health,
     dr: dr ?? last?.dr,
     performance: performanceIn(replication.json) ?? last?.performance,
     reachable: true,
@@ -222,9 +222,9 @@ function drOf(status: Json | undefined): DrStatus | undefined {
   return typeof dr === 'object' && dr !== null ? parseDr({ ...dr }) : undefined;
 }
 
-async function outcomeOfRequest(question: () => Promise<ApiResponse>): Promise<Outcome> {
+async function outcomeOfRequest(request: () => Promise<ApiResponse>): Promise<Outcome> {
   try {
-    const { data, status } = await question();
+    const { data, status } = await request();
     return { json: data, status };
   } catch (error) {
     return { error: error instanceof ServerError ? error : new ServerError(0, []) };

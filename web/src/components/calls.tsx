@@ -22,16 +22,16 @@ export function Calls({
   /** The same with its secrets masked. Only copying gives the real ones. */
   readonly shown?: CallText;
 }) {
-  const [way, setWay] = useState<(typeof CALL_FORMATS)[number]>('CLI');
-  const key = way === 'CLI' ? 'cli' : 'api';
+  const [format, setFormat] = useState<(typeof CALL_FORMATS)[number]>('CLI');
+  const key = format === 'CLI' ? 'cli' : 'api';
   return (
     <CommandBox
       label={title}
       command={calls[key]}
       shown={(shown ?? calls)[key]}
       secret={shown !== undefined}
-      views={<Segments value={way} options={CALL_FORMATS} onChange={setWay} />}
-      {...(way === 'cURL' && { copyLabel: 'Copy API call', copied: 'API call copied!' })}
+      views={<Segments value={format} options={CALL_FORMATS} onChange={setFormat} />}
+      {...(format === 'cURL' && { copyLabel: 'Copy API call', copied: 'API call copied!' })}
     />
   );
 }

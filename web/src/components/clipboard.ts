@@ -12,16 +12,16 @@ let copies = 0;
 
 export async function copyTo(clipboard: ClipboardAccess, text: string, secret: boolean): Promise<void> {
   copies += 1;
-  const mine = copies;
+  const copyNumber = copies;
   await clipboard.writeText(text);
   if (!secret) return;
   noteCopied(text);
-  setTimeout(() => void forgetCopied(clipboard, text, mine), CLIPBOARD_MS);
+  setTimeout(() => void clearIfUnchanged(clipboard, text, copyNumber), CLIPBOARD_MS);
 }
 
 /** Clears the clipboard if it still holds `text`, or cannot be read. It never clears a later copy, even of the same text. */
-async function forgetCopied(clipboard: ClipboardAccess, text: string, mine: number): Promise<void> {
-  if (mine !== copies) return;
+async function clearIfUnchanged(clipboard: ClipboardAccess, text: string, copyNumber: number): Promise<void> {
+  if (copyNumber !== copies) return;
   const held = await clipboard.readText().catch(() => text);
-  if (held === text && mine === copies) await clipboard.writeText('').catch(() => undefined);
+  if (held === text && copyNumber === copies) await clipboard.writeText('').catch(() => undefined);
 }

@@ -26,19 +26,19 @@ export function CopyButton({
   readonly kind?: ButtonKind;
   readonly onCopied?: () => void;
 }) {
-  const [said, setSaid] = useState('');
+  const [statusText, setStatusText] = useState('');
   useEffect(() => {
-    if (said === '') return;
-    const timer = setTimeout(() => setSaid(''), 4_000);
+    if (statusText === '') return;
+    const timer = setTimeout(() => setStatusText(''), 4_000);
     return () => clearTimeout(timer);
-  }, [said]);
+  }, [statusText]);
   const copy = async (): Promise<void> => {
     try {
       await copyTo(browserClipboard(), text, secret);
-      setSaid(copied);
+      setStatusText(copied);
       onCopied?.();
     } catch {
-      setSaid('The browser does not allow copying here: select the text and copy it.');
+      setStatusText('The browser does not allow copying here: select the text and copy it.');
     }
   };
   return (
@@ -47,7 +47,7 @@ export function CopyButton({
         {label}
       </Button>
       <span role="status" className="copied">
-        {said}
+        {statusText}
       </span>
     </span>
   );
@@ -67,7 +67,7 @@ export function useShownOnce(secret: string, name: string | undefined): void {
 }
 
 /** Selecting the secret and copying it with the keyboard counts as copying. */
-function noteMarked(secret: string): void {
+function noteSelectionCopied(secret: string): void {
   if (document.getSelection()?.toString().includes(secret)) noteCopied(secret);
 }
 
@@ -90,7 +90,7 @@ export function SecretValue({
     <div className="secret-value">
       <span className="secret-label">{label}</span>
       {shown ? (
-        <code className="secret-text" onCopy={() => noteMarked(value)}>
+        <code className="secret-text" onCopy={() => noteSelectionCopied(value)}>
           {value}
         </code>
       ) : (
@@ -142,7 +142,7 @@ export function CommandBox({
 }) {
   const program = useStore(programStore);
   const isOurs = command.startsWith('holdfast ');
-  const worded = (text: string): string => (isOurs ? text.replace(/^holdfast /gm, `${program} `) : text);
+  const withProgram = (text: string): string => (isOurs ? text.replace(/^holdfast /gm, `${program} `) : text);
   return (
     <section className="command" aria-label={label}>
       <div className="command-head">
@@ -151,9 +151,9 @@ export function CommandBox({
         {views}
       </div>
       <pre>
-        <code>{worded(shown)}</code>
+        <code>{withProgram(shown)}</code>
       </pre>
-      <CopyButton text={worded(command)} label={copyLabel} copied={copied} secret={secret} />
+      <CopyButton text={withProgram(command)} label={copyLabel} copied={copied} secret={secret} />
     </section>
   );
 }

@@ -73,7 +73,7 @@ export function TextField({
   ...rest
 }: TextProps & Native<InputHTMLAttributes<HTMLInputElement>> & { readonly note?: ReactNode }) {
   return (
-    <Field {...given({ label, help, error, optional })} note={note}>
+    <Field {...definedProps({ label, help, error, optional })} note={note}>
       {(ids) => (
         <input
           type="text"
@@ -103,7 +103,7 @@ export function SecretField({
   const [shown, setShown] = useState(false);
   const [change, edgeNote] = useEdgeNote(value, onChange);
   return (
-    <Field {...given({ label, help, error, optional })} note={edgeNote}>
+    <Field {...definedProps({ label, help, error, optional })} note={edgeNote}>
       {(ids) => (
         <span className="secret-input">
           <input
@@ -146,7 +146,7 @@ export function TextArea({
   ...rest
 }: TextProps & Native<TextareaHTMLAttributes<HTMLTextAreaElement>>) {
   return (
-    <Field {...given({ label, help, error, optional })}>
+    <Field {...definedProps({ label, help, error, optional })}>
       {(ids) => (
         <textarea
           rows={4}
@@ -176,7 +176,7 @@ export function SelectField({
   ...rest
 }: TextProps & { readonly options: readonly Option[] } & Native<SelectHTMLAttributes<HTMLSelectElement>>) {
   return (
-    <Field {...given({ label, help, error, optional })}>
+    <Field {...definedProps({ label, help, error, optional })}>
       {(ids) => (
         <select {...rest} {...ids} value={value} onChange={(event) => onChange(event.target.value)}>
           {options.map((option) => (
@@ -264,7 +264,7 @@ function shownHelp(label: string, help: ReactNode): ReactNode {
 }
 
 /** `exactOptionalPropertyTypes` requires undefined properties to be omitted. */
-function given(props: {
+function definedProps(props: {
   label: string;
   help: ReactNode | undefined;
   error: string | undefined;

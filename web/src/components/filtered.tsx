@@ -57,7 +57,7 @@ export function Filtered<T>({
     if (isReading) readMore?.();
   }, [isReading, items.length]);
   /** Saves the filter and page in the URL, so that a user who returns finds the list as it was. */
-  const note = (): void => {
+  const saveToUrl = (): void => {
     const state = Object.entries({ [`${scope}filter`]: filter, [`${scope}page`]: page > 1 ? `${page}` : '' });
     if (state.every(([name, value]) => value === (search.get(name) ?? ''))) return;
     setSearch(
@@ -73,13 +73,13 @@ export function Filtered<T>({
   };
   // biome-ignore lint/correctness/useExhaustiveDependencies: only typing and paging change the address
   useEffect(() => {
-    const timer = setTimeout(note, ADDRESS_MS);
+    const timer = setTimeout(saveToUrl, ADDRESS_MS);
     return () => clearTimeout(timer);
   }, [filter, page]);
   if (items.length <= FILTER_FROM && !more && !isFiltering) return children(items);
 
   /** The arrow keys move the focus between the filter box and the list. */
-  const step = (event: KeyboardEvent): void => {
+  const moveFocus = (event: KeyboardEvent): void => {
     const box = frame.current?.querySelector('input');
     const links = [...(frame.current?.querySelectorAll<HTMLElement>('li a, tbody a') ?? [])];
     const focusable = box ? [box, ...links] : links;
@@ -90,14 +90,14 @@ export function Filtered<T>({
     event.preventDefault();
     element.focus();
   };
-  const inBox = (event: KeyboardEvent): void => {
+  const onFilterKey = (event: KeyboardEvent): void => {
     if (event.key === 'Escape') setFilter('');
     if (event.key === 'Enter' && found.length === 1)
       frame.current?.querySelector<HTMLElement>('li a, tbody a')?.click();
   };
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the arrows only move the focus between what is interactive
-    <div className="stack filtered" ref={frame} onKeyDown={step} onClickCapture={note}>
+    <div className="stack filtered" ref={frame} onKeyDown={moveFocus} onClickCapture={saveToUrl}>
       <div className="filter">
         <label htmlFor={id}>Filter</label>
         <input
@@ -108,7 +108,7 @@ export function Filtered<T>({
           value={filter}
           aria-describedby={`${id}-count`}
           onChange={(event) => setFilter(event.target.value)}
-          onKeyDown={inBox}
+          onKeyDown={onFilterKey}
         />
         <span id={`${id}-count`} role="status" className="muted">
           {countText(found.length, items.length, filter, more)}

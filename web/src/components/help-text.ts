@@ -17,8 +17,8 @@ export function helpBeyond(label: string, help: string): string | undefined {
     .trim()
     .replace(REQUIRED, '')
     .split(/(?<=\.)\s+/);
-  const said = wordsOf(label);
-  const restates = wordsOf(first).every((word) => said.includes(word));
+  const labelWords = wordsOf(label);
+  const restates = wordsOf(first).every((word) => labelWords.includes(word));
   return (restates ? others : [first, ...others]).join(' ') || undefined;
 }
 

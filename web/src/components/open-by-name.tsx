@@ -23,7 +23,7 @@ export function OpenByName({
   const go = useGo();
   const { busy, send } = useSending();
   const [typed, setTyped] = useState('');
-  const [closed, setClosed] = useState<string>();
+  const [deniedName, setDeniedName] = useState<string>();
   const name = typed.trim();
   const wrong = name === '' ? `Enter a ${label.toLowerCase()}.` : check(name);
   const open = (event: FormEvent): void => {
@@ -31,11 +31,11 @@ export function OpenByName({
     if (wrong !== undefined) return;
     void send(async () => {
       const route = await placeOf(name);
-      if (route === undefined) setClosed(name);
+      if (route === undefined) setDeniedName(name);
       else go(route);
     });
   };
-  const error = closed === name ? `Your policies do not include ${name}.` : wrong;
+  const error = deniedName === name ? `Your policies do not include ${name}.` : wrong;
   return (
     <form className="stack" onSubmit={open}>
       <p>{title}.</p>

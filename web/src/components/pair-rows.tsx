@@ -10,7 +10,7 @@ import { blankEdge } from './pasted.ts';
 import { SecretArea } from './secret-area.tsx';
 
 /** For the rows of a secret, whose values are masked and have a type. */
-type OfSecret = {
+type SecretRowOptions = {
   readonly shown: boolean;
   readonly valueErrors: PairErrors;
   readonly onKeyPaste: ClipboardEventHandler<HTMLInputElement>;
@@ -32,7 +32,7 @@ export function PairRows({
   readonly pairs: readonly Pair[];
   readonly onChange: (pairs: readonly Pair[]) => void;
   readonly errors: PairErrors;
-  readonly secret?: OfSecret;
+  readonly secret?: SecretRowOptions;
 }) {
   const frame = useRef<HTMLFieldSetElement>(null);
   const set = (id: number, change: Partial<Pair>): void =>

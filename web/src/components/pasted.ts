@@ -36,10 +36,13 @@ export function blankEdge(value: string): Edge | undefined {
   const without = value.trim();
   if (without === value || without === '' || /[\r\n]/.test(without)) return undefined;
   const [start = '', end = ''] = value.split(without, 2);
-  const found = [start !== '' && `begins with ${named(start)}`, end !== '' && `ends with ${named(end)}`];
+  const found = [
+    start !== '' && `begins with ${describeWhitespace(start)}`,
+    end !== '' && `ends with ${describeWhitespace(end)}`,
+  ];
   return { text: found.filter((part) => part !== false).join(' and '), without };
 }
 
-function named(blanks: string): string {
+function describeWhitespace(blanks: string): string {
   return /[\r\n]/.test(blanks) ? 'a line break' : 'a space';
 }

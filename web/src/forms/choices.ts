@@ -42,15 +42,15 @@ export function suggestionsFor(
 ): readonly Suggestion[] {
   const typed = many ? namesIn(text) : [text.trim()];
   const last = /,\s*$/.test(text) ? '' : (typed.at(-1) ?? '');
-  const begun = last !== '' && isMissing(reference, choices, last) ? last.toLowerCase() : '';
-  const kept = !many ? [] : begun === '' ? typed : typed.slice(0, -1);
-  const left = [...new Set(choices.map(({ name }) => name))].filter(
+  const prefix = last !== '' && isMissing(reference, choices, last) ? last.toLowerCase() : '';
+  const completed = !many ? [] : prefix === '' ? typed : typed.slice(0, -1);
+  const unused = [...new Set(choices.map(({ name }) => name))].filter(
     (name) => !typed.includes(name) && !reference.unoffered?.includes(name),
   );
-  const fitting = left.filter((name) => name.toLowerCase().includes(begun));
+  const fitting = unused.filter((name) => name.toLowerCase().includes(prefix));
   // With no match, suggest names with the same first two characters, where typos are rare.
-  const near = () => left.filter((name) => name.toLowerCase().startsWith(begun.slice(0, 2)));
+  const near = () => unused.filter((name) => name.toLowerCase().startsWith(prefix.slice(0, 2)));
   return (fitting.length > 0 ? fitting : near())
     .slice(0, SUGGESTIONS_MAX)
-    .map((name) => ({ name, text: [...kept, name].join(', ') }));
+    .map((name) => ({ name, text: [...completed, name].join(', ') }));
 }

@@ -101,7 +101,7 @@ export function validateInput(
         ? 'This field is required.'
         : undefined
       : typeof value === 'string'
-        ? wrongText(value, field)
+        ? textError(value, field)
         : undefined;
     if (wrong !== undefined) errors[name] = wrong;
   }
@@ -110,14 +110,14 @@ export function validateInput(
 
 const DURATION = /^(?:\d+|(?:\d+(?:\.\d+)?(?:ns|us|ms|s|m|h|d))+)$/;
 
-function wrongText(text: string, field: Field): string | undefined {
+function textError(text: string, field: Field): string | undefined {
   switch (field.type) {
     case 'int':
       return /^-?\d+$/.test(text.trim()) ? undefined : 'Enter a whole number.';
     case 'duration':
       return DURATION.test(text.trim()) ? undefined : 'Enter a duration, such as 30m, 8h or 90s.';
     case 'kvpairs':
-      if (isJsonPairs(text)) return wrongText(text, { ...field, type: 'map' });
+      if (isJsonPairs(text)) return textError(text, { ...field, type: 'map' });
       return lines(text).every((line) => line.indexOf('=') > 0)
         ? undefined
         : 'Write one name=value per line.';

@@ -23,7 +23,7 @@ export function SummaryRows({ data, fields, labels, facts = [], ...origin }: Sum
   const settings = settingsOf(formFields(origin.endpoint, fields), data);
   const row = ({ name, field, value }: Setting): Row => ({
     term: labels?.[name] ?? labelOf(name, field),
-    value: <Shown value={value} reference={referenceOf(origin, name, field, data)} />,
+    value: <SettingValue value={value} reference={referenceOf(origin, name, field, data)} />,
   });
   const rows = [...settings.filter(({ isFolded }) => !isFolded).map(row), ...facts];
   const folded = settings.filter(({ isFolded }) => isFolded).map(row);
@@ -40,7 +40,13 @@ export function SummaryRows({ data, fields, labels, facts = [], ...origin }: Sum
   );
 }
 
-function Shown({ value, reference }: { readonly value: Value; readonly reference: Reference | undefined }) {
+function SettingValue({
+  value,
+  reference,
+}: {
+  readonly value: Value;
+  readonly reference: Reference | undefined;
+}) {
   if (value.kind === 'unset') return <span className="muted">{value.text}</span>;
   if (value.kind === 'block') return <pre className="summary-block">{value.text}</pre>;
   const items = [...new Set(value.kind === 'list' ? value.items : [value.text])];

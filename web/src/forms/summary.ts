@@ -31,8 +31,12 @@ export function settingsOf(
   return fields
     .filter(({ name, field }) => field.sensitive !== true && name in data)
     .map(({ name, field }) => {
-      const value = shown(name, field, data[name]);
-      const usual = shown(name, field, field.default ?? field.choices?.find((one) => one === 'default'));
+      const value = displayValue(name, field, data[name]);
+      const usual = displayValue(
+        name,
+        field,
+        field.default ?? field.choices?.find((one) => one === 'default'),
+      );
       return {
         name,
         field,
@@ -43,7 +47,7 @@ export function settingsOf(
     .sort((a, b) => Number(FIRST.test(b.name)) - Number(FIRST.test(a.name)));
 }
 
-function shown(name: string, field: Field, value: unknown): Value {
+function displayValue(name: string, field: Field, value: unknown): Value {
   const text = (words: string): Value => ({ kind: 'text', text: words });
   const unset: Value = { kind: 'unset', text: unsetText(name, field) };
   if (field.type === 'bool') return text(value === true ? 'Yes' : 'No');

@@ -60,8 +60,8 @@ export function useEndpointForm(setup: FormSetup): EndpointFormState {
     errors,
     attempts,
     type(name, value) {
-      const taken = typeof value === 'string' ? cleanInput(name, value) : value;
-      typed.set((before) => ({ ...before, [name]: taken }));
+      const cleaned = typeof value === 'string' ? cleanInput(name, value) : value;
+      typed.set((before) => ({ ...before, [name]: cleaned }));
       setErrors(({ [name]: _, ...others }) => others);
     },
     async send() {

@@ -68,11 +68,11 @@ export function afterSending(step: () => void): void {
  * tab.
  */
 export function guard(loss: Loss): () => void {
-  const mine = Symbol('loss');
-  losses.set(mine, loss);
+  const key = Symbol('loss');
+  losses.set(key, loss);
   guardedStore.set(true);
   return () => {
-    losses.delete(mine);
+    losses.delete(key);
     // A logout dismisses an open prompt, so the next login does not show it again.
     if (losses.size === 0) leavingStore.set(undefined);
   };

@@ -23,12 +23,12 @@ let agreed: number | undefined;
 export function followHistory(): void {
   position = numberOf(history.state) ?? 0;
   history.replaceState({ at: position }, '');
-  show();
+  publishLocation();
   // This listener runs first, because the others must not see a step that is undone.
-  window.addEventListener('popstate', stepped, true);
+  window.addEventListener('popstate', onPopState, true);
 }
 
-function stepped(event: PopStateEvent): void {
+function onPopState(event: PopStateEvent): void {
   const to = numberOf(event.state);
   if (to === undefined) {
     // A fragment link has added an entry.
@@ -42,7 +42,7 @@ function stepped(event: PopStateEvent): void {
   } else if (agreed === to || !isGuarded()) {
     agreed = undefined;
     position = to;
-    show();
+    publishLocation();
   } else {
     event.stopImmediatePropagation();
     history.go(-step);
@@ -59,7 +59,7 @@ function navigate(to: string, options: { readonly replace?: boolean } = {}): voi
     if (push) position += 1;
     agreed = undefined;
     history[push ? 'pushState' : 'replaceState']({ at: position }, '', addressOf(to, namespaceStore.get()));
-    show();
+    publishLocation();
   };
   if (options.replace === true) go(false);
   else confirmBeforeLeaving(() => go(true));
@@ -74,7 +74,7 @@ function numberOf(state: unknown): number | undefined {
  * Publishes the browser's URL to the stores. A change of namespace waits for the requests in progress, so that an action of
  * several requests ends in the namespace in which it began.
  */
-function show(): void {
+function publishLocation(): void {
   const follow = (): void => {
     namespaceStore.set(namespaceOfQuery(location.search));
     // Remove the namespace from the query. Pages write their query back to the URL, and must not restore a namespace that the

@@ -42,14 +42,14 @@ export function useResults(typed: string): {
   const isLoggedIn = useCluster().screen === 'app';
   const acl = useAcl();
   const query = typed.trim();
-  const [asked, setAsked] = useState('');
+  const [debouncedQuery, setDebouncedQuery] = useState('');
   useEffect(() => {
-    const timer = setTimeout(() => setAsked(query), TYPING_MS);
+    const timer = setTimeout(() => setDebouncedQuery(query), TYPING_MS);
     return () => clearTimeout(timer);
   }, [query]);
-  const answered = useSearch(isLoggedIn ? asked : '', '', SECRETS_MAX);
+  const answered = useSearch(isLoggedIn ? debouncedQuery : '', '', SECRETS_MAX);
   const secrets: SearchState =
-    asked === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
+    debouncedQuery === query || !isLoggedIn ? answered : { matches: [], state: 'searching' };
   const known = ranked([...usePages(), ...useMounts(isLoggedIn), ...usePolicies(isLoggedIn)], query);
   // Secrets come last, so that their arrival does not move what Enter would open.
   const found = secrets.matches

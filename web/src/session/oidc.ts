@@ -73,11 +73,11 @@ export function awaitCallback(state: string, signal: AbortSignal): Promise<OidcC
 
 type Taken = { readonly source: 'oidc-taken'; readonly state: string };
 
-/** Passes the callback to the page that began the login. `taken` is called when that page has received it. */
-export function deliverCallback(returned: OidcCallbackParams, taken: () => void): () => void {
+/** Passes the callback to the page that began the login. `onReceived` is called when that page has received it. */
+export function deliverCallback(returned: OidcCallbackParams, onReceived: () => void): () => void {
   const channel = new BroadcastChannel(CHANNEL);
   channel.addEventListener('message', ({ data }: MessageEvent<OidcCallbackParams | Taken>) => {
-    if (data.source === 'oidc-taken' && data.state === returned.state) taken();
+    if (data.source === 'oidc-taken' && data.state === returned.state) onReceived();
   });
   channel.postMessage(returned);
   return () => channel.close();
@@ -104,27 +104,27 @@ const WINDOW = 'popup,width=560,height=720';
 
 /**
  * Logs in at the issuer. Call it directly in the click handler, because browsers block windows that open later. `mount` includes
- * `auth/` and its slash. `onAway` gets the issuer's URL once it is known, in case no window opened.
+ * `auth/` and its slash. `onIssuerUrl` gets the issuer's URL once it is known, in case no window opened.
  */
 export async function logInAtIssuer(
   mount: string,
   role: string,
   signal: AbortSignal,
-  onAway: (url: string) => void,
+  onIssuerUrl: (url: string) => void,
 ): Promise<LoginOutcome> {
-  const away = window.open('', '_blank', WINDOW);
+  const popup = window.open('', '_blank', WINDOW);
   try {
     const begun = await beginOidc(mount, role, signal);
     const returned = awaitCallback(begun.state, signal);
-    if (away !== null) {
+    if (popup !== null) {
       // The issuer must have no access to this page.
-      away.opener = null;
-      away.location.href = begun.url;
+      popup.opener = null;
+      popup.location.href = begun.url;
     }
-    onAway(begun.url);
+    onIssuerUrl(begun.url);
     return await endOidc(mount, begun, await returned);
   } catch (error) {
-    away?.close();
+    popup?.close();
     throw error;
   }
 }

@@ -11,20 +11,20 @@ export function serverNow(): number {
 }
 
 /**
- * Updates the offset. `seconds` is the server's time in whole seconds since 1970. `asked` and `answered` are the times of the
+ * Updates the offset. `seconds` is the server's time in whole seconds since 1970. `sentAt` and `receivedAt` are the times of the
  * request and the response, in ms by the browser's clock.
  */
-export function learnServerTime(seconds: number, asked: number, answered: number): void {
-  ahead = aheadOf(ahead, seconds, asked, answered);
+export function learnServerTime(seconds: number, sentAt: number, receivedAt: number): void {
+  ahead = aheadOf(ahead, seconds, sentAt, receivedAt);
 }
 
 /**
  * Returns how many ms the server is ahead. It keeps `before` while that is plausible, so that displayed seconds do not jump.
  * Pure.
  */
-export function aheadOf(before: number, seconds: number, asked: number, answered: number): number {
-  const difference = seconds * 1000 + 500 - (asked + answered) / 2;
-  const doubt = SAME_MS + (answered - asked) / 2;
-  if (Math.abs(difference) <= doubt) return 0;
-  return Math.abs(difference - before) <= doubt ? before : Math.round(difference);
+export function aheadOf(before: number, seconds: number, sentAt: number, receivedAt: number): number {
+  const difference = seconds * 1000 + 500 - (sentAt + receivedAt) / 2;
+  const tolerance = SAME_MS + (receivedAt - sentAt) / 2;
+  if (Math.abs(difference) <= tolerance) return 0;
+  return Math.abs(difference - before) <= tolerance ? before : Math.round(difference);
 }

@@ -22,7 +22,7 @@ let leftMark: string | null = null;
 export function watchTabs(): void {
   channel = new BroadcastChannel(MARK);
   channel.addEventListener('message', ({ data }: MessageEvent<Message>) =>
-    data === 'ask' ? offer() : take(data),
+    data === 'ask' ? broadcastSession() : adoptSession(data),
   );
   window.addEventListener('storage', leaveIfEnded);
   sessionStore.subscribe(followSession);
@@ -68,12 +68,12 @@ function setMark(mark: string | null): void {
 
 function followSession(): void {
   const { session, ended } = sessionStore.get();
-  if (session !== undefined) offer();
+  if (session !== undefined) broadcastSession();
   else if (ended === 'logout' && sharedStore.get()) stopSharing();
   else setMark(null);
 }
 
-function offer(): void {
+function broadcastSession(): void {
   const { session } = sessionStore.get();
   const mark = sessionStorage.getItem(MARK);
   if (session !== undefined && mark !== null && mark === localStorage.getItem(MARK))
@@ -81,7 +81,7 @@ function offer(): void {
 }
 
 /** Adopts a session that another tab has broadcast. A tab with a login of its own keeps it. */
-function take({ mark, session }: Exclude<Message, 'ask'>): void {
+function adoptSession({ mark, session }: Exclude<Message, 'ask'>): void {
   const own = sessionStore.get().session;
   if (own === undefined && mark !== leftMark) {
     setMark(mark);

@@ -25,7 +25,7 @@ export function Navigation({ isOpen, onLeave }: Props) {
     >
       <div className="side-groups">
         {screen === 'app' ? (
-          <OfToken onLeave={onLeave} />
+          <PermittedGroups onLeave={onLeave} />
         ) : (
           <ErrorBoundary resetKey={screen}>
             <ReplicationGroups onLeave={onLeave} />
@@ -36,7 +36,7 @@ export function Navigation({ isOpen, onLeave }: Props) {
   );
 }
 
-function OfToken({ onLeave }: Pick<Props, 'onLeave'>) {
+function PermittedGroups({ onLeave }: Pick<Props, 'onLeave'>) {
   const isKnown = useAclReading();
   const offers = useOffered();
   const isOffered = (entry: NavigationEntry) => (isKnown || entry.needs === undefined) && offers(entry);

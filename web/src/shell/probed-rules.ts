@@ -26,18 +26,18 @@ export async function probeRules(wanted: readonly Area[]): Promise<readonly Prob
   const areas = wanted.slice(0, AREAS_MAX);
   if (areas.length === 0) return [];
   const home = homeStore.get();
-  const told = await call(
+  const response = await call(
     sysCapabilitiesSelf,
     'update',
     { paths: areas.map(samplePath), namespace: descendantOf(home, namespaceStore.get()) },
     { namespace: home },
   ).catch(() => undefined);
-  const asked = told ? areas : areas.filter(({ change, can }) => !change && can !== 'update');
+  const probed = response ? areas : areas.filter(({ change, can }) => !change && can !== 'update');
   return Promise.all(
-    [...new Map(asked.map((area) => [samplePath(area), area]))].map(async ([sample, area]) => ({
+    [...new Map(probed.map((area) => [samplePath(area), area]))].map(async ([sample, area]) => ({
       path: area.path,
       isGlob: sample !== area.path,
-      capabilities: told ? list(told.data[sample]).map(String) : await tried(area),
+      capabilities: response ? list(response.data[sample]).map(String) : await probeWithGet(area),
     })),
   );
 }
@@ -46,7 +46,7 @@ function samplePath({ path, can }: Area): string {
   return can === undefined && path.endsWith('/') ? path + ANY_NAME : path;
 }
 
-async function tried(area: Area): Promise<readonly string[]> {
+async function probeWithGet(area: Area): Promise<readonly string[]> {
   const path = encodePath(samplePath(area)) + (area.can === 'list' ? '?list=true&limit=1' : '');
   const isAllowed = await callPath({ method: 'GET', path, body: undefined, contentType: '' }, {}).then(
     () => true,

@@ -31,7 +31,7 @@ import { useArrival } from './use-arrival.ts';
 import { useOffered } from './use-offered.ts';
 
 /** Loads a component lazily. `standIn` replaces it if its code cannot be fetched. */
-function part<P extends object>(
+function lazyPart<P extends object>(
   load: () => Promise<{ default: ComponentType<P> }>,
   standIn: ComponentType<P> = () => null,
 ) {
@@ -39,14 +39,16 @@ function part<P extends object>(
 }
 
 /** Loaded after the login. If that fails, a plain logout button replaces it. */
-const SessionMenu = part(() => import('./session-menu.tsx'), LogOut);
-const NamespaceSwitch = part(() => import('./namespace-switch.tsx'), NamespaceName);
-const AutoFailoverBanner = part(() => import('./auto-failover-banner.tsx'));
-const PerformanceBanner = part(() => import('./performance-banner.tsx'));
-const SummaryWatch = part(() => import('../cluster/summary-watch.ts'));
+const SessionMenu = lazyPart(() => import('./session-menu.tsx'), LogOut);
+const NamespaceSwitch = lazyPart(() => import('./namespace-switch.tsx'), NamespaceName);
+const AutoFailoverBanner = lazyPart(() => import('./auto-failover-banner.tsx'));
+const PerformanceBanner = lazyPart(() => import('./performance-banner.tsx'));
+const SummaryWatch = lazyPart(() => import('../cluster/summary-watch.ts'));
 /** Fetched as soon as a page has something to lose. If the server is unreachable, the browser's own prompt is used. */
 const LeaveDialog = lazy<ComponentType>(() =>
-  import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({ default: PlainQuestion })),
+  import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({
+    default: BrowserConfirm,
+  })),
 );
 
 export function Shell({ children }: { readonly children: ReactNode }) {
@@ -208,7 +210,7 @@ function Banners() {
 function OperationInProgress() {
   const cluster = useCluster();
   const awaited = useAwaited();
-  const said = useStore(warningsStore);
+  const warnings = useStore(warningsStore);
   const isOperator = useOffered()(REPLICATION);
   const hasAcl = useStore(aclStore) !== undefined;
   const { screen, dr, reachable } = cluster;
@@ -225,9 +227,9 @@ function OperationInProgress() {
     <div className="under-way">
       {!reachable && <UnreachableNotice who={who} />}
       <Suspense>{reachable && watches && <SummaryWatch seen={who} />}</Suspense>
-      {said.length > 0 && (
+      {warnings.length > 0 && (
         <>
-          <Warnings lines={said} />
+          <Warnings lines={warnings} />
           <Button onClick={() => warningsStore.set([])}>Close the message</Button>
         </>
       )}
@@ -254,7 +256,7 @@ function LogOut() {
   return <Button onClick={logOut}>Log out</Button>;
 }
 
-function PlainQuestion() {
+function BrowserConfirm() {
   const leaving = useStore(leavingStore);
   useEffect(() => {
     if (leaving === undefined) return;

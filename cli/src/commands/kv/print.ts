@@ -29,8 +29,8 @@ export function printVersion(call: BaseCall, path: string, secret: Secret): Exit
 }
 
 function heading(title: string, width: number): string {
-  const room = width - (title.length + 2);
-  const signs = room <= 0 ? 4 : room + (room % 2);
+  const padding = width - (title.length + 2);
+  const signs = padding <= 0 ? 4 : padding + (padding % 2);
   const side = '='.repeat(signs / 2);
   return `${side} ${title} ${side}`;
 }

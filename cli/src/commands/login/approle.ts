@@ -26,8 +26,10 @@ Configuration:
   async login({ call, client, config, mount }) {
     const roleId = pastedText(config.get('role_id') ?? '');
     if (roleId === '') throw new RequestError("'role_id' must be specified");
-    const needsNone = config.get('secret_id') === '';
-    const secretId = needsNone ? '' : pastedText(await valueOrPrompt(call, config, 'secret_id', 'Secret ID'));
+    const isSecretIdOmitted = config.get('secret_id') === '';
+    const secretId = isSecretIdOmitted
+      ? ''
+      : pastedText(await valueOrPrompt(call, config, 'secret_id', 'Secret ID'));
     const body = { role_id: roleId, ...(secretId !== '' && { secret_id: secretId }) };
     return logIn(client, `auth/${mount}/login`, body);
   },

@@ -7,7 +7,7 @@ import { askHidden } from '../../input/hidden.ts';
 import { isList, isMap, mapOf, type TreeMap, textOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 
-const VALIDATE_IT =
+const MFA_VALIDATION_NOTICE =
   'A login request was issued that is subject to MFA validation. Please make sure to validate the login by sending another request to sys/mfa/validate endpoint.';
 
 export function awaitsMfa(secret: Secret | undefined): boolean {
@@ -22,7 +22,7 @@ export async function completeMfa(call: BaseCall, client: Client, response: Secr
   const requirement = mapOf(response.auth?.mfaRequirement);
   const method = onlyMethod(requirement);
   if (method === undefined || call.nonInteractive || !call.host.stdin.isTerminal) {
-    call.terminal.warn(`${wrap(VALIDATE_IT)}\n`);
+    call.terminal.warn(`${wrap(MFA_VALIDATION_NOTICE)}\n`);
     return response;
   }
   call.terminal.warn('Initiating Interactive MFA Validation...');

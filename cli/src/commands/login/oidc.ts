@@ -186,9 +186,9 @@ async function finishLogin(
   { posted, values }: Parameters,
 ): Promise<Secret> {
   if (values.has('error')) {
-    const said = [values.get('error'), values.get('error_description')].filter(Boolean).join(': ');
+    const providerError = [values.get('error'), values.get('error_description')].filter(Boolean).join(': ');
     // A terminal would obey control characters.
-    throw new RequestError(`the provider refused the login: ${said.replaceAll(/\p{Cc}/gu, ' ')}`);
+    throw new RequestError(`the provider refused the login: ${providerError.replaceAll(/\p{Cc}/gu, ' ')}`);
   }
   const path = `auth/${mount}/oidc/callback`;
   const known = { state: values.get('state') ?? '', code: values.get('code') ?? '', client_nonce: nonce };

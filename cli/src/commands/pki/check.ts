@@ -35,11 +35,11 @@ export type Check = {
 export function graded(
   { limit }: CheckContext,
   prefix: string,
-  isPassed: (limit: number) => boolean,
+  isExceeded: (limit: number) => boolean,
 ): Status {
   return (
     (['critical', 'warning', 'informational'] as const).find((level) =>
-      isPassed(limit(`${prefix}_${level}`)),
+      isExceeded(limit(`${prefix}_${level}`)),
     ) ?? 'ok'
   );
 }

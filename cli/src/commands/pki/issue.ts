@@ -41,7 +41,7 @@ Usage: {program} pki issue [options] PARENT MOUNT K=V...
 
 export async function issueIntermediate(
   call: Call<typeof issueFlags>,
-  [above = '', below = '', ...pairs]: readonly string[],
+  [parentPath = '', mountPath = '', ...pairs]: readonly string[],
   defaults: TreeMap,
 ): Promise<ExitCode> {
   const { type, issuer_name } = call.flags;
@@ -56,8 +56,8 @@ export async function issueIntermediate(
   if (given.has('not_after') && !given.has('ttl')) body.delete('ttl');
   if (given.has('key_type') && !given.has('key_bits')) body.delete('key_bits');
   const client = await call.connect();
-  const parent = await readIssuer(client, above);
-  const mount = sanitizePath(below);
+  const parent = await readIssuer(client, parentPath);
+  const mount = sanitizePath(mountPath);
   const request = await orFail(
     'Error generating the request',
     client.write(`${mount}/intermediate/generate/${type}`, body),

@@ -50,7 +50,7 @@ Usage: {program} pki list-intermediates [options] PARENT [CHILD...]
     },
   },
   output: ['format'],
-  async run({ args: [first, ...places], flags, connect, terminal }) {
+  async run({ args: [first, ...childPaths], flags, connect, terminal }) {
     if (first === undefined) throw new Failure(1, 'Not enough arguments (expected PARENT, got 0)');
     const client = await connect();
     const parent = await readIssuer(client, first);
@@ -60,8 +60,8 @@ Usage: {program} pki list-intermediates [options] PARENT [CHILD...]
       trust_match: flags.indirect_sign,
     };
     const matches = new Map<string, boolean>();
-    for (const place of places.length > 0 ? places : await pkiMounts(client)) {
-      for (const path of await issuersAt(client, sanitizePath(place), flags.use_names)) {
+    for (const childPath of childPaths.length > 0 ? childPaths : await pkiMounts(client)) {
+      for (const path of await issuersAt(client, sanitizePath(childPath), flags.use_names)) {
         const relation = relationOf(parent, await readIssuer(client, path));
         matches.set(
           path,
@@ -82,10 +82,13 @@ async function pkiMounts(client: Client): Promise<readonly string[]> {
     .map(([path]) => path);
 }
 
-async function issuersAt(client: Client, place: string, byName: boolean): Promise<readonly string[]> {
-  if (/\/(?:issuer|cert)\//.test(place)) return [place];
-  const listed = await orFail(`Error listing the issuers of ${place}`, client.list(`${place}/issuers`));
+async function issuersAt(client: Client, childPath: string, byName: boolean): Promise<readonly string[]> {
+  if (/\/(?:issuer|cert)\//.test(childPath)) return [childPath];
+  const listed = await orFail(
+    `Error listing the issuers of ${childPath}`,
+    client.list(`${childPath}/issuers`),
+  );
   return [...mapOf(listed?.data?.get('key_info'))].map(
-    ([id, info]) => `${place}/issuer/${(byName && textOf(mapOf(info).get('issuer_name'))) || id}`,
+    ([id, info]) => `${childPath}/issuer/${(byName && textOf(mapOf(info).get('issuer_name'))) || id}`,
   );
 }

@@ -77,10 +77,10 @@ export async function loadBackup(
   const found = (await loadedNow(root)).find(
     (one) => isLoadOf(one, point) && ['', one.auto_config_name].includes(name),
   );
-  const order = { ...loadFields(point), name: name || undefined };
+  const fields = { ...loadFields(point), name: name || undefined };
   const begun =
     found ??
-    (await requestDrData<LoadedSnapshotStatus>(root, FAILED, 'backup/load', order).catch(
+    (await requestDrData<LoadedSnapshotStatus>(root, FAILED, 'backup/load', fields).catch(
       hinting(
         /permission denied/,
         'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',

@@ -51,7 +51,7 @@ export async function planAndRecover(
   if (!call.flags.yes && (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1))
     await requireConfirmationFromStdin(call, client, question);
   else if (!request.isItemConfirmed) await confirm(call, client, question);
-  const run = await finished(call, client, `Error recovering ${request.path}`, {
+  const run = await runToCompletion(call, client, `Error recovering ${request.path}`, {
     ...requestOf(id, request),
     plan_id: plan.id,
   });
@@ -72,7 +72,7 @@ async function dryRun(
   id: string,
   request: RecoveryRequest,
 ): Promise<Recovery> {
-  const plan = await finished(call, client, `Error in the dry run for ${request.path}`, {
+  const plan = await runToCompletion(call, client, `Error in the dry run for ${request.path}`, {
     ...requestOf(id, request),
     dry_run: true,
   });
@@ -113,7 +113,12 @@ async function earlierDeletions(
   }
 }
 
-async function finished(call: BaseCall, client: Client, failed: string, body: Struct): Promise<Recovery> {
+async function runToCompletion(
+  call: BaseCall,
+  client: Client,
+  failed: string,
+  body: Struct,
+): Promise<Recovery> {
   const once = client.with({ transport: { ...client.settings.transport, maxRetries: 0 } });
   let run = await requestData<Recovery>(once, failed, 'sys/recovery/recover', body);
   await watch(call.host, async () => {

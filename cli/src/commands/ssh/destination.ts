@@ -12,16 +12,16 @@ const OPTION = /^-[46AaCfGgKkMNnqsTtVvXxYy]*([A-Za-z])?(.*)$/s;
 
 /** Returns the user, host and port. Throws Failure 1 when the arguments name no host. */
 export function destinationOf(args: readonly string[]): Destination {
-  const said: (readonly [matter: string, value: string | undefined])[] = [];
-  const first = (wanted: string) => said.find(([matter, value]) => matter === wanted && value)?.[1];
+  const settings: (readonly [matter: string, value: string | undefined])[] = [];
+  const first = (wanted: string) => settings.find(([matter, value]) => matter === wanted && value)?.[1];
   const rest = [...args];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [option, letter, attached] = OPTION.exec(word) ?? [];
-    if (letter !== undefined) said.push(settingOf(letter, attached || (rest.shift() ?? '')));
+    if (letter !== undefined) settings.push(settingOf(letter, attached || (rest.shift() ?? '')));
     if (option !== undefined && word !== '--') continue;
     // The remote command begins here.
     if (first('host') !== undefined) break;
-    if (word !== '--') said.push(...Object.entries(partsOf(word)));
+    if (word !== '--') settings.push(...Object.entries(partsOf(word)));
   }
   const host = first('hostname') ?? first('host');
   if (host === undefined) throw new Failure(1, 'No host given: expected user@host');

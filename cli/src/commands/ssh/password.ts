@@ -16,9 +16,9 @@ export async function loginByPassword(call: SshCall, { user, host, port }: Desti
   const ip = await addressOf(host);
   const client = await call.connect();
   const path = `${mount}/creds/${role || (await onlyRole(client, mount, ip))}`;
-  const making = orFail('failed to generate credential', client.write(path, { username: user, ip }));
-  if (call.flags['no-exec']) return printWritten(call, path, making);
-  const secret = await making;
+  const generating = orFail('failed to generate credential', client.write(path, { username: user, ip }));
+  if (call.flags['no-exec']) return printWritten(call, path, generating);
+  const secret = await generating;
   if (secret?.data === undefined) throw new Failure(2, 'the response contains no password');
   const words = sshArguments(
     call,

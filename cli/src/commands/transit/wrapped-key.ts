@@ -16,14 +16,14 @@ const WRAP_PAD_IV = Buffer.from('a65959a6', 'hex');
 
 /** Imports a key, with the same steps and messages as Vault. */
 export async function importKey(call: BaseCall, operation: 'import' | 'import_version'): Promise<ExitCode> {
-  const [place = '', material = '', ...options] = call.args;
+  const [keyPath = '', material = '', ...options] = call.args;
   if (call.args.length < 2) {
     throw new Failure(
       1,
       `Incorrect argument count (expected 2+, got ${call.args.length}). Wanted PATH to import into and KEY material.`,
     );
   }
-  const [, mount, name] = /^\/?(.*)\/keys\/([^/]*)$/.exec(place) ?? [];
+  const [, mount, name] = /^\/?(.*)\/keys\/([^/]*)$/.exec(keyPath) ?? [];
   if (mount === undefined || name === undefined) {
     throw new Failure(1, 'expected transit path and key name in the form :path:/keys/:name:');
   }

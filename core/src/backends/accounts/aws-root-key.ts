@@ -96,13 +96,13 @@ export function withRootKey(
 }
 
 /** Returns the rule that puts back a lost root key together with the mount's entry `settings`, which is also the API path of both. */
-export function rootKeyRows(settings: string, ofSettings: Restrictions): PutBack {
+export function rootKeyPutBack(settings: string, settingsRestrictions: Restrictions): PutBack {
   return {
     kind: 'config',
     withMount: true,
     pathOf: (key) => (key === settings || key === ROOT_KEY ? settings : undefined),
     plan: planRoot,
-    restrictions: async (at, rows, plan) => (rows.has(settings) ? ofSettings(at, rows, plan) : []),
+    restrictions: async (at, rows, plan) => (rows.has(settings) ? settingsRestrictions(at, rows, plan) : []),
   };
 }
 

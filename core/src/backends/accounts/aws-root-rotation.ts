@@ -67,10 +67,10 @@ export function maintainRootKey(
         return clock.now() + Math.min(Math.max(clock.now() - root.time, PAUSE_MS_MIN), PAUSE_MS_MAX);
       return hasOwnKey(root) ? rotationTime?.(root) : undefined;
     };
-    const root = await settled(external, iamAs, await external.read(getRootKey));
+    const root = await finishPendingChange(external, iamAs, await external.read(getRootKey));
     const due = await dueTime(root);
     if (due === undefined || due > clock.now()) return due;
-    return dueTime(await settled(external, iamAs, await withNewKey(external, iamAs, root)));
+    return dueTime(await finishPendingChange(external, iamAs, await withNewKey(external, iamAs, root)));
   }).catch(reporting(external, FAILED));
 }
 
@@ -90,7 +90,7 @@ export function rotatingRootKey(readSettings: ReadSettings) {
 }
 
 async function rotate(external: ExternalContext, iamAs: IamAs): Promise<RootKey> {
-  const before = await settled(external, iamAs, await external.read(getRootKey));
+  const before = await finishPendingChange(external, iamAs, await external.read(getRootKey));
   if (!hasOwnKey(before))
     throw badRequest('Cannot call config/rotate-root when either access_key or secret_key is empty');
   if (before.previous !== undefined)
@@ -100,7 +100,7 @@ async function rotate(external: ExternalContext, iamAs: IamAs): Promise<RootKey>
   let root = await withNewKey(external, iamAs, before);
   for (let pauses = 0; pauses < REQUEST_PAUSES_MAX && (await external.areKeysReplicated()); pauses++) {
     try {
-      root = await settled(external, iamAs, root);
+      root = await finishPendingChange(external, iamAs, root);
     } catch (error) {
       // The rotation has happened. The job retries the deletion, and reports why it fails.
       if (error instanceof AwsFailure) break;
@@ -139,7 +139,7 @@ async function withNewKey(external: ExternalContext, iamAs: IamAs, root: RootKey
 }
 
 /** Completes as much of an unfinished change as is possible now. */
-async function settled(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
+async function finishPendingChange(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time, pending, previous } = root;
   const iam = iamAs(keys);
   if (pending !== undefined) {
@@ -166,12 +166,12 @@ async function settled(external: ExternalContext, iamAs: IamAs, root: RootKey): 
     if (!awsFailedAs(error, 'denied')) throw error;
     return external.env.clock.now() < time + ACCEPTANCE_MS_MAX
       ? root
-      : reverted(external, iamAs, root, previous);
+      : revertToPreviousKey(external, iamAs, root, previous);
   }
   return replace(external, root, { keys, time });
 }
 
-async function reverted(
+async function revertToPreviousKey(
   external: ExternalContext,
   iamAs: IamAs,
   root: RootKey,

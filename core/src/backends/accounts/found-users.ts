@@ -29,15 +29,15 @@ export async function takeoverBy(
   // A revocation sets the lease's expiry to the current time.
   if ((found !== undefined && found.expireTime <= now) || (await isDeleted(view, user)))
     return { kind: 'deleted' };
-  const isOfSearch = lost.tokenId === '' && !lost.renewable && !lost.unconfirmed;
-  if (isOfSearch && state !== undefined && state !== 'intended') return { kind: 'redundant' };
+  const isFromSearch = lost.tokenId === '' && !lost.renewable && !lost.unconfirmed;
+  if (isFromSearch && state !== undefined && state !== 'intended') return { kind: 'redundant' };
   return {
     kind: 'possible',
     apply() {
       // An unconfirmed lease lacks the user's real expiry, and the user may never have been created.
       if (lost.unconfirmed) return;
       if (found !== undefined) deleteSecretLease(tx, found);
-      if (isOfSearch) noteFound(view, user, lost.id);
+      if (isFromSearch) noteFound(view, user, lost.id);
       setUserState(view, user, 'leased');
     },
   };

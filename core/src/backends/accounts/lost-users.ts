@@ -100,12 +100,12 @@ export async function searchLost<Found extends Listed>(
   mount: MountEntry,
   { engine, connection, list, identifier }: Finder<Found>,
 ): Promise<number | undefined> {
-  const open = await openSeries(external, connection);
+  const open = await seriesToSearch(external, connection);
   if (open.length === 0) return undefined;
   const pace = paceOf(external.env);
   const begun = external.env.clock.now();
   const isRevoked = await watchRevocations(external, open, pace);
-  const users = await indexed(await list(), pace);
+  const users = await indexByMarkPrefix(await list(), pace);
   const promotion = external.epochs().at(-1)?.time ?? 0;
   const listed = external.env.clock.now();
   const isFirst = ((await external.read((view) => getSearchStats(view, connection)))?.time ?? 0) <= promotion;
@@ -135,7 +135,7 @@ export async function searchLost<Found extends Listed>(
  * Returns the series of the past epochs that still need a search, least recently searched first. An epoch needs none once it has
  * been searched AFTERMATH_MS or more after it ended.
  */
-async function openSeries(external: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
+async function seriesToSearch(external: ExternalContext, connection: string): Promise<readonly SeriesId[]> {
   const epochs = external.epochs().slice(-EPOCHS_MAX - 1);
   const open: (readonly [SeriesId, number])[] = [];
   for (const [at, next] of epochs.slice(1).entries()) {
@@ -146,7 +146,7 @@ async function openSeries(external: ExternalContext, connection: string): Promis
   return open.sort((a, b) => a[1] - b[1]).map(([id]) => id);
 }
 
-async function indexed<Found extends Listed>(
+async function indexByMarkPrefix<Found extends Listed>(
   users: readonly Found[],
   pace: Pace,
 ): Promise<Map<string, Found>> {
@@ -181,8 +181,8 @@ async function searchSeries<Found extends Listed>(
     const suspects: Suspect<Found>[] = [];
     for (const end = serial + SERIALS_PER_STEP; serial < end; serial++) {
       const hash = hashOf(serial);
-      const [ofRandom, ofUuid] = markPrefixes(hash);
-      const found = users.get(ofRandom) ?? users.get(ofUuid);
+      const [randomPrefix, uuidPrefix] = markPrefixes(hash);
+      const found = users.get(randomPrefix) ?? users.get(uuidPrefix);
       if (found !== undefined) suspects.push({ id: { ...series, serial }, hash, found });
     }
     if (suspects.length > 0) {

@@ -45,7 +45,7 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
  * Returns the put-back rule for one kind of document with a password. A lost write to a document that still exists here may have
  * removed access, so `restrictions` reports one restriction with all defaults (`{}`), which the `revived` command lists.
  */
-export function withPassword(holder: Holder): PutBack {
+export function passwordPutBack(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;
   const nameOf = (key: string) => {
     const prefix = [stored, `password/${task}/`].find((one) => key.startsWith(one));

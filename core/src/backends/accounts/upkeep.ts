@@ -91,14 +91,14 @@ async function claimDue(
 ): Promise<readonly Run[]> {
   if (!isWritable && external.epochs().length <= 1) return [];
   const duties = Object.entries(upkeep.duties).filter(([, duty]) => isWritable || duty.runsOnSecondary);
-  const occasion = isWritable ? currentEpoch(external) : await occasionOfSecondary(external, duties);
+  const planningKey = isWritable ? currentEpoch(external) : await planningKeyOfSecondary(external, duties);
   const [planned, step] = [external.instance.memory(PLANNED), external.env.clock.stepBack?.()];
   const isStale = await external.read(async (view) => {
     const agenda = agendaOf(view, isWritable);
     const { time = 0 } = (await getJson<Plan>(agenda, LAST_CLAIM)) ?? {};
-    return (await getJson(agenda, EPOCH_KEY)) !== occasion || isFarFuture(time, external.env.clock.now());
+    return (await getJson(agenda, EPOCH_KEY)) !== planningKey || isFarFuture(time, external.env.clock.now());
   });
-  if (isStale || planned.after !== step) await planEverything(external, duties, isWritable, occasion);
+  if (isStale || planned.after !== step) await planEverything(external, duties, isWritable, planningKey);
   planned.after = step;
   const now = external.env.clock.now();
   if (
@@ -131,7 +131,7 @@ async function claimDue(
  * Identifies the state for which a performance secondary last scheduled its tasks. It includes the connections, because no
  * handler there schedules a search for one that arrives after the failover.
  */
-async function occasionOfSecondary(external: ExternalContext, duties: Duties): Promise<string> {
+async function planningKeyOfSecondary(external: ExternalContext, duties: Duties): Promise<string> {
   const names = (
     await external.read((view) => Promise.all(duties.map(([, { prefix }]) => view.list(prefix))))
   ).flat();
@@ -142,7 +142,7 @@ async function planEverything(
   external: ExternalContext,
   duties: Duties,
   isWritable: boolean,
-  occasion: string,
+  planningKey: string,
 ): Promise<void> {
   for (const [kind, { prefix }] of duties) {
     for (let last: string | undefined = ''; last !== undefined; ) {
@@ -157,7 +157,7 @@ async function planEverything(
   }
   await external.write(async (view) => {
     const agenda = agendaOf(view, isWritable);
-    putJson(agenda, EPOCH_KEY, occasion);
+    putJson(agenda, EPOCH_KEY, planningKey);
     putJson(agenda, LAST_CLAIM, { time: external.env.clock.now() } satisfies Plan);
   });
 }

@@ -4,7 +4,7 @@ import { DirectoryFailure, type DirectorySession } from '../../base/directories.
 import { type ExternalContext, writesMount } from '../../model/logical/external-call.ts';
 import { SharedWrite } from '../../storage/barrier/set-keys.ts';
 import type { Connection, Settings } from './connection.ts';
-import { folded, inFilter, isSameDn, parseDn } from './names.ts';
+import { escapeFilterValue, folded, isSameDn, parseDn } from './names.ts';
 import { passwordChange } from './passwords.ts';
 import { bindName, find, type Query, textsOf } from './session.ts';
 
@@ -61,7 +61,7 @@ function principalOf(settings: Settings): readonly [attribute: string, value: st
 }
 
 function searchFor({ userdn }: Settings, attribute: string, value: string): Query {
-  return { base: userdn, scope: 'sub', filter: `(${attribute}=${inFilter(value)})` };
+  return { base: userdn, scope: 'sub', filter: `(${attribute}=${escapeFilterValue(value)})` };
 }
 
 async function theOnly(session: DirectorySession, settings: Settings, query: Query) {

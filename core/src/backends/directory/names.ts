@@ -20,12 +20,12 @@ export function isUsableName(name: string): boolean {
 }
 
 /** Escapes a value for use in a search filter. */
-export function inFilter(value: string): string {
+export function escapeFilterValue(value: string): string {
   return value.replace(/[*()\\\0]/g, hexEscape);
 }
 
 /** Escapes a value for use in a DN. */
-export function inDn(value: string): string {
+export function escapeDnValue(value: string): string {
   return value.replace(/^[ #]| $|["+,;<>=\\\0]/g, hexEscape);
 }
 

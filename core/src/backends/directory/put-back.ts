@@ -5,7 +5,7 @@
 import type { PutBack } from '../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import { deletePassword } from '../accounts/password.ts';
-import { adoptSeed, withPassword } from '../accounts/put-back.ts';
+import { adoptSeed, passwordPutBack } from '../accounts/put-back.ts';
 import { CONNECTIONS, type Connection, getConnection, ROOT } from './connection.ts';
 
 /**
@@ -14,7 +14,7 @@ import { CONNECTIONS, type Connection, getConnection, ROOT } from './connection.
  * another account.
  */
 export function connectionPutBack(rotationPath: string): PutBack {
-  return withPassword({
+  return passwordPutBack({
     kind: 'config',
     task: 'root',
     stored: CONNECTIONS,

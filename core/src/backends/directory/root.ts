@@ -107,7 +107,7 @@ async function search(
 ): Promise<string | undefined> {
   const stored = root.password;
   const isWriter = (await writesMount(external)) && (await external.read(getRoot)) !== undefined;
-  const isAftermath = external
+  const isSoonAfterFailover = external
     .epochs()
     .slice(1)
     .some(({ time }) => external.env.clock.now() < time + AFTERMATH_MS);
@@ -119,7 +119,7 @@ async function search(
   }
   if (stored.abandoned !== undefined && (await binds(stored.abandoned))) return recovered(stored.abandoned);
   // No rotation can have been missed, so the password is simply wrong.
-  if (stored.current === '' || (isWriter && !isAftermath && stored.epoch === currentEpoch(external)))
+  if (stored.current === '' || (isWriter && !isSoonAfterFailover && stored.epoch === currentEpoch(external)))
     return undefined;
   const account = { owner: ROOT, name: root.connection.settings.binddn };
   const next = (one: Password) => successor(external, root, account, one);

@@ -133,9 +133,9 @@ async function withAccountSession<T>(
 /** Sets the next password in the directory, and stores it. */
 async function change(bound: AccountSession, before: Password): Promise<Password> {
   const { external, root, session, account, dn } = bound;
-  const { pending: retried, ...settledOn } = await withActiveSalt(external, before);
+  const { pending: retried, ...withoutPending } = await withActiveSalt(external, before);
   // Keep the pending password of an earlier attempt as `abandoned`: the directory may have it, even if it refuses this attempt.
-  const stored = retried === undefined ? settledOn : { ...settledOn, abandoned: retried };
+  const stored = retried === undefined ? withoutPending : { ...withoutPending, abandoned: retried };
   const replace = (after: Password) => replacePassword(external, account.owner, stored, after);
   const pending = await successor(external, root, account, stored);
   await replace({ ...stored, pending });

@@ -22,10 +22,10 @@ export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> 
 }
 
 function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
-  const { members, letters } = yield* measured(document);
-  if (members > DOCUMENT_FIELDS_MAX) throw new Refusal(413, 'JSON body has too many fields');
+  const { members: fieldCount, letters: characterCount } = yield* measured(document);
+  if (fieldCount > DOCUMENT_FIELDS_MAX) throw new Refusal(413, 'JSON body has too many fields');
   // Avoid encoding megabytes only to find that they exceed the limit.
-  if (letters > bytesMax) throw tooLarge(letters, bytesMax);
+  if (characterCount > bytesMax) throw tooLarge(characterCount, bytesMax);
   const bytes = utf8(yield* jsonText(document));
   if (bytes.length > bytesMax) throw tooLarge(bytes.length, bytesMax);
   return bytes;
@@ -37,21 +37,21 @@ function tooLarge(bytes: number, bytesMax: number): Refusal {
 
 /** Counts the fields of `document`, up to the limit, and the characters of their strings and numbers. */
 function* measured(document: Json | null): Steps<{ readonly members: number; readonly letters: number }> {
-  let members = 0;
-  let letters = 0;
+  let fieldCount = 0;
+  let characterCount = 0;
   const waiting: unknown[] = [document];
-  for (let seen = 1; waiting.length > 0 && members <= DOCUMENT_FIELDS_MAX; seen++) {
+  for (let seen = 1; waiting.length > 0 && fieldCount <= DOCUMENT_FIELDS_MAX; seen++) {
     if (seen % STEP_FIELDS === 0) yield;
     const value = waiting.pop();
     const text = typeof value === 'string' ? value : exactNumberText(value);
-    letters += text?.length ?? 0;
+    characterCount += text?.length ?? 0;
     if (typeof value !== 'object' || value === null || text !== undefined) continue;
     for (const name of Object.keys(value)) {
       waiting.push((value as Json)[name]);
-      if (++members % STEP_FIELDS === 0) yield;
+      if (++fieldCount % STEP_FIELDS === 0) yield;
     }
   }
-  return { members, letters };
+  return { members: fieldCount, letters: characterCount };
 }
 
 /** Parses a stored document, keeping its numbers as they were written. Returns null if the client stored null. */

@@ -42,7 +42,7 @@ export function probe(
   wantsUser: boolean,
 ): Promise<Probe> {
   return inSession(instance, signal, async ({ backend }, mount) => {
-    const request = admitted(backend, mount, prepared);
+    const request = reauthorize(backend, mount, prepared);
     const { checkFound, exists, error } =
       request.operation === 'update' ? await backend.exists({ ...request, operation: 'create' }, signal) : {};
     if (needsPrimary(instance, { error })) throw new SharedWrite();
@@ -64,7 +64,7 @@ export function call(prepared: PreparedCall, external: ExternalContext): Promise
   const { instance, signal } = external;
   const { access } = prepared;
   return inSession(instance, signal, async (session, mount) => {
-    const request = admitted(session.backend, mount, prepared);
+    const request = reauthorize(session.backend, mount, prepared);
     const role = access === 'login' ? await resolveRole(session.backend, request, signal) : undefined;
     const writes = session.writes();
     const reply = await handle(session, request, external);
@@ -93,7 +93,7 @@ export async function resolveRole(
 }
 
 /** Checks that the request is still authorized: another version of the plugin may have started since, or the mount may have moved. */
-function admitted(
+function reauthorize(
   { paths }: PluginBackend,
   now: MountEntry,
   { mount, access, request }: PreparedCall,
@@ -113,21 +113,21 @@ export async function handle(
 ): Promise<PluginReply> {
   if (signal.aborted) throw signal.reason;
   const waiting = createScope();
-  const linger = () => {
+  const startGracePeriod = () => {
     const ms = session.lateCalls++ < LATE_CALLS_MAX ? LATE_MS_MAX : 0;
     void Promise.allSettled([env.timers.sleep(ms, waiting.signal)]).then(() => {
       session.lateCalls -= 1;
       return waiting.end();
     });
   };
-  signal.addEventListener('abort', linger, { once: true });
+  signal.addEventListener('abort', startGracePeriod, { once: true });
   try {
     return await session.backend.handle(request, waiting.signal);
   } catch (failure) {
     if (waiting.signal.aborted) instance.hosting?.interrupted(instance);
     throw failure;
   } finally {
-    signal.removeEventListener('abort', linger);
+    signal.removeEventListener('abort', startGracePeriod);
     void waiting.end();
   }
 }

@@ -27,10 +27,10 @@ const BRIEF_MS_MAX = 2000;
 const ROLE_CALLS_MAX = 64;
 
 const ROUTES: Readonly<Record<PluginAccess, Route>> = {
-  token: served('token'),
-  sudo: served('sudo'),
-  login: served('login'),
-  unauthenticated: served('unauthenticated'),
+  token: routeToPlugin('token'),
+  sudo: routeToPlugin('sudo'),
+  login: routeToPlugin('login'),
+  unauthenticated: routeToPlugin('unauthenticated'),
 };
 
 /**
@@ -70,7 +70,7 @@ export const delegate: Delegate = {
     const { env } = hostingOf(instance);
     session.roleCalls += 1;
     // The headers have not yet been checked for tokens.
-    const role = await briefly(instance, async ({ backend }, _mount, signal) => {
+    const role = await withShortTimeout(instance, async ({ backend }, _mount, signal) => {
       const loginRequest = await pluginRequest({ request, mount, caller: undefined, env }, 'login');
       return resolveRole(backend, { ...loginRequest, headers: {} }, signal);
     });
@@ -86,7 +86,7 @@ export const delegate: Delegate = {
     return { help: page['help'], openapi: page['openapi'], see_also: page['see_also'] };
   },
   openApi: (instance) =>
-    briefly(instance, async (session, mount, signal) => {
+    withShortTimeout(instance, async (session, mount, signal) => {
       if (session.openApi !== undefined) return session.openApi;
       const data = { requestResponsePrefix: publicType(mount) };
       const reply = await session.backend.handle(
@@ -99,7 +99,7 @@ export const delegate: Delegate = {
     }),
 };
 
-function served(access: PluginAccess): Route {
+function routeToPlugin(access: PluginAccess): Route {
   const handler = withExternalCall<Endpoint, PreparedCall, CallResult>({
     prepare: async (context) => ({
       mount: context.mount,
@@ -140,7 +140,7 @@ function catchAll(access: PluginAccess, handler: Handler<Endpoint>): Route {
 }
 
 /** Runs `work` with a short timeout. Returns undefined if the plugin fails or is slow, which its mount's own requests report. */
-function briefly<T>(
+function withShortTimeout<T>(
   instance: MountInstance,
   work: (session: Session, mount: MountEntry, signal: Signal) => Promise<T>,
 ): Promise<T | undefined> {

@@ -50,17 +50,17 @@ export function refusalIn(
   { response, error }: PluginReply,
   { isFramed = false, headers = {} }: { isFramed?: boolean; headers?: Record<string, string> } = {},
 ): Refusal | undefined {
-  const answered = errorText(response);
-  const message = (answered ?? error?.message)?.slice(0, MESSAGE_CHARACTERS_MAX);
+  const responseError = errorText(response);
+  const message = (responseError ?? error?.message)?.slice(0, MESSAGE_CHARACTERS_MAX);
   if (message === undefined) return undefined;
-  const text = isFramed && answered === undefined ? errorList([message]) : message;
+  const text = isFramed && responseError === undefined ? errorList([message]) : message;
   if (error?.message === INVALID_CREDENTIALS && error.kind !== 'coded')
     return new WrongCredentials(text, true);
-  const isCoded = answered === undefined && error?.kind === 'coded' && isStatus(error.code);
+  const isCoded = responseError === undefined && error?.kind === 'coded' && isStatus(error.code);
   const status = isCoded
     ? error.code
     : error && (STATUS_OF_KIND[error.kind] ?? STATUS_OF_TEXT.get(error.message));
-  const data = answered === undefined ? undefined : response?.data?.['data'];
+  const data = responseError === undefined ? undefined : response?.data?.['data'];
   return new RefusalWithHeaders(status ?? (response ? 400 : 500), text, headers, data ? { data } : undefined);
 }
 

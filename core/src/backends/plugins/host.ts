@@ -72,7 +72,7 @@ export async function currentMount(tx: ReadTx, { prefix }: MountInstance): Promi
 /** Creates the callbacks for one plugin session. */
 export function hostOf(deps: HostDeps): PluginHost {
   const { hosting, instance } = deps;
-  const look = <T>(work: (tx: ReadTx, found: Found) => Promise<T>): Promise<T> =>
+  const readInNamespace = <T>(work: (tx: ReadTx, found: Found) => Promise<T>): Promise<T> =>
     read(deps, async (tx) => {
       const found = await currentMount(tx, instance);
       return work(inNamespace(tx, found.mount.namespace), found);
@@ -80,7 +80,7 @@ export function hostOf(deps: HostDeps): PluginHost {
   return {
     storage: storageOf(deps),
     mount: () =>
-      look(async (_tx, { mount, isDisabled }) => ({
+      readInNamespace(async (_tx, { mount, isDisabled }) => ({
         ...hosting.ttlsOf(mount),
         isLocal: mount.local,
         isTainted: isDisabled,
@@ -90,11 +90,11 @@ export function hostOf(deps: HostDeps): PluginHost {
       return hosting.replicationState();
     },
     cluster: async () => hosting.cluster(),
-    entity: (id) => look((tx) => describeEntity(tx, id)),
-    groups: (id) => look((tx) => describeGroups(tx, id)),
+    entity: (id) => readInNamespace((tx) => describeEntity(tx, id)),
+    groups: (id) => readInNamespace((tx) => describeGroups(tx, id)),
     async password(name) {
       if (name === '') throw badRequest('missing password policy name');
-      return generatePassword(hosting.env.entropy, await look((tx) => passwordPolicy(tx, name)));
+      return generatePassword(hosting.env.entropy, await readInNamespace((tx) => passwordPolicy(tx, name)));
     },
     async wrap(data, ttlMs) {
       if (!(ttlMs >= 1000 && ttlMs <= DURATION_MS_MAX))
@@ -161,7 +161,7 @@ function mustBeOpen({ until }: HostDeps): void {
 
 async function read<T>(deps: HostDeps, work: (tx: ReadTx) => Promise<T>): Promise<T> {
   mustBeOpen(deps);
-  return deps.instance.store.read(work).catch((failure: unknown) => concealed(deps, failure));
+  return deps.instance.store.read(work).catch((failure: unknown) => throwWithoutDetails(deps, failure));
 }
 
 /** Runs a write. It reads the mount in its transaction, so nothing is stored after the mount's data is deleted. */
@@ -178,11 +178,11 @@ async function write<T>(deps: HostDeps, work: (tx: Tx) => Promise<T>, isAdmitted
       wrote();
       return result;
     })
-    .catch((failure: unknown) => concealed(deps, failure));
+    .catch((failure: unknown) => throwWithoutDetails(deps, failure));
 }
 
 /** A plugin passes errors on to its clients, so the details of a storage failure go only to the log. */
-function concealed({ hosting, instance }: HostDeps, failure: unknown): never {
+function throwWithoutDetails({ hosting, instance }: HostDeps, failure: unknown): never {
   if (failure instanceof Refusal) throw failure;
   hosting.env.log
     .named('plugins')

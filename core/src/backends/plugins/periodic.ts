@@ -28,7 +28,7 @@ export const periodicJob: BackendJob = {
   runs: 'everywhere',
   needsPlugins: true,
   async step({ runExternal, env, mount, signal }) {
-    await runExternal(visit).catch((failure: unknown) => {
+    await runExternal(runPeriodicWork).catch((failure: unknown) => {
       // The supervisor and the readiness checks report a plugin that does not start.
       if (failure instanceof PluginUnavailable || signal.aborted) return;
       const fields = { mount: mountRequestPath(mount), reason: loggedCause(failure) };
@@ -37,7 +37,7 @@ export const periodicJob: BackendJob = {
   },
 };
 
-function visit(external: ExternalContext): Promise<void> {
+function runPeriodicWork(external: ExternalContext): Promise<void> {
   const { instance, env, signal } = external;
   return inSession(instance, signal, async (session, mount) => {
     const move = async (tx: Tx) =>

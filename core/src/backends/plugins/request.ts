@@ -67,12 +67,14 @@ export async function connectionOf(env: Env, request: Request): Promise<PluginRe
  */
 async function certificatesOf(
   env: Env,
-  { clientCertificates: shown, appendedCertificates = [] }: Request,
+  { clientCertificates: presented, appendedCertificates = [] }: Request,
 ): Promise<readonly Bytes[] | undefined> {
-  if (shown === undefined || appendedCertificates.length === 0) return shown;
-  const read = [0, ...appendedCertificates].map((at) => shown[at] && readCertificate(shown[at]));
+  if (presented === undefined || appendedCertificates.length === 0) return presented;
+  const read = [0, ...appendedCertificates].map((at) => presented[at] && readCertificate(presented[at]));
   if (!read.every((one) => one !== undefined)) return [];
-  return (await findUnrelatedCertificate(env, read.slice(1), read.slice(0, 1))) === undefined ? shown : [];
+  return (await findUnrelatedCertificate(env, read.slice(1), read.slice(0, 1))) === undefined
+    ? presented
+    : [];
 }
 
 function operationOf({ request, creates }: Call): string {

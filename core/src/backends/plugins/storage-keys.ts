@@ -21,14 +21,14 @@ const ENTRIES: KeyRow = {
   recover: asLastWritten,
 };
 /** Shared settings of the auxiliary keys, which are recovered together with the entries. */
-const BESIDE = { class: 'index', path: '', recover: asLastWritten } as const;
+const AUXILIARY = { class: 'index', path: '', recover: asLastWritten } as const;
 
 export const pluginKeys: KeyTable = keyTable([
   ENTRIES,
-  { ...BESIDE, keys: PIECES },
+  { ...AUXILIARY, keys: PIECES },
   { ...ENTRIES, keys: LOCAL_ENTRIES + RAW_ENTRIES, isLocal: true },
-  { ...BESIDE, keys: LOCAL_ENTRIES + PIECES, isLocal: true },
-  { ...BESIDE, keys: PATHS_KEY },
+  { ...AUXILIARY, keys: LOCAL_ENTRIES + PIECES, isLocal: true },
+  { ...AUXILIARY, keys: PATHS_KEY },
 ]);
 
 export const pluginRecovery: Recovery = {

@@ -17,7 +17,7 @@ import type { EmbeddedStore } from './embedded-store.ts';
 export async function recoverRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
   const { engine } = store;
   if ((await engine.get(CURRENT_ROW)) !== undefined) return false;
-  const rows = await furthest(engine, (message) => env.crypto.sha256(message));
+  const rows = await newestGeneration(engine, (message) => env.crypto.sha256(message));
   const entries =
     rows && (await readSealEntries({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) }));
   if (rows === undefined || entries === undefined) return false;
@@ -28,7 +28,7 @@ export async function recoverRoot(env: Env, store: EmbeddedStore): Promise<boole
   return true;
 }
 
-async function furthest(
+async function newestGeneration(
   engine: StorageEngine,
   sha256: (message: Bytes) => Bytes,
 ): Promise<RowKeys | undefined> {

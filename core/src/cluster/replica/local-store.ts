@@ -26,7 +26,7 @@ import { type OwnBalance, OwnCheck, type OwnSum, ownChanges, ownSumOf, sumAfter 
  */
 export type Applied = { readonly position: LogPosition; readonly compacted: number; readonly own?: OwnSum };
 
-type Summed = Required<Applied>;
+type AppliedWithChecksum = Required<Applied>;
 
 export class LocalStore {
   readonly store: MemberStore;
@@ -34,7 +34,7 @@ export class LocalStore {
   /** Why the store started empty although it had data. */
   loss: string | undefined;
   #machine: StateMachine<IndexPages>;
-  #applied: Summed;
+  #applied: AppliedWithChecksum;
   readonly #ownChecks = new Set<OwnCheck>();
   #synced: LogMark;
 
@@ -60,7 +60,7 @@ export class LocalStore {
     const generations = new Generations(new PagedLayout(store.engine), store.fence, env);
     const { content, index } = await generations.open();
     const machine = new StateMachine(store.engine, undefined, env, { content, index }, membership);
-    const applied = await summed(await readApplied(machine, content), machine, content);
+    const applied = await withOwnChecksum(await readApplied(machine, content), machine, content);
     await store.sync(content.rows.generation);
     return new LocalStore(store, generations, machine, applied);
   }
@@ -69,13 +69,13 @@ export class LocalStore {
     store: MemberStore,
     generations: Generations<IndexPages>,
     machine: StateMachine<IndexPages>,
-    applied: Summed,
+    applied: AppliedWithChecksum,
   ) {
     this.store = store;
     this.generations = generations;
     this.#machine = machine;
     this.#applied = applied;
-    this.#synced = markOf(applied);
+    this.#synced = logMarkOf(applied);
     generations.isPinned = (generation) =>
       generation === this.#machine.content.rows.generation || generation === store.prepared()?.generation;
   }
@@ -137,19 +137,19 @@ export class LocalStore {
   }
 
   async sync(): Promise<void> {
-    const [mark, { rows }] = [markOf(this.#applied), this.#machine.content];
+    const [mark, { rows }] = [logMarkOf(this.#applied), this.#machine.content];
     await this.store.sync(rows.generation);
     if (rows === this.#machine.content.rows && mark.sequence > this.#synced.sequence) this.#synced = mark;
   }
 
   /** Makes the generation of `content` the current one, durably. Only within `EngineLedger.replace`. */
   async switchTo(content: Content, given: Applied): Promise<void> {
-    const applied = await summed(given, this.#machine, content);
+    const applied = await withOwnChecksum(given, this.#machine, content);
     await this.#machine.commit([this.#rowOf(applied, content)], 'urgent');
     await this.store.sync(content.rows.generation);
     await this.#machine.commit([this.generations.pointerTo(content)], 'urgent');
     this.#applied = applied;
-    this.#synced = markOf(applied);
+    this.#synced = logMarkOf(applied);
   }
 
   /**
@@ -178,14 +178,14 @@ export async function readApplied(
 }
 
 /** Adds the checksum of `own/` if it is missing, as in a generation from a single node, or a staged one. */
-async function summed(
+async function withOwnChecksum(
   applied: Applied,
   machine: StateMachine<IndexPages>,
   { rows }: Content,
-): Promise<Summed> {
+): Promise<AppliedWithChecksum> {
   return { ...applied, own: applied.own ?? (await ownSumOf(machine, rows)) };
 }
 
-function markOf({ position: { sequence, bytes } }: Applied): LogMark {
+function logMarkOf({ position: { sequence, bytes } }: Applied): LogMark {
   return { sequence, bytes };
 }

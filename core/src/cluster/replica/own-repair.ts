@@ -28,7 +28,7 @@ export async function repairOwn(local: LocalStore, other: Content): Promise<numb
   const keys = new Set<Key>();
   await addDifferences(keys, machine, content, other);
   await addDifferences(keys, machine, other, content);
-  const offered = await Promise.all(
+  const candidates = await Promise.all(
     [...keys].map(async (key) => ({
       key: rows.dataRow(key),
       value: await readableValue({ engine, content: other }, key),
@@ -36,10 +36,10 @@ export async function repairOwn(local: LocalStore, other: Content): Promise<numb
   );
   return machine.exclusive(async () => {
     if (rows !== machine.content.rows) return 0;
-    const chosen = rowsThatSettle(balance, await ownChanges(machine, offered)) ?? [];
+    const chosen = rowsThatRestoreChecksum(balance, await ownChanges(machine, candidates)) ?? [];
     if (chosen.length === 0) return 0;
     const draft = machine.draft();
-    for (const { key, value } of offered)
+    for (const { key, value } of candidates)
       if (chosen.includes(key)) draft.write(key.slice(rows.data.length), value);
     await machine.write(draft, 'new', machine.locally);
     return chosen.length;
@@ -69,7 +69,7 @@ async function addDifferences(
   }
 }
 
-function rowsThatSettle(
+function rowsThatRestoreChecksum(
   balance: EntrySum,
   [first, ...rest]: readonly OwnChange[],
 ): readonly Key[] | undefined {
@@ -77,5 +77,5 @@ function rowsThatSettle(
   if (first === undefined) return undefined;
   const left = balance.slice();
   addSum(left, -1, first.difference);
-  return rowsThatSettle(balance, rest) ?? rowsThatSettle(left, rest)?.concat(first.row);
+  return rowsThatRestoreChecksum(balance, rest) ?? rowsThatRestoreChecksum(left, rest)?.concat(first.row);
 }

@@ -26,7 +26,7 @@ export type SalvageDeps = {
 };
 
 /** Pause before the same node is tried again, ms. Each attempt copies all of its files. */
-const AGAIN_MS: number = 60 * 60 * 1000;
+const RETRY_MS: number = 60 * 60 * 1000;
 
 export class Salvage {
   readonly #deps: SalvageDeps;
@@ -56,7 +56,7 @@ export class Salvage {
     if (entries !== this.#damaged.entries || own !== this.#damaged.own)
       [this.#damaged, this.#triedAt] = [{ entries, own }, new Map()];
     if (!(entries || own) || peers.list().some(isWholeSource)) return undefined;
-    const since = env.clock.monotonic() - AGAIN_MS;
+    const since = env.clock.monotonic() - RETRY_MS;
     const due = peers
       .list()
       .filter(
@@ -94,11 +94,11 @@ export class Salvage {
 }
 
 async function repairFromFiles(machine: StateMachine, content: Content, signal: Signal): Promise<number> {
-  let healed = 0;
+  let repaired = 0;
   for (const { key } of machine.integrity.findings()) {
     if (key === undefined) continue;
     const value = await readableValue({ engine: machine.engine, content }, key);
-    if (value !== undefined) healed += await orAborted(repairEntries(machine, [{ key, value }]), signal);
+    if (value !== undefined) repaired += await orAborted(repairEntries(machine, [{ key, value }]), signal);
   }
-  return healed;
+  return repaired;
 }

@@ -117,14 +117,14 @@ export class Scrub {
     };
     // The active node's vault scrubs the entries, because it has further sources for their repair.
     if (!integrity.isDamaged && (reads || asked.some((id) => id !== requests.wanted))) {
-      const passed = reads ? integrity.beginCheck() : undefined;
+      const recordPass = reads ? integrity.beginCheck() : undefined;
       const isWhole = await isIntact(machine, step);
       await step(0, 0);
       if (!isWhole) integrity.report();
-      else if (machine.reads) passed?.({ adoptedAt: 0 });
+      else if (machine.reads) recordPass?.({ adoptedAt: 0 });
     }
     if (asked.length > 0) await this.#checkOwn(true, signal);
-    if (!integrity.isDamaged) known.hole = await lastHole(machine, step);
+    if (!integrity.isDamaged) known.hole = await lastDamagedWalIndex(machine, step);
     this.#dueAt = env.clock.monotonic() + pace.pauseMs();
     requests.answer(asked, this.damage() === undefined && !this.isOwnDamaged);
   }
@@ -174,7 +174,7 @@ export class Scrub {
 }
 
 /** The index of the last retained WAL entry that is damaged, or 0. */
-async function lastHole(machine: StateMachine, step: CheckStep): Promise<number> {
+async function lastDamagedWalIndex(machine: StateMachine, step: CheckStep): Promise<number> {
   const { engine, sha256 } = machine;
   const { rows, oldest, head } = machine.content;
   let [hole, index] = [0, oldest - 1];

@@ -20,7 +20,7 @@ const POLL_MS = 25;
 /** Applying the log fails after this long without progress, ms. */
 const STALLED_MS = 120_000;
 
-const NOBODY: Peers = {
+const NO_PEERS: Peers = {
   selfId: '',
   isVoter: () => true,
   list: () => [],
@@ -81,7 +81,7 @@ export async function summarizeLog(log: Pick<CommitLog, 'read'>, sha256: Sha256)
 
 /** Applies the log up to its commit `last`. Rejects with Fault if the store cannot get there intact. */
 export async function applyLog(deps: Omit<ReplicaDeps, 'peers'>, last: number): Promise<void> {
-  const replica = Replica.start({ ...deps, peers: NOBODY });
+  const replica = Replica.start({ ...deps, peers: NO_PEERS });
   try {
     for (let [applied, stalledMs] = [-1, 0]; applied < last; ) {
       await deps.env.timers.sleep(POLL_MS);

@@ -46,7 +46,7 @@ export async function prepareSwap(writer: Writer, staged: StateMachine): Promise
 export function isPrepared(writer: Writer): boolean {
   const { local, nodes } = writer.deps;
   const { swap } = local.position;
-  return swap !== undefined && hasMajority(nodes(), (node) => holds(node, swap));
+  return swap !== undefined && hasMajority(nodes(), (node) => hasSwapFiles(node, swap));
 }
 
 /** Returns the error for a swap whose files have not reached a majority of the voters. */
@@ -70,7 +70,10 @@ async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {
   for (; ; await writer.poll(POLL_MS)) {
     const now = env.clock.monotonic();
     if (isPrepared(writer)) {
-      if (now - lackedAt >= STRAGGLERS_MS || nodes().every((node) => !node.isLive || holds(node, swap)))
+      if (
+        now - lackedAt >= STRAGGLERS_MS ||
+        nodes().every((node) => !node.isLive || hasSwapFiles(node, swap))
+      )
         return;
       continue;
     }
@@ -86,6 +89,6 @@ async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {
   }
 }
 
-function holds({ status }: Peer, { id }: PendingSwap): boolean {
+function hasSwapFiles({ status }: Peer, { id }: PendingSwap): boolean {
   return status?.prepared === id && status.state !== 'incomplete';
 }

@@ -61,21 +61,21 @@ export class Item implements ExportItem {
   readonly #constants: MountContext['constants'];
   readonly #effects: Effect[];
 
-  constructor(deps: ItemDeps, place: MountContext, effects: Effect[], name: string, value: Bytes) {
+  constructor(deps: ItemDeps, mountContext: MountContext, effects: Effect[], name: string, value: Bytes) {
     this.name = name;
     this.value = value;
-    this.mount = place.mount;
-    this.tx = place.tx;
-    this.view = place.view;
+    this.mount = mountContext.mount;
+    this.tx = mountContext.tx;
+    this.view = mountContext.view;
     this.env = deps.env;
     this.config = deps.config;
     this.target = deps.target;
     this.now = deps.now;
     this.isDryRun = deps.isDryRun;
     this.tokenTexts = deps.tokenTexts;
-    this.isConfined = place.mount.entry.namespace !== undefined && !deps.config.sharesCredentials;
+    this.isConfined = mountContext.mount.entry.namespace !== undefined && !deps.config.sharesCredentials;
     this.#deps = deps;
-    this.#constants = place.constants;
+    this.#constants = mountContext.constants;
     this.#effects = effects;
   }
 

@@ -38,7 +38,7 @@ export async function openTarget(
 ): Promise<OpenTarget> {
   await using cleanup = new AsyncDisposableStack();
   const file = edge.unpack(inOnePiece(request.targetSnapshot));
-  const snapshot = cleanup.adopt(await receiveSnapshot({ env, edge }, file).catch(ofTarget), (it) =>
+  const snapshot = cleanup.adopt(await receiveSnapshot({ env, edge }, file).catch(rethrowForTarget), (it) =>
     it.discard(),
   );
   if (snapshot.kind !== 'raft') throw badRequest('the target must use Raft storage');
@@ -52,7 +52,7 @@ export async function openTarget(
   cleanup.defer(() => wipe(unsealKey));
   const initial = await openSource(env, snapshot, { unsealKey }).catch((error: unknown) => {
     if (error instanceof NotOpened) throw wrongKeys;
-    return ofTarget(error);
+    return rethrowForTarget(error);
   });
   cleanup.defer(() => initial.close());
   const data = await whyNotEmpty(env, initial);
@@ -76,7 +76,7 @@ async function* inOnePiece(bytes: Bytes): AsyncGenerator<Bytes> {
   yield bytes;
 }
 
-function ofTarget(error: unknown): never {
+function rethrowForTarget(error: unknown): never {
   if (!(error instanceof Refusal) || error.status !== 400) throw error;
   throw badRequest(`the snapshot of the target cannot be used: ${error.message}`);
 }

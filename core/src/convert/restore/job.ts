@@ -149,7 +149,7 @@ export class Job {
     keys: SourceKeys,
     { begin, changed }: { begin(): Promise<void>; changed(): Promise<void> },
   ): Promise<void> {
-    this.#mustGoOn();
+    this.#throwIfStopped();
     const opened = Promise.withResolvers<void>();
     this.#seal = seal;
     this.#state = { kind: 'awaiting-keys', keys, opened, changed };
@@ -178,7 +178,7 @@ export class Job {
 
   /** Marks the start of the installation, after which the job cannot be stopped. */
   install(): void {
-    this.#mustGoOn();
+    this.#throwIfStopped();
     this.#percent = 100;
     this.#state = { kind: 'installing' };
   }
@@ -244,7 +244,7 @@ export class Job {
     if (this.hasBegun()) await this.#ended.promise;
   }
 
-  #mustGoOn(): void {
+  #throwIfStopped(): void {
     if (this.#stopped !== undefined) throw this.#stopped;
   }
 

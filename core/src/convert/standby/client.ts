@@ -60,7 +60,7 @@ export class SourceClient {
   readonly #deps: ClientDeps;
   readonly #access: SourceAccess;
   /** The configured addresses that led to the active node last time. A dial past a load balancer may cost a timeout. */
-  readonly #hasLed = new Set<string>();
+  readonly #ledToActive = new Set<string>();
 
   constructor(deps: ClientDeps, access: SourceAccess) {
     this.#deps = deps;
@@ -96,8 +96,8 @@ export class SourceClient {
     node: SourceNode,
     signal: Signal,
   ): Promise<{ address: string; index: number | undefined }> {
-    const answer = await this.call(node, { path: 'sys/leader' }, signal).catch(() => undefined);
-    const { leader_address: address, raft_applied_index: index } = answer?.body ?? {};
+    const response = await this.call(node, { path: 'sys/leader' }, signal).catch(() => undefined);
+    const { leader_address: address, raft_applied_index: index } = response?.body ?? {};
     return {
       address: typeof address === 'string' ? address : '',
       index: typeof index === 'number' ? index : undefined,
@@ -127,17 +127,17 @@ export class SourceClient {
    * connection. Throws Stopped.
    */
   async leaderOf(node: SourceNode, signal: Signal): Promise<ConnectedNode> {
-    const isTriedFirst = node.kind === 'active' || this.#hasLed.has(node.address);
+    const isTriedFirst = node.kind === 'active' || this.#ledToActive.has(node.address);
     const here = () => this.#connectToActive(node, signal);
     const first = isTriedFirst ? await here() : undefined;
     if (first !== undefined) return first;
-    const hereAtLast = async () => (isTriedFirst ? undefined : here());
+    const tryThisAddress = async () => (isTriedFirst ? undefined : here());
     const { address } = await this.leadership(node, signal);
     // A listener may redact the address. The node's own response decides then.
-    if (address === '') return (await hereAtLast()) ?? node;
+    if (address === '') return (await tryThisAddress()) ?? node;
     return this.#referred(node, address, signal).then(
-      async (named) => (await this.#connectToActive(named, signal)) ?? (await hereAtLast()) ?? named,
-      async (error: unknown) => (await hereAtLast()) ?? Promise.reject(error),
+      async (named) => (await this.#connectToActive(named, signal)) ?? (await tryThisAddress()) ?? named,
+      async (error: unknown) => (await tryThisAddress()) ?? Promise.reject(error),
     );
   }
 
@@ -146,12 +146,12 @@ export class SourceClient {
     { address, clusterId }: SourceNode,
     signal: Signal,
   ): Promise<ConnectedNode | undefined> {
-    this.#hasLed.delete(address);
+    this.#ledToActive.delete(address);
     for (let opened = 0, failed = 0; opened < CONNECTIONS_MAX && failed < FAILED_CONNECTIONS_MAX; opened++) {
       const connection = createScope(signal);
       const seen = await this.health(address, signal, clusterId, connection.signal);
       if (seen.kind === 'active') {
-        if (this.#access.source.addresses.includes(address)) this.#hasLed.add(address);
+        if (this.#access.source.addresses.includes(address)) this.#ledToActive.add(address);
         return { ...seen, connection: connection.signal };
       }
       await connection.end();
@@ -188,7 +188,7 @@ export class SourceClient {
       const { status, body } = await this.#within(HEALTH_MS_MAX, address, signal, async (limited) =>
         responseOf(await this.#send(address, { path: 'sys/health', connection }, limited, trust)),
       );
-      const clusterId = wordOf(body['cluster_id']);
+      const clusterId = sanitizedText(body['cluster_id']);
       if (body['sealed'] === true) return { kind: 'sealed', reason: `${address} is sealed` };
       if (body['sealed'] !== false || clusterId === '')
         return {
@@ -203,8 +203,8 @@ export class SourceClient {
         kind: body['standby'] === true ? 'standby' : 'active',
         address,
         clusterId,
-        clusterName: wordOf(body['cluster_name']),
-        version: wordOf(body['version']),
+        clusterName: sanitizedText(body['cluster_name']),
+        version: sanitizedText(body['version']),
         clockSkewMs: Math.round(Math.max(0, time - clock.now()) + Math.min(0, time + 1000 - asked)) || 0,
       };
     } catch (error) {
@@ -220,7 +220,7 @@ export class SourceClient {
     trust?: 'unverified',
   ): Promise<StreamReply> {
     const { source, credential } = this.#access;
-    const question = {
+    const request = {
       method: body === undefined ? 'GET' : 'POST',
       url: `${address}/v1/${path}`,
       headers: { 'x-vault-request': 'true', ...(token !== undefined && { 'x-vault-token': token }) },
@@ -234,7 +234,7 @@ export class SourceClient {
         skipVerify: trust === 'unverified',
       },
     } as const;
-    return this.#deps.stream(question, signal).catch(asUnreachable);
+    return this.#deps.stream(request, signal).catch(asUnreachable);
   }
 
   #within<T>(ms: number, address: string, signal: Signal, work: (signal: Signal) => Promise<T>): Promise<T> {
@@ -265,6 +265,6 @@ async function responseOf({ status, body }: StreamReply): Promise<SourceResponse
 }
 
 /** Sanitizes a value that another server wrote, and that terminals will show. */
-function wordOf(value: unknown): string {
+function sanitizedText(value: unknown): string {
   return typeof value === 'string' ? value.slice(0, 128).replace(/\p{C}/gu, '') : '';
 }

@@ -281,8 +281,8 @@ export class Follower implements SourceFollower {
         this.#update({ activity: 'waiting' });
       }
       const { intervalMs } = this.#host.access().source;
-      const mayPass = this.#status.state === 'unreachable' || this.#status.state === 'failed';
-      await this.#pause(mayPass ? backoffMs(retry, RETRY_MS_MIN, intervalMs) : intervalMs, signal);
+      const isTransient = this.#status.state === 'unreachable' || this.#status.state === 'failed';
+      await this.#pause(isTransient ? backoffMs(retry, RETRY_MS_MIN, intervalMs) : intervalMs, signal);
     }
   }
 

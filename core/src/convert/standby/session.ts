@@ -40,7 +40,7 @@ export class SourceSession {
   renew(node: SourceNode, signal: Signal): Promise<void> {
     return this.#mutex.run(async () => {
       if (this.#login?.kind !== 'token' || this.#clock.monotonic() < this.#dueAt) return;
-      const life = await this.#prolong(node, this.#login.token, signal).catch(() => undefined);
+      const life = await this.#renewToken(node, this.#login.token, signal).catch(() => undefined);
       if (life === undefined) return;
       const leftMs = (life.expires ?? Number.POSITIVE_INFINITY) - this.#clock.now();
       this.life = life;
@@ -79,17 +79,17 @@ export class SourceSession {
     if (this.#issued !== undefined && this.#clock.monotonic() < this.#dueAt) return this.#issued;
     const body = { role_id: login.roleId, secret_id: login.secretId };
     this.writes += 1;
-    const answer = await this.client.call(node, { path: `auth/${login.mount}/login`, body }, signal);
-    const { client_token: token, lease_duration: ttl } = partOf(answer, 'auth') ?? {};
+    const response = await this.client.call(node, { path: `auth/${login.mount}/login`, body }, signal);
+    const { client_token: token, lease_duration: ttl } = partOf(response, 'auth') ?? {};
     if (typeof token !== 'string')
-      throw new Stopped('denied', `the source refuses the AppRole login with status ${answer.status}`);
+      throw new Stopped('denied', `the source refuses the AppRole login with status ${response.status}`);
     this.#issued = token;
     this.#dueAt = this.#clock.monotonic() + (msOf(ttl) * 2) / 3;
     this.life = { kind: 'approle' };
     return token;
   }
 
-  async #prolong(node: SourceNode, token: string, signal: Signal): Promise<CredentialLifetime> {
+  async #renewToken(node: SourceNode, token: string, signal: Signal): Promise<CredentialLifetime> {
     const now = this.#clock.now();
     const found = partOf(
       await this.client.call(node, { path: 'auth/token/lookup-self', token }, signal),

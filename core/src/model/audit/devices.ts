@@ -319,8 +319,8 @@ class Broker implements AuditBroker {
     };
     if (openLocalRecord === undefined) return this.#mustLog('info', what, fields);
     const style = { raw: false, hmacAccessor: true, elideListResponses: false, ...this.#localHashing };
-    const making = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());
-    const line = await runPaced(making, paceOf(env));
+    const lineSteps = auditLine('request', record, { ...style, headers: this.#headers }, env.clock.now());
+    const line = await runPaced(lineSteps, paceOf(env));
     try {
       this.#localRecord ??= openLocalRecord();
       await (await this.#localRecord).write(line);
@@ -520,14 +520,14 @@ class Broker implements AuditBroker {
       }
     });
     for (const write of writes) await write;
-    const taken = failures.length < devices.length;
-    if (!taken && rebuilds < REBUILDS_MAX && failures.some(([, error]) => error instanceof DeviceGone))
+    const isAccepted = failures.length < devices.length;
+    if (!isAccepted && rebuilds < REBUILDS_MAX && failures.some(([, error]) => error instanceof DeviceGone))
       return this.#writeAll(type, record, rebuilds + 1);
-    const effect = taken ? '' : NONE_WORKS;
+    const effect = isAccepted ? '' : NONE_WORKS;
     for (const [opened, error] of failures) this.#logFailure(opened, type, error, effect);
     metrics.sample(METRICS[type].time, clock.monotonic() - begun);
-    metrics.increment(METRICS[type].failures, taken ? 0 : 1);
-    if (taken) return;
+    metrics.increment(METRICS[type].failures, isAccepted ? 0 : 1);
+    if (isAccepted) return;
     // Not a Fault: the log has the reason once, by device, and needs no line for each request.
     if (!ABOUT_DEVICES.test(record.request.path))
       throw new Refusal(500, 'internal error: no audit device logged the request');

@@ -263,7 +263,7 @@ function mountFields({ mount, running }: AuditRecord, { mounts }: LineStyle): Mo
   if (mount === undefined) return { request: '', response: '' };
   const known = mounts?.get(mount);
   if (known !== undefined) return known;
-  const members = (version: string): string =>
+  const fieldsWith = (version: string): string =>
     [
       field('mount_point', mountRequestPath(mount)),
       field('mount_type', publicType(mount)),
@@ -274,8 +274,8 @@ function mountFields({ mount, running }: AuditRecord, { mounts }: LineStyle): Mo
       field('mount_is_external_plugin', mount.plugin && true),
     ].join('');
   const built = {
-    request: members('mount_running_version'),
-    response: members('mount_running_plugin_version'),
+    request: fieldsWith('mount_running_version'),
+    response: fieldsWith('mount_running_plugin_version'),
   };
   // A pin or a registration changes the version without changing the mount.
   if (!mount.plugin) mounts?.set(mount, built);
@@ -292,13 +292,13 @@ function requestData(request: Request): Fields {
 }
 
 function shownHeaders(request: Request, style: LineStyle): string {
-  let members = '';
+  let fieldsWith = '';
   for (const name of Object.keys(style.headers)) {
     const value = request.headers[name];
     if (value === undefined) continue;
-    members += `,${quoted(name)}:[${quoted(style.headers[name]?.hmac ? style.hmac(value) : value)}]`;
+    fieldsWith += `,${quoted(name)}:[${quoted(style.headers[name]?.hmac ? style.hmac(value) : value)}]`;
   }
-  return members;
+  return fieldsWith;
 }
 
 function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
@@ -315,7 +315,7 @@ function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
     shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
     numbers: clientDataFields(record),
   };
-  const answered =
+  const responseFields =
     // The value is an auth block of this server, or one that was read back from a wrapping token.
     objectField('auth', isObject(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
     objectField('secret', field('lease_id', envelope['lease_id'])) +
@@ -323,7 +323,7 @@ function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
     jsonField('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
     objectField('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
     field('headers', responseHeaders(record, style));
-  return objectField('response', mountFields(record, style).response, answered);
+  return objectField('response', mountFields(record, style).response, responseFields);
 }
 
 /** The response headers to log. Those of a plugin may hold a credential, as a cookie or a redirect does. */

@@ -29,7 +29,7 @@ export class HangWatch {
   #pending = 0;
   #stalledChecks = 0;
   #unawaited = 0;
-  #looking: Scope | undefined;
+  #checking: Scope | undefined;
 
   constructor(env: Pick<Env, 'clock' | 'timers'>) {
     this.#env = env;
@@ -56,7 +56,7 @@ export class HangWatch {
       );
       if (this.isHung && mayGiveUp()) return reject(new Hung());
       this.#calls.add(call);
-      if (this.#looking === undefined) this.#check().catch(() => undefined);
+      if (this.#checking === undefined) this.#check().catch(() => undefined);
     });
   }
 
@@ -69,8 +69,8 @@ export class HangWatch {
   /** Drops the timer, unless a call is waiting. */
   release(): void {
     if (this.#calls.size > 0) return;
-    void this.#looking?.end();
-    this.#looking = undefined;
+    void this.#checking?.end();
+    this.#checking = undefined;
   }
 
   #ended(call: Call, hasSucceeded: boolean): void {
@@ -86,7 +86,7 @@ export class HangWatch {
 
   async #check(): Promise<void> {
     const scope = createScope();
-    this.#looking = scope;
+    this.#checking = scope;
     this.#stalledChecks = Math.max(this.#stalledChecks, 0);
     while (!scope.signal.aborted) {
       if ((await wakesOnTime(this.#env, CHECK_MS, scope.signal)) && this.#pending > 0)

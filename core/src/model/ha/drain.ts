@@ -19,4 +19,4 @@ export type Drain = {
 };
 
 /** Runs `stop` once the calls to external systems have ended, or have been recorded as interrupted. */
-export type Drained = <T>(stop: () => Promise<T>, options?: Drain) => Promise<T>;
+export type DrainThenStop = <T>(stop: () => Promise<T>, options?: Drain) => Promise<T>;

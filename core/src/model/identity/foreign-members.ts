@@ -148,8 +148,8 @@ export async function foreignMemberIds(
     if (home === undefined) continue;
     // A client writes back what it has read, and must not remove the members that a paths filter withholds here.
     const isWithheld = home.namespace !== undefined && !(await holdsNamespace(tx, home.namespace));
-    const isThere = isWithheld || (await home.get(KEY_OF[kind](id))) !== undefined;
-    const now = isThere ? id : kind === 'entity' && (await getJson<string>(home, mergedKey(id)));
+    const exists = isWithheld || (await home.get(KEY_OF[kind](id))) !== undefined;
+    const now = exists ? id : kind === 'entity' && (await getJson<string>(home, mergedKey(id)));
     if (now) ids.add(now);
   }
   return [...ids];

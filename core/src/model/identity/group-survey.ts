@@ -82,10 +82,10 @@ async function surveyBelow(
   childrenMax?: number,
 ): Promise<Findings> {
   const findings: Findings = { memberships: [], isComplete: true };
-  for (const [name, there] of await byChild(tx, members, pace, childrenMax)) {
+  for (const [name, childMembers] of await byChild(tx, members, pace, childrenMax)) {
     const budget = { left: SURVEYED_PER_CHILD_MAX };
     try {
-      await surveyChild(tx, name, there, findings, budget, pace);
+      await surveyChild(tx, name, childMembers, findings, budget, pace);
     } catch (failure) {
       // Too many groups. Only requests in that namespace are refused for it.
       if (!(failure instanceof Refusal && failure.status === 400)) throw failure;
@@ -120,8 +120,8 @@ async function surveyChild(
   const limit = Math.ceil(budget.left / all.length);
   const children = await byChild(tx, all, pace, limit);
   if (children.length === limit) findings.isComplete = false;
-  for (const [child, there] of children) {
-    if (budget.left > 0) await surveyChild(tx, child, there, findings, budget, pace);
+  for (const [child, childMembers] of children) {
+    if (budget.left > 0) await surveyChild(tx, child, childMembers, findings, budget, pace);
   }
 }
 
@@ -137,9 +137,9 @@ async function byChild(
   for (const member of await possiblyIndexed(tx, members)) {
     for (const folder of await tx.list(memberFolder(member) + namespacePath(tx.namespace), page)) {
       if (folder === GROUPS_FOLDER) continue;
-      const there = children.get(folder) ?? [];
-      there.push(member);
-      children.set(folder, there);
+      const childMembers = children.get(folder) ?? [];
+      childMembers.push(member);
+      children.set(folder, childMembers);
     }
     await pace();
   }

@@ -42,16 +42,20 @@ export async function applicableMemberships(
   identity: NamespacedIdentity,
   pace: Pace,
 ): Promise<readonly Membership[]> {
-  if (await isAnyMode(tx)) return applyingIn(tx.namespace, await fromAnywhere(tx, identity, pace));
+  if (await isAnyMode(tx)) return applyingIn(tx.namespace, await membershipsInAnyMode(tx, identity, pace));
   if (sameNamespace(tx.namespace, identity.namespace) || !isWithin(tx.namespace, identity.namespace))
     return [];
-  const way = relativeTo(identity.namespace, namespacePath(tx.namespace));
+  const relativePath = relativeTo(identity.namespace, namespacePath(tx.namespace));
   const found: Membership[] = [];
-  for (const namespace of (await descend(tx, identity.namespace, way)).chain) {
+  for (const namespace of (await descend(tx, identity.namespace, relativePath)).chain) {
     if (!(await isServed(tx, namespace))) break;
-    const there = inNamespace(tx, namespace);
-    if (!(await hasOpenGroups(there))) continue;
-    const membership = await membershipIn(there, await possiblyIndexed(tx, membersOf(identity, found)), pace);
+    const namespaceTx = inNamespace(tx, namespace);
+    if (!(await hasGroupsWithForeignMembers(namespaceTx))) continue;
+    const membership = await membershipIn(
+      namespaceTx,
+      await possiblyIndexed(tx, membersOf(identity, found)),
+      pace,
+    );
     if (membership !== undefined) found.push(membership);
   }
   return found;
@@ -61,7 +65,7 @@ export async function applicableMemberships(
  * Finds the memberships in the mode `any`. Groups may be nested across namespaces in any direction, even in a cycle. So the
  * search repeats, following one more step between namespaces each time, until it finds no new group.
  */
-async function fromAnywhere(
+async function membershipsInAnyMode(
   tx: ReadTx,
   identity: NamespacedIdentity,
   pace: Pace,
@@ -72,13 +76,13 @@ async function fromAnywhere(
     !isWithin(tx.namespace, identity.namespace)
   )
     return [];
-  const { sources, lacksOne } = await sourcesOf(tx, pace);
+  const { sources, lacksOne } = await namespacesToSearch(tx, pace);
   // A paths filter withholds a relevant namespace from this cluster. The membership index is replicated in full, so a listing of
   // all memberships shows whether the entity has groups there.
   if (lacksOne && !(await surveyMemberships(tx, identity, pace)).isComplete) throw new Refusal(403, WITHHELD);
   let found: readonly Membership[] = [];
   if (sources.length === 0) return found;
-  for (let crossings = 0; crossings <= CROSSINGS_MAX; crossings++) {
+  for (let pass = 0; pass <= CROSSINGS_MAX; pass++) {
     const members = await possiblyIndexed(tx, membersOf(identity, found));
     const next: Membership[] = [];
     for (const source of sources) {
@@ -97,7 +101,7 @@ async function fromAnywhere(
  * lead to a group in the namespace of `tx` or an ancestor. `lacksOne` is true if a paths filter withholds a candidate namespace
  * from this cluster.
  */
-async function sourcesOf(
+async function namespacesToSearch(
   tx: ReadTx,
   pace: Pace,
 ): Promise<{ readonly sources: readonly ReadTx[]; readonly lacksOne: boolean }> {
@@ -106,21 +110,21 @@ async function sourcesOf(
   let lacksOne = false;
   for (const id of ids) {
     await pace();
-    const there = await inNamespaceById(tx, id);
-    if (there === undefined) continue;
-    for (const { namespace } of await inAncestors(there)) ids.add(namespaceId(namespace));
-    if (there.namespace !== undefined && !(await holdsNamespace(tx, there.namespace))) {
+    const namespaceTx = await inNamespaceById(tx, id);
+    if (namespaceTx === undefined) continue;
+    for (const { namespace } of await inAncestors(namespaceTx)) ids.add(namespaceId(namespace));
+    if (namespaceTx.namespace !== undefined && !(await holdsNamespace(tx, namespaceTx.namespace))) {
       lacksOne = true;
       continue;
     }
-    if (!(await hasOpenGroups(there))) continue;
-    sources.push(there);
-    for (const folder of await there.list(GROUP_SOURCES)) ids.add(folder.slice(0, -1));
+    if (!(await hasGroupsWithForeignMembers(namespaceTx))) continue;
+    sources.push(namespaceTx);
+    for (const folder of await namespaceTx.list(GROUP_SOURCES)) ids.add(folder.slice(0, -1));
   }
   return { sources, lacksOne };
 }
 
 /** Whether the namespace of `tx` has a group with members from other namespaces. */
-async function hasOpenGroups(tx: ReadTx): Promise<boolean> {
+async function hasGroupsWithForeignMembers(tx: ReadTx): Promise<boolean> {
   return (await tx.list(OPEN_GROUPS, { limit: 1 })).length > 0;
 }

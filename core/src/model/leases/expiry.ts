@@ -11,7 +11,12 @@ import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.t
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { graceAt } from '../tokens/grace.ts';
-import { LEASE_EXPIRES_PREFIX, LEASE_TOKEN_PREFIX, leaseExpiryKey, OF_TOKEN } from '../tokens/keys.ts';
+import {
+  LEASE_EXPIRES_PREFIX,
+  LEASE_TOKEN_PREFIX,
+  leaseExpiryKey,
+  TOKEN_LEASE_ID_PATTERN,
+} from '../tokens/keys.ts';
 import { revokedTokens } from '../tokens/revoke.ts';
 import { storeAssumed } from './assumed-renewal.ts';
 import { graceEndOf } from './grace.ts';
@@ -106,7 +111,7 @@ export function createExpiry(
       leases.push(...due);
       const last = due[limit - 1];
       after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
-      if (!passesTokens && due.some(({ id }) => OF_TOKEN.test(id))) break;
+      if (!passesTokens && due.some(({ id }) => TOKEN_LEASE_ID_PATTERN.test(id))) break;
     } while (after !== undefined && leases.length < LEASES_PER_SCAN_MAX);
     return { leases, after };
   }
@@ -138,21 +143,21 @@ export function createExpiry(
     const unextended = await storeAssumed(store, leases, clock.now());
     const found = await withGrace(unextended);
     const tokens = found
-      .filter(({ id, expireTime }) => expireTime <= clock.now() && OF_TOKEN.test(id))
+      .filter(({ id, expireTime }) => expireTime <= clock.now() && TOKEN_LEASE_ID_PATTERN.test(id))
       .slice(0, limit);
     await transactInBatches(store, tokens, EXPIRED_PER_BATCH_MAX, (tx, batch) => endTokens(tx, deps, batch));
-    const secrets = found.filter(({ id }) => !OF_TOKEN.test(id));
+    const secrets = found.filter(({ id }) => !TOKEN_LEASE_ID_PATTERN.test(id));
     const now = clock.now();
     const begun = secrets.filter((lease) => lease.expireTime <= now && revoker.begin(lease)).length;
     const extended = leases.length - unextended.length;
     const done = tokens.length + begun + extended;
     // Tokens in their grace period must not make the job pause before it has seen what is due after them.
-    const goesOn = cursor.after !== undefined && (begun + extended > 0 || secrets.length < found.length);
+    const continues = cursor.after !== undefined && (begun + extended > 0 || secrets.length < found.length);
     const isThrottled = tokens.length > 0;
-    if (goesOn || isThrottled) return { done, isThrottled, pauseMs: 0 };
+    if (continues || isThrottled) return { done, isThrottled, pauseMs: 0 };
     const waitsMs = secrets.map(({ expireTime }) => expireTime - now).filter((ms) => ms > 0);
-    const restMs = Math.ceil(found.length * PAUSE_MS_PER_LEASE);
-    return { done, isThrottled, pauseMs: Math.max(restMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
+    const throttleMs = Math.ceil(found.length * PAUSE_MS_PER_LEASE);
+    return { done, isThrottled, pauseMs: Math.max(throttleMs, Math.min(EXPIRY_INTERVAL_MS, ...waitsMs)) };
   }
 }
 

@@ -6,7 +6,7 @@
  */
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { endWithin, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
+import { extendedExpiryUnderGrace, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { leaseAsAssumed } from './assumed-renewal.ts';
@@ -48,7 +48,7 @@ export async function graceEnd(
   } = asAssumed;
   const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
   const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);
-  return endWithin(grace, { renewed, expireTime, limit }, now) ?? assumed;
+  return extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? assumed;
 }
 
 export async function graceEndOf(tx: ReadTx, leaseId: string, now: number): Promise<number | undefined> {

@@ -8,14 +8,21 @@ import { getJson } from '../../storage/barrier/json-entry.ts';
 import { eachKey } from '../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { parseMountPrefix } from '../mounts/mount.ts';
-import { LEASE_PREFIX, leaseKey, leftLeaseKey, OF_TOKEN, tenantKey, tokenKey } from '../tokens/keys.ts';
-import { type LeaseOwner, manages, ownsToken } from '../tokens/owner.ts';
+import {
+  LEASE_PREFIX,
+  leaseKey,
+  leftLeaseKey,
+  TOKEN_LEASE_ID_PATTERN,
+  tenantKey,
+  tokenKey,
+} from '../tokens/keys.ts';
+import { type LeaseOwner, managesLeasesOf, ownsToken } from '../tokens/owner.ts';
 import { revokedPrefixes } from '../tokens/revoked-prefixes.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { type LeaseRow, mountUuidOf, type SecretLease } from './lease.ts';
 
 /** Maximum leases of other owners that a search skips. The namespace is in the key, whereas the mount needs a read of the row. */
-const PASSED_MAX = { namespace: 10_000, mount: 1000 } as const;
+const SKIPPED_MAX = { namespace: 10_000, mount: 1000 } as const;
 const PAGE_KEYS_MAX = 500;
 
 /** The ID of the namespace that issued a lease. */
@@ -24,7 +31,7 @@ export function issuerOf(leaseId: string): string {
 }
 
 export async function owns(tx: ReadTx, owner: LeaseOwner, id: string): Promise<boolean> {
-  if (owner.kind === 'namespace') return manages(tx, owner.id, issuerOf(id));
+  if (owner.kind === 'namespace') return managesLeasesOf(tx, owner.id, issuerOf(id));
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind === 'secret') return mountUuidOf(row) === owner.uuid;
   const token = row && (await getJson<TokenEntry>(tx, tokenKey(row.tokenId)));
@@ -38,11 +45,11 @@ export async function ownsAnyBelow(
   folder: string,
 ): Promise<boolean | undefined> {
   const others = new Set<string>();
-  let passed = 0;
+  let skipped = 0;
   for await (const id of namesBelow(tx, LEASE_PREFIX, folder)) {
     if (!others.has(issuerOf(id)) && (await owns(tx, owner, id))) return true;
     if (owner.kind === 'namespace') others.add(issuerOf(id));
-    if (++passed === PASSED_MAX[owner.kind]) return undefined;
+    if (++skipped === SKIPPED_MAX[owner.kind]) return undefined;
   }
   return false;
 }
@@ -58,14 +65,14 @@ export async function secretsBelow(
   if (folder.startsWith('auth/')) return [];
   const found: SecretLease[] = [];
   const take = async (id: string) => {
-    const lease = OF_TOKEN.test(id) ? undefined : await getJson<LeaseRow>(tx, leaseKey(id));
+    const lease = TOKEN_LEASE_ID_PATTERN.test(id) ? undefined : await getJson<LeaseRow>(tx, leaseKey(id));
     if (lease?.kind === 'secret' && (await owns(tx, owner, id))) found.push(lease);
   };
   await take(folder.slice(0, -1));
   let seen = 0;
   for await (const id of namesBelow(tx, LEASE_PREFIX, folder)) {
     await take(id);
-    if (found.length >= limit || ++seen === limit + PASSED_MAX.mount) break;
+    if (found.length >= limit || ++seen === limit + SKIPPED_MAX.mount) break;
   }
   return found;
 }

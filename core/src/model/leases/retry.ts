@@ -4,7 +4,7 @@ import { paceOf } from '../../base/pace.ts';
 import { readUnvalidated } from '../../storage/barrier/bulk.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import { leaseExpiryKey, leaseKey, OF_TOKEN } from '../tokens/keys.ts';
+import { leaseExpiryKey, leaseKey, TOKEN_LEASE_ID_PATTERN } from '../tokens/keys.ts';
 import { dueLeases } from './expiry.ts';
 import { type LeaseRow, putSecretLease } from './lease.ts';
 import { RETRY_MS_MAX } from './secret-revoker.ts';
@@ -22,7 +22,7 @@ export async function retryRevocations(store: Store, env: Env, signal: Signal): 
     );
     await store.transact(async (tx) => {
       for (const { id } of page) {
-        const lease = OF_TOKEN.test(id) ? undefined : await getJson<LeaseRow>(tx, leaseKey(id));
+        const lease = TOKEN_LEASE_ID_PATTERN.test(id) ? undefined : await getJson<LeaseRow>(tx, leaseKey(id));
         if (lease?.kind === 'secret' && lease.retryTime !== undefined && lease.revokeError !== undefined)
           putSecretLease(tx, { ...lease, retryTime: now }, lease);
       }

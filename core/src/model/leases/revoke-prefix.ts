@@ -75,11 +75,13 @@ export async function revokePrefix(
   const folder = prefix.endsWith('/') ? prefix : `${prefix}/`;
   const limit = Math.min(leasesMax, REVOCATION_LEASES_INLINE_MAX);
   const keys = await tx.scan(LEASE_PREFIX + folder, limit);
-  const order = { prefix: folder, force, owner };
-  const earlier = releases ? await getJson<PrefixJob>(tx, jobKey(deps, order)) : undefined;
+  const revocation = { prefix: folder, force, owner };
+  const earlier = releases ? await getJson<PrefixJob>(tx, jobKey(deps, revocation)) : undefined;
   const releasesAfter = releases ? (earlier?.releasesAfter ?? earlier?.before ?? 0) : undefined;
   const done = await Promise.all(
-    keys.map((key) => revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { ...order, releasesAfter })),
+    keys.map((key) =>
+      revokeOwned(tx, deps, key.slice(LEASE_PREFIX.length), { ...revocation, releasesAfter }),
+    ),
   );
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
@@ -88,7 +90,7 @@ export async function revokePrefix(
     const before = deps.env.clock.now();
     await addRevokedPrefix(tx, { prefix: folder, before, owner });
     const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
-    const job: PrefixJob = { ...order, after, before, releasesAfter };
+    const job: PrefixJob = { ...revocation, after, before, releasesAfter };
     putJson(tx, jobKey(deps, job), job);
   }
   return {

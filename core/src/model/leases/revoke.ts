@@ -33,7 +33,7 @@ export async function revokeLease(
     putSecretLease(tx, { ...row, tokenId: '', cancelled: true }, row);
     return 'due';
   }
-  return hasten(tx, deps, row, force);
+  return makeDue(tx, deps, row, force);
 }
 
 /**
@@ -58,7 +58,7 @@ export async function revokeUndelivered(tx: Tx, deps: TokenDeps, id: string): Pr
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
   if (row?.kind !== 'secret') return;
   const { unconfirmed: _over, cancelled: _known, ...created } = row;
-  hasten(tx, deps, created, false, row);
+  makeDue(tx, deps, created, false, row);
 }
 
 /** Removes the lease of a secret that is revoked, or was never created. */
@@ -82,7 +82,7 @@ export function loggedCause(failure: unknown): string {
   return withoutErrorList(revokeErrorOf(failure)).replace(/\s+/g, ' ');
 }
 
-function hasten(
+function makeDue(
   tx: Tx,
   deps: TokenDeps,
   row: SecretLease,

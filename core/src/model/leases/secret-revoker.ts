@@ -63,7 +63,7 @@ type RoleQueue = { running: number; readonly waiting: DueLease[] };
 export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
   /** The queues, by the path that issued the secrets. */
   const queues = new Map<string, RoleQueue>();
-  const taken = new Set<string>();
+  const queuedIds = new Set<string>();
   const roles = new Shares(ROLES_MAX);
   const further = new Shares(FURTHER_MAX);
   let overlapped = 0;
@@ -85,11 +85,11 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
     try {
       isRevoked = await revoke(deps, due, ended);
     } finally {
-      if (!isRevoked) taken.delete(due.id);
+      if (!isRevoked) queuedIds.delete(due.id);
     }
     if (!isRevoked) return;
     const commit = () =>
-      deps.store.transact((tx) => noteSuccess(tx, deps, due)).finally(() => taken.delete(due.id));
+      deps.store.transact((tx) => noteSuccess(tx, deps, due)).finally(() => queuedIds.delete(due.id));
     if (queue.waiting.length === 0 || ended() || !mayOverlap()) return commit();
     overlapped += 1;
     deps.run(() => commit().finally(() => overlapped--));
@@ -107,7 +107,7 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
     } finally {
       queue.running -= 1;
       if (queue.running === 0) {
-        for (const { id } of queue.waiting) taken.delete(id);
+        for (const { id } of queue.waiting) queuedIds.delete(id);
         queues.delete(path);
       }
     }
@@ -117,12 +117,12 @@ export function createSecretRevoker(deps: RevokerDeps): SecretRevoker {
     begin(due) {
       const path = due.id.slice(0, due.id.lastIndexOf('/'));
       const queue = queues.get(path) ?? { running: 0, waiting: [] };
-      if (taken.has(due.id) || queue.waiting.length >= WAITING_OF_ROLE_MAX) return false;
+      if (queuedIds.has(due.id) || queue.waiting.length >= WAITING_OF_ROLE_MAX) return false;
       const shares = queue.running === 0 ? roles : further;
       const release = queue.running < RUNNING_OF_ROLE_MAX ? shares.take(ownerOfPath(due.id)) : undefined;
       if (release === undefined && queue.running === 0) return false;
       queues.set(path, queue);
-      taken.add(due.id);
+      queuedIds.add(due.id);
       queue.waiting.push(due);
       if (release !== undefined) deps.run((ended) => drainQueue(path, queue, ended).finally(release));
       return true;
@@ -222,9 +222,13 @@ async function noteFailure(tx: Tx, { env }: RevokerDeps, due: DueLease, failure:
     env.metrics.increment('vault.expire.lease_expiration.error', 1, {
       namespace: namespaceLabel(lease.namespace),
     });
-    const said = lease.forced ? REMOVED_BY_FORCE : gaveUp ? 'lease is irrevocable' : 'failed to revoke lease';
+    const message = lease.forced
+      ? REMOVED_BY_FORCE
+      : gaveUp
+        ? 'lease is irrevocable'
+        : 'failed to revoke lease';
     env.log
       .named('expiration')
-      .write('error', said, { lease_id: lease.id, attempts, error: loggedCause(failure) });
+      .write('error', message, { lease_id: lease.id, attempts, error: loggedCause(failure) });
   });
 }

@@ -5,7 +5,14 @@ import { namespaceLabel } from '../../base/namespace.ts';
 import { getJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { authLeaseId, leaseExpiryKey, leaseKey, OF_TOKEN, revokedKey, tokenKey } from '../tokens/keys.ts';
+import {
+  authLeaseId,
+  leaseExpiryKey,
+  leaseKey,
+  revokedKey,
+  TOKEN_LEASE_ID_PATTERN,
+  tokenKey,
+} from '../tokens/keys.ts';
 import type { RevokedToken } from '../tokens/lookup.ts';
 import { type CleanupResult, cleanRevoked, revokeEntry } from '../tokens/revoke.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -74,7 +81,7 @@ async function cleanOne(
 
 /** Returns the token that an index row stands for, and deletes rows that lead to none. */
 async function dueToken(tx: Tx, { id, key }: DueLease): Promise<TokenEntry | undefined> {
-  const tokenId = OF_TOKEN.exec(id)?.[1];
+  const tokenId = TOKEN_LEASE_ID_PATTERN.exec(id)?.[1];
   const named = tokenId === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(tokenId));
   if (named?.expireTime !== undefined && leaseExpiryKey(named.expireTime, authLeaseId(named)) === key)
     return named;

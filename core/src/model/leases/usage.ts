@@ -15,7 +15,7 @@ import { ENTITIES } from '../identity/keys.ts';
 import { type MountEntry, mountPrefix, publicType } from '../mounts/mount.ts';
 import { backendOf, findMountInCluster } from '../mounts/table.ts';
 import { mountsForJob } from '../mounts/walk.ts';
-import { LEASE_PREFIX, OF_TOKEN, TOKEN_PREFIX } from '../tokens/keys.ts';
+import { LEASE_PREFIX, TOKEN_LEASE_ID_PATTERN, TOKEN_PREFIX } from '../tokens/keys.ts';
 import { isExpired } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { ttlBucket } from '../tokens/ttl.ts';
@@ -150,7 +150,7 @@ async function countLeases(
 /** The lease of a token is never irrevocable, so only those of secrets are opened. */
 async function leasesAt(tx: ReadTx, keys: readonly string[]) {
   const rows = await Promise.all(
-    keys.filter((key) => !OF_TOKEN.test(key)).map((key) => getJson<LeaseRow>(tx, key)),
+    keys.filter((key) => !TOKEN_LEASE_ID_PATTERN.test(key)).map((key) => getJson<LeaseRow>(tx, key)),
   );
   const irrevocable = rows.filter((lease) => lease?.kind === 'secret' && lease.irrevocable).length;
   return { all: keys.length, irrevocable };

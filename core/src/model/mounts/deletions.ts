@@ -48,13 +48,13 @@ export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry, isStaged =
       ...(isStaged && { isStaged }),
       ...(mount.plugin && !isStaged && { mount }),
     };
-    const orders = prefix.startsWith('local/') ? LOCAL_DELETIONS : SHARED_DELETIONS;
-    putJson(tx, orders + mount.uuid, deletion);
+    const queuePrefix = prefix.startsWith('local/') ? LOCAL_DELETIONS : SHARED_DELETIONS;
+    putJson(tx, queuePrefix + mount.uuid, deletion);
   }
 }
 
 export function cancelDeletion(tx: Tx, { uuid, local }: MountId): void {
-  for (const orders of local ? [LOCAL_DELETIONS] : DELETION_PREFIXES) tx.delete(orders + uuid);
+  for (const queuePrefix of local ? [LOCAL_DELETIONS] : DELETION_PREFIXES) tx.delete(queuePrefix + uuid);
 }
 
 /** UUIDs of the shared mounts that a recovery is filling, or has abandoned. */
@@ -80,10 +80,10 @@ async function deleteSome(tx: Tx, key: string, inUse: InUse, now: number): Promi
     table === 'mounts' && deletion.mount?.local === false && now < deletion.removedAt + PLUGIN_GRACE_MS;
   if (!isBack && isInGrace && (await layoutOf(tx)) !== 'joined') return false;
   if (!isBack && (await inUse(tx, deletion.prefix, deletion.path))) return false;
-  const doomed = isBack ? [] : await tx.scan(deletion.prefix, DELETE_KEYS_MAX);
-  for (const entry of doomed) tx.delete(entry);
-  if (doomed.length < DELETE_KEYS_MAX) tx.delete(key);
-  return doomed.length === DELETE_KEYS_MAX;
+  const keysToDelete = isBack ? [] : await tx.scan(deletion.prefix, DELETE_KEYS_MAX);
+  for (const entry of keysToDelete) tx.delete(entry);
+  if (keysToDelete.length < DELETE_KEYS_MAX) tx.delete(key);
+  return keysToDelete.length === DELETE_KEYS_MAX;
 }
 
 /**
@@ -108,8 +108,8 @@ export async function deleteRemovedMounts(
  * their effect.
  */
 async function deletionAfter(tx: ReadTx, after: string): Promise<string | undefined> {
-  const first = async (orders: string) =>
-    (await tx.scan(orders, 1, after.startsWith(orders) ? after : undefined))[0];
+  const first = async (queuePrefix: string) =>
+    (await tx.scan(queuePrefix, 1, after.startsWith(queuePrefix) ? after : undefined))[0];
   const skipsShared = after.startsWith(LOCAL_DELETIONS) || (await isSetReadOnly(tx));
   return (skipsShared ? undefined : await first(SHARED_DELETIONS)) ?? first(LOCAL_DELETIONS);
 }
@@ -135,12 +135,13 @@ export function isPurgeStep(ops: Parameters<typeof removedBy>[0]): boolean {
   return (
     ops.every(({ value }) => value === undefined) &&
     (ops.length === DELETE_KEYS_MAX ||
-      ops.some(({ key }) => DELETION_PREFIXES.some((orders) => key.startsWith(orders))))
+      ops.some(({ key }) => DELETION_PREFIXES.some((queuePrefix) => key.startsWith(queuePrefix))))
   );
 }
 
 export async function isBeingDeleted(tx: ReadTx, { uuid }: MountEntry): Promise<boolean> {
-  for (const orders of DELETION_PREFIXES) if ((await tx.get(orders + uuid)) !== undefined) return true;
+  for (const queuePrefix of DELETION_PREFIXES)
+    if ((await tx.get(queuePrefix + uuid)) !== undefined) return true;
   return false;
 }
 

@@ -61,21 +61,21 @@ function warningsOf(mount: MountEntry): readonly string[] {
     mount.config.forceNoCache &&
       'force_no_cache has no effect: the cache cannot be turned off, and is never stale',
   ].filter((warning) => warning !== false);
-  return mount.plugin === undefined ? [...flags, ...ofBuiltin(mount)] : flags;
+  return mount.plugin === undefined ? [...flags, ...builtinWarnings(mount)] : flags;
 }
 
-function ofBuiltin({ type, config, options }: MountEntry): readonly string[] {
-  const beside = (names: readonly string[], ofPki: readonly string[]) =>
+function builtinWarnings({ type, config, options }: MountEntry): readonly string[] {
+  const withoutPkiHeaders = (names: readonly string[], ofPki: readonly string[]) =>
     names.filter((name) => name !== '' && !(type === 'pki' && ofPki.includes(name.toLowerCase())));
   return [
     ...noEffect(
       'passthrough_request_headers',
-      beside(config.passthroughRequestHeaders, PKI_REQUEST_HEADERS),
+      withoutPkiHeaders(config.passthroughRequestHeaders, PKI_REQUEST_HEADERS),
       'only an external plugin reads such a header',
     ),
     ...noEffect(
       'allowed_response_headers',
-      beside(config.allowedResponseHeaders, PKI_RESPONSE_HEADERS),
+      withoutPkiHeaders(config.allowedResponseHeaders, PKI_RESPONSE_HEADERS),
       'a built-in backend always sends its own headers, and no others',
     ),
     ...noEffect(

@@ -22,19 +22,19 @@ export function enablingPath({ namespace, table, path }: MountLocation): string 
 /** The locations of mounts over a range of the WAL, from the entries that wrote the mount tables. */
 export class LocationHistory {
   /** By UUID, oldest first. `index` is that of the first WAL entry that showed the mount there. */
-  readonly #stays = new Map<string, { readonly index: number; readonly location: MountLocation }[]>();
+  readonly #locations = new Map<string, { readonly index: number; readonly location: MountLocation }[]>();
 
   /** Records where a WAL entry shows a mount. Call it in WAL order. */
   see(index: number, mount: MountEntry): void {
-    const stays = this.#stays.get(mount.uuid) ?? [];
-    const last = stays.at(-1);
+    const locations = this.#locations.get(mount.uuid) ?? [];
+    const last = locations.at(-1);
     if (last !== undefined && sameLocation(last.location, mount)) return;
-    stays.push({ index, location: locationOf(mount) });
-    this.#stays.set(mount.uuid, stays);
+    locations.push({ index, location: locationOf(mount) });
+    this.#locations.set(mount.uuid, locations);
   }
 
   has(uuid: string): boolean {
-    return this.#stays.has(uuid);
+    return this.#locations.has(uuid);
   }
 
   /**
@@ -47,9 +47,11 @@ export class LocationHistory {
     from: number,
     until: number = Number.POSITIVE_INFINITY,
   ): readonly MountLocation[] {
-    const stays = this.#stays.get(uuid) ?? [];
-    const first = stays.findLast(({ index }) => index <= from)?.location ?? initial;
-    const later = stays.filter(({ index }) => index > from && index < until).map(({ location }) => location);
+    const locations = this.#locations.get(uuid) ?? [];
+    const first = locations.findLast(({ index }) => index <= from)?.location ?? initial;
+    const later = locations
+      .filter(({ index }) => index > from && index < until)
+      .map(({ location }) => location);
     return first ? [first, ...later] : later;
   }
 }

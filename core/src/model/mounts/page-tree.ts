@@ -72,20 +72,25 @@ export class PageTree<V, T extends ReadTx = Tx> {
     return rest.length > 0 || next === undefined ? rest : (await this.#leaf(next)).items;
   }
 
-  /** Sets the value of `key`; undefined removes it. `fresh` gives a page number above all earlier ones. */
-  async set(this: PageTree<V>, key: string, value: V | undefined, fresh: () => number): Promise<void> {
-    const root = await this.#changed(await this.#read(ROOT), key, value, fresh);
-    if (root !== undefined) await this.#putRoot(root, fresh);
+  /** Sets the value of `key`; undefined removes it. `nextPageId` gives a page number above all earlier ones. */
+  async set(this: PageTree<V>, key: string, value: V | undefined, nextPageId: () => number): Promise<void> {
+    const root = await this.#changed(await this.#read(ROOT), key, value, nextPageId);
+    if (root !== undefined) await this.#putRoot(root, nextPageId);
   }
 
   /** Builds a new tree from sorted items. */
-  async fill(this: PageTree<V>, items: readonly Item<V>[], fresh: () => number, pace: Pace): Promise<void> {
+  async fill(
+    this: PageTree<V>,
+    items: readonly Item<V>[],
+    nextPageId: () => number,
+    pace: Pace,
+  ): Promise<void> {
     const children: Item[] = [];
     for (const leaf of cut({ height: 0, items }, PAGE_LENGTH_FILLED)) {
-      children.push(this.#put(fresh(), leaf));
+      children.push(this.#put(nextPageId(), leaf));
       await pace();
     }
-    await this.#putRoot({ height: children.length === 0 ? 0 : 1, items: children }, fresh);
+    await this.#putRoot({ height: children.length === 0 ? 0 : 1, items: children }, nextPageId);
   }
 
   /** Deletes every page, and returns the items that the tree had. */
@@ -126,7 +131,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     page: Page,
     key: string,
     value: V | undefined,
-    fresh: () => number,
+    nextPageId: () => number,
   ): Promise<Page | undefined> {
     const { height, items } = page;
     const floor = floorIndex(items, key);
@@ -136,8 +141,8 @@ export class PageTree<V, T extends ReadTx = Tx> {
       return { height, items: items.toSpliced(floor + 1 - replaced, replaced, ...added) };
     }
     const at = Math.max(0, floor);
-    const child = await this.#changed(await this.#read(childAt(page, at), page), key, value, fresh);
-    return child === undefined ? undefined : this.#withChild(page, at, child, fresh);
+    const child = await this.#changed(await this.#read(childAt(page, at), page), key, value, nextPageId);
+    return child === undefined ? undefined : this.#withChild(page, at, child, nextPageId);
   }
 
   /** Stores the changed child at `at`, split or joined with neighbours. Returns what `parent` becomes, as #changed does. */
@@ -146,7 +151,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     parent: Page,
     at: number,
     child: Page,
-    fresh: () => number,
+    nextPageId: () => number,
   ): Promise<Page | undefined> {
     const { height } = child;
     let { items } = child;
@@ -163,7 +168,7 @@ export class PageTree<V, T extends ReadTx = Tx> {
     }
     const pieces = split({ height, items }, json.length);
     const children = pieces.map((piece, index) =>
-      this.#put(ids[index] ?? fresh(), piece, pieces.length === 1 ? json : undefined),
+      this.#put(ids[index] ?? nextPageId(), piece, pieces.length === 1 ? json : undefined),
     );
     for (const id of ids.slice(pieces.length)) this.#tx.delete(this.#prefix + id);
     const isOne = ids.length === 1 && children.length === 1;
@@ -172,16 +177,16 @@ export class PageTree<V, T extends ReadTx = Tx> {
   }
 
   /** Stores the root page. Adds a level to the tree if the root is too long, and removes one if it has a single child. */
-  async #putRoot(this: PageTree<V>, root: Page, fresh: () => number): Promise<void> {
+  async #putRoot(this: PageTree<V>, root: Page, nextPageId: () => number): Promise<void> {
     if (root.height > 0 && root.items.length === 1) {
       const only = await this.#read(childAt(root, 0), root);
       this.#tx.delete(this.#prefix + childAt(root, 0));
-      return this.#putRoot(only, fresh);
+      return this.#putRoot(only, nextPageId);
     }
     const pieces = split(root, lengthOf(root.items));
     if (pieces.length > 1) {
-      const items = pieces.map((piece) => this.#put(fresh(), piece));
-      return this.#putRoot({ height: root.height + 1, items }, fresh);
+      const items = pieces.map((piece) => this.#put(nextPageId(), piece));
+      return this.#putRoot({ height: root.height + 1, items }, nextPageId);
     }
     this.#put(ROOT, root);
   }
@@ -231,9 +236,9 @@ function lengthMaxOf(items: readonly Item[]): number {
 
 /** Splits a page of `length` characters into pages of about equal length that are not too long; none for an empty one. */
 function split(page: Page, length: number): readonly Page[] {
-  const lettersMax = lengthMaxOf(page.items);
-  if (length <= lettersMax) return page.items.length === 0 ? [] : [page];
-  return [...cut(page, length / Math.ceil(length / lettersMax))];
+  const lengthMax = lengthMaxOf(page.items);
+  if (length <= lengthMax) return page.items.length === 0 ? [] : [page];
+  return [...cut(page, length / Math.ceil(length / lengthMax))];
 }
 
 /**

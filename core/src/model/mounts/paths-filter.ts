@@ -185,7 +185,9 @@ export async function filtersFollowMount(tx: Tx, { before, after }: MountChange)
   if (tx.isOutsideSet || (after ?? before)?.local || (before && after && slotOf(before) === slotOf(after)))
     return;
   for (const filter of await allFilters(tx)) {
-    const next = after ? withMountAt(filter, after, before === undefined) : before && removed(filter, before);
+    const next = after
+      ? withMountAt(filter, after, before === undefined)
+      : before && withMountRemoved(filter, before);
     if (next === undefined || next === filter) continue;
     putJson(tx, filterKey(filter.id), before && after ? await revised(tx, next) : next);
   }
@@ -247,7 +249,7 @@ function withMountAt(filter: PathsFilter, mount: MountEntry, isNew: boolean): Pa
 }
 
 /** Returns `filter` after a mount was disabled. Its path stays listed, for a mount that is created there again. */
-function removed(filter: PathsFilter, { uuid }: MountEntry): PathsFilter {
+function withMountRemoved(filter: PathsFilter, { uuid }: MountEntry): PathsFilter {
   const isAllowList = filter.mode === 'allow';
   if (includesMount(filter.mounts, uuid))
     return isAllowList ? { ...filter, mounts: withoutMount(filter.mounts, uuid) } : filter;

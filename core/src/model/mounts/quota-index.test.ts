@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applying, QuotaIndex, type QuotaSubject } from './quota-index.ts';
+import { applicableQuota, QuotaIndex, type QuotaSubject } from './quota-index.ts';
 import type { QuotaScope } from './quotas.ts';
 
 function chosen(quotas: readonly QuotaScope[], path: string, more: Partial<QuotaSubject> = {}, role = '') {
-  const found = applying(new QuotaIndex(quotas).covering({ namespaceId: undefined, path, ...more }), role);
+  const found = applicableQuota(
+    new QuotaIndex(quotas).covering({ namespaceId: undefined, path, ...more }),
+    role,
+  );
   return found && found.path + (found.role ?? '');
 }
 

@@ -59,7 +59,7 @@ export class QuotaIndex<Q extends QuotaScope> {
 }
 
 /** Returns the most specific quota in `covering` that applies to `role`, which is '' when there is none. */
-export function applying<Q extends QuotaScope>(covering: readonly Q[], role: string): Q | undefined {
+export function applicableQuota<Q extends QuotaScope>(covering: readonly Q[], role: string): Q | undefined {
   return covering.find(
     (quota) => quota.role === undefined || quota.role.toLowerCase() === role.toLowerCase(),
   );

@@ -35,7 +35,7 @@ export class StartChecks {
   /** Returns why the plugin cannot start, if so. Waits for a new trial, unless the last one is recent. */
   verify(entry: CatalogEntry): Promise<StartProblem | undefined> {
     return this.#withFile(entry, (last) =>
-      this.#holds(last, FRESH_FAILURE_MS) ? last.problem : this.#try(entry),
+      this.#isRecent(last, FRESH_FAILURE_MS) ? last.problem : this.#try(entry),
     );
   }
 
@@ -44,7 +44,7 @@ export class StartChecks {
     return this.#withFile(entry, (last) => {
       if (last === undefined) return this.#try(entry);
       const { problem } = last;
-      if (!this.#holds(last, FAILURE_MS)) void this.#try(entry);
+      if (!this.#isRecent(last, FAILURE_MS)) void this.#try(entry);
       return problem;
     });
   }
@@ -64,7 +64,7 @@ export class StartChecks {
     return problem;
   }
 
-  #holds(trial: Trial | undefined, failureMs: number): trial is Trial {
+  #isRecent(trial: Trial | undefined, failureMs: number): trial is Trial {
     return (
       trial !== undefined && this.#env.clock.monotonic() - trial.at < (trial.problem ? failureMs : SUCCESS_MS)
     );

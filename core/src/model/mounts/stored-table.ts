@@ -96,14 +96,14 @@ export async function mountOfPart(
   const form = await formOf(tx, part);
   if (form.kind === 'list') {
     const items = sortedItems(form, 'path');
-    return over(path, items[floorIndex(items, key)]);
+    return mountIfCovering(path, items[floorIndex(items, key)]);
   }
   const tree = treeOf(tx, part);
   const hint = hintFor(form, path);
-  const hinted = hint === undefined ? undefined : over(path, await tree.floorIn(hint, key));
+  const hinted = hint === undefined ? undefined : mountIfCovering(path, await tree.floorIn(hint, key));
   if (hinted !== undefined) return hinted;
   const leaf = await tree.leafOf(key);
-  const mount = over(path, await tree.floorIn(leaf, key));
+  const mount = mountIfCovering(path, await tree.floorIn(leaf, key));
   if (mount !== undefined && mount.path.length <= HINT_LENGTH_MAX) {
     if (form.leaves.size === HINTS_MAX) form.leaves.clear();
     form.leaves.set(slotOf(mount), leaf);
@@ -112,7 +112,7 @@ export async function mountOfPart(
 }
 
 /** Returns the mount of `item` if it is at or above `path`. Mounts never nest, so there is no other match. */
-function over(path: string, item: MountItem | undefined): MountEntry | undefined {
+function mountIfCovering(path: string, item: MountItem | undefined): MountEntry | undefined {
   const mount = item?.[1];
   return mount && path.startsWith(slotOf(mount)) ? mount : undefined;
 }
@@ -234,7 +234,7 @@ function parseForm(bytes: Bytes): Form {
 }
 
 /** `list` with one more mount, in every order that is sorted already. */
-function longer(list: List, mount: MountEntry, bytes: number): List {
+function withMountAppended(list: List, mount: MountEntry, bytes: number): List {
   const sorted = new Map(list.sorted);
   for (const [order, items] of list.sorted) {
     const [item] = itemsOf([mount], order);
@@ -278,7 +278,10 @@ async function changeList(
     const row = JSON.stringify(after);
     const bytes = concat(open, utf8(`,${row}]`));
     // Only a commit proves that `list` and `stored` were read from the same entry, and `build` runs after it.
-    return tx.put(key, bytes, { parse: parseForm, build: () => longer(list, JSON.parse(row), bytes.length) });
+    return tx.put(key, bytes, {
+      parse: parseForm,
+      build: () => withMountAppended(list, JSON.parse(row), bytes.length),
+    });
   }
   const changed = mounts.flatMap((mount) => (mount.uuid === before?.uuid ? (after ?? []) : mount));
   putJson(tx, key, before === undefined ? [...changed, after] : changed);

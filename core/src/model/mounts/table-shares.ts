@@ -59,7 +59,7 @@ export async function changeWeights(
   tree: PageTree<MountEntry | null, Tx>,
   { before, after }: MountChange,
   freeBytes: number,
-  fresh: () => number,
+  nextPageId: () => number,
 ): Promise<void> {
   const changes = new Map<string, number>();
   addWeight(changes, after, 1);
@@ -77,8 +77,8 @@ export async function changeWeights(
         413,
         'this namespace has used its share of the mount table: remove mounts or child namespaces',
       );
-    if (held > 0) await tree.set(key, undefined, fresh);
-    if (held + change > 0) await tree.set(prefix + (held + change), null, fresh);
+    if (held > 0) await tree.set(key, undefined, nextPageId);
+    if (held + change > 0) await tree.set(prefix + (held + change), null, nextPageId);
   }
 }
 

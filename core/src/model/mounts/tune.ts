@@ -53,9 +53,9 @@ const FIELD_NAMES: { readonly [name in keyof MountTuning]-?: string } = {
 
 function refuseUntunable(path: string, tuning: MountTuning): void {
   if (!UNTUNABLE.some((prefix) => path.startsWith(prefix))) return;
-  for (const [member, name] of Object.entries(FIELD_NAMES)) {
-    if (member === 'auditNonHmacRequestKeys' || member === 'auditNonHmacResponseKeys') continue;
-    if (Object.entries(tuning).some(([given, value]) => given === member && value !== undefined)) {
+  for (const [field, name] of Object.entries(FIELD_NAMES)) {
+    if (field === 'auditNonHmacRequestKeys' || field === 'auditNonHmacResponseKeys') continue;
+    if (Object.entries(tuning).some(([given, value]) => given === field && value !== undefined)) {
       throw badRequest(`cannot tune parameter ${name} of ${path}`);
     }
   }

@@ -98,22 +98,22 @@ export function explain(index: RuleIndex, target: AccessPath): Explanation {
 }
 
 /** The merged rules for one path pattern, from all parts of an Acl. */
-type Sum = {
+type MergedRule = {
   readonly pattern: Pattern;
   value: Permissions;
   readonly sources: (readonly [AclPart, RuleEntry])[];
 };
 
-function added(sum: Sum | undefined, part: AclPart, { pattern, entry }: Match): Sum {
+function mergeMatch(sum: MergedRule | undefined, part: AclPart, { pattern, entry }: Match): MergedRule {
   if (sum === undefined) return { pattern, value: entry.value, sources: [[part, entry]] };
   sum.value = mergePermissions(sum.value, entry.value);
   sum.sources.push([part, entry]);
   return sum;
 }
 
-function better(best: Sum | undefined, part: AclPart, match: Match): Sum | undefined {
+function keepMostSpecific(best: MergedRule | undefined, part: AclPart, match: Match): MergedRule | undefined {
   const order = best === undefined ? 1 : moreSpecific(match.pattern, best.pattern);
-  return order < 0 ? best : added(order === 0 ? best : undefined, part, match);
+  return order < 0 ? best : mergeMatch(order === 0 ? best : undefined, part, match);
 }
 
 class CompiledAcl implements Acl {
@@ -185,7 +185,7 @@ class CompiledAcl implements Acl {
   }
 
   /** Finds the rule that decides. Like Vault it matches as for a LIST, so that the result holds for folders too. */
-  deciding(target: AccessPath): Sum | undefined {
+  deciding(target: AccessPath): MergedRule | undefined {
     return this.#equivalentDenial(target, true) ?? this.#find(target, true);
   }
 
@@ -233,11 +233,14 @@ class CompiledAcl implements Acl {
   }
 
   /** The rules for each `wanted` pattern, added up over the parts. */
-  #sums(wanted: (index: RuleIndex) => readonly RuleEntry[]): readonly Sum[] {
-    const byText = new Map<string, Sum>();
+  #sums(wanted: (index: RuleIndex) => readonly RuleEntry[]): readonly MergedRule[] {
+    const byText = new Map<string, MergedRule>();
     for (const part of this.#parts) {
       for (const entry of wanted(part.index))
-        byText.set(entry.text, added(byText.get(entry.text), part, { pattern: patternOf(entry), entry }));
+        byText.set(
+          entry.text,
+          mergeMatch(byText.get(entry.text), part, { pattern: patternOf(entry), entry }),
+        );
     }
     return [...byText.values()];
   }
@@ -246,7 +249,7 @@ class CompiledAcl implements Acl {
    * Returns a rule that denies one of the request's equivalent paths. A denial that also matches the requested path is skipped,
    * because it has already lost to a more specific rule there.
    */
-  #equivalentDenial({ path, equivalents }: AccessPath, list: boolean): Sum | undefined {
+  #equivalentDenial({ path, equivalents }: AccessPath, list: boolean): MergedRule | undefined {
     if (equivalents === undefined) return undefined;
     for (const other of equivalents) {
       const rule = this.#find(other, list);
@@ -260,17 +263,17 @@ class CompiledAcl implements Acl {
   }
 
   /** The most specific match of all parts. Each part that has this pattern finds it as its own best one. */
-  #best(kind: 'exact' | 'pattern', path: string, spelling: AccessPath['spelling']): Sum | undefined {
-    let best: Sum | undefined;
+  #best(kind: 'exact' | 'pattern', path: string, spelling: AccessPath['spelling']): MergedRule | undefined {
+    let best: MergedRule | undefined;
     for (const part of this.#parts) {
       const match = kind === 'exact' ? findExact(part.index, path) : findPattern(part.index, path);
-      if (match !== undefined) best = better(best, part, match);
+      if (match !== undefined) best = keepMostSpecific(best, part, match);
       if (spelling === undefined) continue;
       for (const entry of part.index.capitalized) {
         if (HAS_WILDCARD.test(entry.text) === (kind === 'exact')) continue;
         const text = entry.text.split('/').map(spelling).join('/');
         const pattern = text === entry.text ? undefined : parsePattern(text);
-        if (pattern && matchesPath(pattern, path)) best = better(best, part, { pattern, entry });
+        if (pattern && matchesPath(pattern, path)) best = keepMostSpecific(best, part, { pattern, entry });
       }
     }
     return best;
@@ -280,7 +283,7 @@ class CompiledAcl implements Acl {
     { path: requested, spelling, hasSlash }: AccessPath,
     list: boolean,
     choose = listRule,
-  ): Sum | undefined {
+  ): MergedRule | undefined {
     const path = requested.replace(/^\/+/, '');
     if (hasSlash) {
       const bare = this.#find({ path, spelling }, false);
@@ -304,7 +307,7 @@ class CompiledAcl implements Acl {
  * Chooses between the best rule for a folder with its slash (`folder`) and without it (`bare`). `folder` wins, unless `bare` is a
  * more specific denial: adding a slash must not bypass that (GHSA-xp3c-3jw3-4vcr).
  */
-function folderRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefined {
+function folderRule(folder: MergedRule | undefined, bare: MergedRule | undefined): MergedRule | undefined {
   return folder && bare ? unlessDenied(folder, bare) : (folder ?? bare);
 }
 
@@ -312,7 +315,7 @@ function folderRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undef
  * Like `folderRule`, for a LIST. In policies with Vault's semantics `bare` wins, and in those of older Vault versions it is
  * ignored. `bare` overrides neither a more specific denial nor a rule with other semantics.
  */
-function listRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefined {
+function listRule(folder: MergedRule | undefined, bare: MergedRule | undefined): MergedRule | undefined {
   if (bare === undefined || bare.pattern.text === folder?.pattern.text) return folder;
   if (folder === undefined) {
     const isIgnored = semanticsOf(bare).every((one) => one === 'vault-legacy');
@@ -322,7 +325,7 @@ function listRule(folder: Sum | undefined, bare: Sum | undefined): Sum | undefin
   return isVaults ? unlessDenied(bare, folder) : unlessDenied(folder, bare);
 }
 
-function unlessDenied(preferred: Sum, other: Sum): Sum {
+function unlessDenied(preferred: MergedRule, other: MergedRule): MergedRule {
   return other.value.capabilities.has('deny') && moreSpecific(other.pattern, preferred.pattern) > 0
     ? other
     : preferred;
@@ -333,7 +336,7 @@ function subscribesTo({ capabilities, eventTypes }: Permissions, type: string): 
 }
 
 /** Whether a rule was written for lease events, and does not just cover them by wildcards. */
-function namesLeases({ pattern, value }: Sum, type: string): boolean {
+function namesLeases({ pattern, value }: MergedRule, type: string): boolean {
   const named = [...value.eventTypes].filter((one) => one.startsWith('lease'));
   return pattern.text.includes('sys/leases') || matchesAny(named, type);
 }
@@ -342,14 +345,14 @@ function namesLeases({ pattern, value }: Sum, type: string): boolean {
  * Whether the rule allows a PATCH of a policy. Vault and version 0.3.0 cannot patch a policy, so a wildcard that was written for
  * them must not start to allow that.
  */
-function coversPolicyPatch({ pattern, value, sources }: Sum): boolean {
+function coversPolicyPatch({ pattern, value, sources }: MergedRule): boolean {
   if (value.capabilities.has('update') || pattern.text.includes('sys/policies')) return true;
   return sources.some(([, entry]) =>
     rulesOf(entry).some((rule) => rule.semantics === 'openbao' && rule.value.capabilities.has('patch')),
   );
 }
 
-function semanticsOf({ sources }: Sum): readonly PolicySemantics[] {
+function semanticsOf({ sources }: MergedRule): readonly PolicySemantics[] {
   return sources.flatMap(([, entry]) => rulesOf(entry).map(({ semantics = 'holdfast' }) => semantics));
 }
 

@@ -12,9 +12,15 @@ import { limitsParameters, type Permissions } from './permissions.ts';
 /** A placeholder for any text that no rule names. Request paths have no control characters. */
 export const UNNAMED = '\u0001';
 
-export const READING: readonly Capability[] = ['read', 'list', 'scan'];
+export const READ_CAPABILITIES: readonly Capability[] = ['read', 'list', 'scan'];
 /** The capabilities that use an engine's data. Outside of KV they include writes, which sign, decrypt or issue. */
-export const USING: readonly Capability[] = [...READING, 'create', 'update', 'patch', 'delete'];
+export const USE_CAPABILITIES: readonly Capability[] = [
+  ...READ_CAPABILITIES,
+  'create',
+  'update',
+  'patch',
+  'delete',
+];
 
 /**
  * Whether `copy` allows one of the operations that `original` refuses or limits. A `deny` on only one side always counts: the data
@@ -70,7 +76,7 @@ function mostGeneral(patterns: readonly Pattern[], depth: number): string | unde
     return undefined;
   const path: string[] = [];
   for (let at = 0; at < depth; at++) {
-    const demands = patterns.map((pattern) => demandAt(pattern, at));
+    const demands = patterns.map((pattern) => segmentConstraintAt(pattern, at));
     const longest = demands.reduce((a, b) => (b.text.length > a.text.length ? b : a));
     const segment = demands.find(({ isExact }) => isExact)?.text ?? longest.text + UNNAMED;
     if (!demands.every(({ text, isExact }) => (isExact ? segment === text : segment.startsWith(text))))
@@ -81,7 +87,7 @@ function mostGeneral(patterns: readonly Pattern[], depth: number): string | unde
 }
 
 /** What the segment number `at` has to be, or to begin with. */
-function demandAt({ segments, last, glob }: Pattern, at: number) {
+function segmentConstraintAt({ segments, last, glob }: Pattern, at: number) {
   const text = segments[at] ?? (at === segments.length ? last : '');
   if (glob && at >= segments.length) return { text, isExact: false };
   return text === '+' ? { text: '', isExact: false } : { text, isExact: true };

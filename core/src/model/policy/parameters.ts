@@ -118,7 +118,7 @@ function isDenied({ value, reading }: Parameter, listed: readonly unknown[]): bo
   const items = reading?.read(value);
   const texts = [...parts, ...(items ?? [])];
   const holds = (pattern: string) =>
-    texts.some(reading ? looselyLike(pattern) : (text) => textMatches(pattern, text));
+    texts.some(reading ? looseMatcher(pattern) : (text) => textMatches(pattern, text));
   return listed.some((entry) => {
     if (sameValue(entry, value) || holds(valueText(entry))) return true;
     const wanted = reading?.read(entry);
@@ -134,7 +134,7 @@ function commaParts(value: unknown): readonly string[] {
  * Returns a matcher that ignores surrounding space and case, and compares durations by value. Many handlers do one of these, and
  * a denial must hold for all of them.
  */
-function looselyLike(pattern: string): (text: string) => boolean {
+function looseMatcher(pattern: string): (text: string) => boolean {
   const folded = pattern.trim().toLowerCase();
   const ms = folded === '' ? undefined : parseDuration(folded);
   return (text) =>

@@ -70,7 +70,7 @@ export function generatePassword(entropy: Entropy, policy: PasswordPolicy): stri
   const all = [...new Set(policy.rules.flatMap((rule) => rule.charset))];
   while (characters.length < policy.length) characters.push(pick(entropy, all));
   for (let i = characters.length - 1; i > 0; i--) {
-    const j = below(entropy, i + 1);
+    const j = randomBelow(entropy, i + 1);
     [characters[i], characters[j]] = [characters[j] ?? '', characters[i] ?? ''];
   }
   return characters.join('');
@@ -100,11 +100,11 @@ function integer(object: HclObject, name: string, absent?: number): number {
 }
 
 function pick(entropy: Entropy, characters: readonly string[]): string {
-  return characters[below(entropy, characters.length)] ?? '';
+  return characters[randomBelow(entropy, characters.length)] ?? '';
 }
 
 /** Returns a uniformly random number from 0 to `bound` - 1. */
-function below(entropy: Entropy, bound: number): number {
+function randomBelow(entropy: Entropy, bound: number): number {
   const space = 2 ** 32;
   const fair = space - (space % bound);
   for (;;) {

@@ -83,7 +83,7 @@ export function* compileRules(
   }
   const entries: RuleEntry[] = [];
   for (const alike of byText.values()) {
-    const sum = alike.length === 1 ? undefined : yield* sumOf(alike);
+    const sum = alike.length === 1 ? undefined : yield* mergeEntries(alike);
     bytes += sum?.bytes ?? 0;
     if (entries.push(sum?.entry ?? alike[0]) % STEP_RULES === 0) yield;
   }
@@ -110,7 +110,7 @@ export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
   for (let first = all[0]; first !== undefined; first = all[to]) {
     const next = ++to;
     while (all[to]?.text === first.text) to += 1;
-    const sum = to === next ? undefined : yield* sumOf([first, ...all.slice(next, to)]);
+    const sum = to === next ? undefined : yield* mergeEntries([first, ...all.slice(next, to)]);
     bytes += sum?.bytes ?? 0;
     if (sorted.push(sum?.entry ?? first) % STEP_RULES === 0) yield;
   }
@@ -235,7 +235,7 @@ function codeAt(entry: RuleEntry | undefined, offset: number): number {
   return entry !== undefined && offset < entry.text.length ? entry.text.charCodeAt(offset) : -1;
 }
 
-function* sumOf(
+function* mergeEntries(
   alike: readonly [RuleEntry, ...RuleEntry[]],
 ): Steps<{ readonly entry: RuleEntry; readonly bytes: number }> {
   const [first, ...others] = alike;

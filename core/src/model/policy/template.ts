@@ -84,13 +84,13 @@ function directiveValue(directive: string, identity: TemplateIdentity): string |
 function entityValue(selector: readonly string[], entity: TemplateIdentity['entity']): string | undefined {
   const [name, ...rest] = selector;
   if (name === 'aliases') {
-    const [accessor, ...member] = rest;
+    const [accessor, ...field] = rest;
     const alias = entity.aliases.find((candidate) => candidate.mountAccessor === accessor);
     if (alias === undefined) return undefined;
-    if (member[0] === 'custom_metadata') return metadataValue(alias.customMetadata, member.slice(1));
-    return memberValue(alias, member);
+    if (field[0] === 'custom_metadata') return metadataValue(alias.customMetadata, field.slice(1));
+    return fieldValue(alias, field);
   }
-  return memberValue(entity, selector);
+  return fieldValue(entity, selector);
 }
 
 /** `ids.<id>.name`, `names.<name>.metadata.<key>`; the name of a group may itself hold dots. */
@@ -101,14 +101,14 @@ function groupValue(selector: readonly string[], groups: TemplateIdentity['group
   for (const group of groups) {
     const key = by === 'ids' ? group.id : group.isForeign ? '' : group.name;
     if (key === '' || !text.startsWith(`${key}.`)) continue;
-    const value = memberValue(group, text.slice(key.length + 1).split('.'));
+    const value = fieldValue(group, text.slice(key.length + 1).split('.'));
     // Otherwise it may be the name of another group, which continues after this dot.
     if (value !== undefined) return value;
   }
   return undefined;
 }
 
-function memberValue(
+function fieldValue(
   holder: { readonly id: string; readonly name: string; readonly metadata: Readonly<Record<string, string>> },
   selector: readonly string[],
 ): string | undefined {

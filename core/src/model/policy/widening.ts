@@ -51,13 +51,15 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
   return old.every((was) => {
     const stays = nowIds.has(was.id);
     // Between two rules that both versions have, the same one decides as before.
-    const rivals = now.filter(
+    const competingRules = now.filter(
       (rule) => rule.id === was.id || (overlap(rule, was) && !(stays && oldIds.has(rule.id))),
     );
     return (
       was.capabilities.has('deny') ||
       ((stays || now.some((rule) => rule.matches === 'all-below' && was.stem.startsWith(rule.stem))) &&
-        rivals.every(({ capabilities }) => [...was.capabilities].every((one) => capabilities.has(one))))
+        competingRules.every(({ capabilities }) =>
+          [...was.capabilities].every((one) => capabilities.has(one)),
+        ))
     );
   });
 }
@@ -73,8 +75,8 @@ export async function roleOnlyWidens(
   if (isObject(before) && isObject(after)) {
     // The keys of a map, such as bound claims, are names that users chose.
     if (!['', 'token'].includes(name)) return false;
-    for (const member of Object.keys({ ...before, ...after }))
-      if (!(await roleOnlyWidens(tx, before[member], after[member], member))) return false;
+    for (const field of Object.keys({ ...before, ...after }))
+      if (!(await roleOnlyWidens(tx, before[field], after[field], field))) return false;
     return true;
   }
   if (typeof before === 'boolean' && typeof after === 'boolean')

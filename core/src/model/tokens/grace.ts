@@ -59,7 +59,7 @@ export async function graceAt(tx: ReadTx, time: number, now: number = time): Pro
 }
 
 /** When the grace period of a token or lease ends; undefined if it has none any more. No renewal could have gone beyond `limit`. */
-export function endWithin(
+export function extendedExpiryUnderGrace(
   grace: Grace,
   life: { readonly renewed: number; readonly expireTime: number; readonly limit: number },
   now: number,
@@ -82,5 +82,5 @@ export async function tokenGraceEnd(
   const grace = await graceAt(tx, now);
   if (grace?.tokenMaxTtlMs === undefined) return assumed;
   const limit = (await lifetimeOfToken(tx, token))?.limit(grace.tokenMaxTtlMs) ?? expireTime;
-  return endWithin(grace, { renewed, expireTime, limit }, now) ?? assumed;
+  return extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? assumed;
 }

@@ -109,4 +109,4 @@ export function authLeaseId(entry: TokenEntry): string {
 }
 
 /** Matches the lease ID of a token, and captures its storage id. The lease ID of a secret ends in random characters instead. */
-export const OF_TOKEN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5,6})?$/;
+export const TOKEN_LEASE_ID_PATTERN: RegExp = /\/h([0-9a-f]{64})(?:\.[0-9A-Za-z]{5,6})?$/;

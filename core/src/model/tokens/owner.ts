@@ -44,7 +44,7 @@ export function ownsToken(owner: LeaseOwner, { namespace, mountUuid }: TokenEntr
  * its own, and those of descendants that this cluster does not serve. The ancestors of a lost namespace are unknown, so only the
  * root namespace manages that one's.
  */
-export async function manages(tx: ReadTx, id: string, issuerId: string): Promise<boolean> {
+export async function managesLeasesOf(tx: ReadTx, id: string, issuerId: string): Promise<boolean> {
   if (issuerId === id || issuerId === 'root') return issuerId === id;
   const issuer = await namespaceById(tx, issuerId);
   if (issuer !== undefined && (await isServed(tx, issuer))) return false;
@@ -63,7 +63,7 @@ export async function isAccessibleNamespace(tx: ReadTx, namespace: Namespace | u
   if (!isWithin(namespace, tx.namespace)) return false;
   return (
     (await liveChain(tx, namespace)) !== undefined ||
-    manages(tx, namespaceId(tx.namespace), namespaceId(namespace))
+    managesLeasesOf(tx, namespaceId(tx.namespace), namespaceId(namespace))
   );
 }
 

@@ -59,7 +59,7 @@ export function revokeEntry(
   inlineRowsMax: number,
 ): Promise<void> {
   timeRevocation(tx, deps, 'vault.token.revoke-tree');
-  return end(tx, entry, 'die', inlineRowsMax);
+  return revokeOne(tx, entry, 'die', inlineRowsMax);
 }
 
 /** Revokes the token alone; its children become orphans. False when there was no such token. */
@@ -67,13 +67,13 @@ export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
   timeRevocation(tx, deps, 'vault.token.revoke');
-  await end(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);
+  await revokeOne(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);
   return true;
 }
 
 /** Revokes a token after its last use, and leaves its cubbyhole for the current request to read. */
 export async function revokeSpent(tx: Tx, entry: TokenEntry): Promise<void> {
-  await end(tx, entry, 'die', 0);
+  await revokeOne(tx, entry, 'die', 0);
 }
 
 /** Storage ids of revoked tokens that still have something to clean. */
@@ -106,7 +106,7 @@ function timeRevocation(tx: Tx, { env }: TokenDeps, name: string): void {
   tx.afterCommit(stopwatch(env, 'vault.expire.revoke'));
 }
 
-async function end(
+async function revokeOne(
   tx: Tx,
   entry: TokenEntry,
   children: RevokedToken['children'],
@@ -161,7 +161,7 @@ async function cleanChildren(
       putJson(tx, tokenKey(child.id), { ...child, parent: '' });
     } else {
       // The child's own children, leases and cubbyhole are later steps under its own note.
-      await end(tx, child, 'die', 0);
+      await revokeOne(tx, child, 'die', 0);
       rows += ROWS_OF_A_TOKEN - 2;
     }
   }

@@ -59,14 +59,14 @@ export async function wrapResponse(tx: Tx, deps: TokenDeps, options: WrapOptions
 
 /** The response inside a wrapping token, which this revokes. Refusal 400 for anything that is no live wrapping token of ours. */
 export async function unwrap(tx: Tx, deps: TokenDeps, text: string): Promise<Json> {
-  return envelopeOf(await take(tx, deps, await wrappingTokenOf(tx, deps, text)));
+  return envelopeOf(await consumeResponse(tx, deps, await wrappingTokenOf(tx, deps, text)));
 }
 
 /** Moves the response into a new wrapping token with the same TTL and creation path, and revokes the old one. */
 export async function rewrap(tx: Tx, deps: TokenDeps, text: string): Promise<WrapInfo> {
   const entry = await wrappingTokenOf(tx, deps, text);
   const record = await recordOf(tx, entry);
-  const responseJson = await take(tx, deps, entry);
+  const responseJson = await consumeResponse(tx, deps, entry);
   return wrapText(tx, deps, responseJson, {
     ttlMs: record.creation_ttl * 1000,
     format: 'token',
@@ -148,7 +148,7 @@ async function findToken(tx: ReadTx, deps: TokenDeps, text: string): Promise<Tok
   return lookupToken(tx, { env: deps.env, cipher: deps.cipher }, inner);
 }
 
-async function take(tx: Tx, deps: TokenDeps, entry: TokenEntry): Promise<string> {
+async function consumeResponse(tx: Tx, deps: TokenDeps, entry: TokenEntry): Promise<string> {
   refuseSingleUseInCopy(deps.env, 'a wrapping token', entry.creationTime);
   const stored = await getJson<{ readonly response: string }>(tx, wrappedResponseKey(entry.id));
   if (stored === undefined) throw badRequest(INVALID);

@@ -36,18 +36,22 @@ const ENDS_THE_RUN =
 
 const FIELDS = {
   operation: (value: unknown) =>
-    OPERATIONS.get(value) ?? wrong(`"operation" must be one of ${[...OPERATIONS.keys()].join(', ')}`),
+    OPERATIONS.get(value) ??
+    throwBadRequest(`"operation" must be one of ${[...OPERATIONS.keys()].join(', ')}`),
   path(value: unknown): string {
     const path = typeof value === 'string' ? value.replace(/^\//, '') : '';
     if (/^$|^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Cc}/u.test(path))
-      wrong('"path" must be an API path such as "sys/auth/userpass"');
-    return ENDS_THE_RUN.test(path) ? wrong(`${path} can be called only after the self-initialization`) : path;
+      throwBadRequest('"path" must be an API path such as "sys/auth/userpass"');
+    return ENDS_THE_RUN.test(path)
+      ? throwBadRequest(`${path} can be called only after the self-initialization`)
+      : path;
   },
   token: (value: unknown) =>
-    value === undefined || typeof value === 'string' ? value : wrong('"token" must be a string'),
-  data: (value: unknown = {}) => (isObject(value) ? value : wrong('"data" must be an object')),
-  headers: (value: unknown = {}) => (isObject(value) ? value : wrong('"headers" must be an object')),
-  allow_failure: (value: unknown = false) => truthOf('allow_failure', value),
+    value === undefined || typeof value === 'string' ? value : throwBadRequest('"token" must be a string'),
+  data: (value: unknown = {}) => (isObject(value) ? value : throwBadRequest('"data" must be an object')),
+  headers: (value: unknown = {}) =>
+    isObject(value) ? value : throwBadRequest('"headers" must be an object'),
+  allow_failure: (value: unknown = false) => parseBoolField('allow_failure', value),
 };
 
 export const STEP_FIELDS: readonly string[] = Object.keys(FIELDS);
@@ -55,7 +59,7 @@ export const STEP_FIELDS: readonly string[] = Object.keys(FIELDS);
 /** Validates a step without evaluating it. `earlier` has the names of the steps before it. */
 export function checkStep({ conditions, fields }: Step, earlier: ReadonlySet<string>): void {
   checkSources([conditions, fields], earlier);
-  for (const condition of conditions) if (!isSource(condition)) truthOf('when', condition);
+  for (const condition of conditions) if (!isSource(condition)) parseBoolField('when', condition);
   for (const [name, parse] of Object.entries(FIELDS)) if (!isSource(fields[name])) parse(fields[name]);
 }
 
@@ -70,7 +74,7 @@ export function checkedSources(steps: readonly Step[], env: Env, machine: Machin
       if (needsNoRequest(step.conditions) && conditionsHold(step, sources))
         evaluate(sourcesIn(step.fields).filter(needsNoRequest), sources);
     } catch (error) {
-      wrong(stepProblem(step, error));
+      throwBadRequest(stepProblem(step, error));
     }
   }
   return sources;
@@ -82,7 +86,7 @@ export function stepProblem({ name }: Step, error: unknown): string {
 
 /** Whether the `when` conditions of a step hold. */
 export function conditionsHold({ conditions }: Step, sources: Sources): boolean {
-  return conditions.every((condition) => truthOf('when', evaluate(condition, sources)));
+  return conditions.every((condition) => parseBoolField('when', evaluate(condition, sources)));
 }
 
 export function mayFail({ fields }: Step, sources: Sources): boolean {
@@ -109,7 +113,9 @@ export function requestOf({ fields }: Step, sources: Sources, rootToken: string)
     body: hasBody ? data : {},
     query: hasBody ? {} : Object.fromEntries(listsOf(data)),
     token: (FIELDS.token(given('token')) ?? headerToken ?? rootToken) || undefined,
-    wrapTtlMs: wrapTtl ? (parseDuration(wrapTtl) ?? wrong('X-Vault-Wrap-TTL must be a duration')) : undefined,
+    wrapTtlMs: wrapTtl
+      ? (parseDuration(wrapTtl) ?? throwBadRequest('X-Vault-Wrap-TTL must be a duration'))
+      : undefined,
     wrapFormat: 'token',
     remoteAddress: '127.0.0.1',
     remotePort: 0,
@@ -122,13 +128,13 @@ function listsOf(object: Json): readonly (readonly [string, readonly string[]])[
   return Object.entries(object).map(([name, value]) => [name, [value].flat().map(String)]);
 }
 
-function truthOf(name: string, value: unknown): boolean {
+function parseBoolField(name: string, value: unknown): boolean {
   return (
     (typeof value === 'object' ? undefined : parseBool(String(value))) ??
-    wrong(`"${name}" must be true or false`)
+    throwBadRequest(`"${name}" must be true or false`)
   );
 }
 
-function wrong(why: string): never {
+function throwBadRequest(why: string): never {
   throw badRequest(why);
 }

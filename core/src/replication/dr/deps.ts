@@ -1,6 +1,6 @@
 /** The dependencies that the node provides to DR replication. */
 
-import type { Drained } from '../../model/ha/drain.ts';
+import type { DrainThenStop } from '../../model/ha/drain.ts';
 import type { Cause } from '../../model/ha/fitness.ts';
 import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
@@ -82,5 +82,5 @@ export type ReplicationDeps = SkeletonDeps & {
   /** Identity of this cluster, known while it is unsealed. */
   readonly identity: () => { readonly clusterId: string; readonly clusterName?: string } | undefined;
   /** Runs a stop after requests and external calls have drained. Absent without a kernel. */
-  readonly drain?: Drained;
+  readonly drain?: DrainThenStop;
 };

@@ -88,8 +88,8 @@ export async function restoreCount(tx: ReadTx): Promise<number | undefined> {
 
 /** The keys of the notes that former primaries have copied here. */
 export async function inheritedNotes(tx: ReadTx): Promise<readonly string[]> {
-  const own = new Set(await names(tx, OWN_NOTES));
-  return (await names(tx, NOTES)).filter((note) => !own.has(note)).map((note) => NOTES + note);
+  const own = new Set(await noteNames(tx, OWN_NOTES));
+  return (await noteNames(tx, NOTES)).filter((note) => !own.has(note)).map((note) => NOTES + note);
 }
 
 /** The IDs of the epochs in which this cluster has restored a backup or snapshot. */
@@ -120,8 +120,8 @@ export async function readRestores(
   copy?: (tx: Tx, key: string) => Promise<void>,
 ): Promise<readonly string[]> {
   return store.transact(async (tx) => {
-    const known = await names(tx, NOTES);
-    const fresh = (await names(tx, OWN_NOTES)).filter((note) => !known.includes(note));
+    const known = await noteNames(tx, NOTES);
+    const fresh = (await noteNames(tx, OWN_NOTES)).filter((note) => !known.includes(note));
     if (fresh.length === 0 || !(await isAnyMounted(tx, types))) return known.reverse();
     for (const note of fresh) await copy?.(tx, NOTES + note);
     return [...known, ...fresh].sort().reverse();
@@ -135,7 +135,7 @@ export function withRestores(epochs: readonly EpochStart[], notes: readonly stri
   return epochs.flatMap((epoch) => [epoch, ...restores.filter(({ id }) => id.endsWith(epoch.id))]);
 }
 
-async function names(tx: ReadTx, prefix: string): Promise<string[]> {
+async function noteNames(tx: ReadTx, prefix: string): Promise<string[]> {
   return (await tx.scan(prefix, NOTES_MAX)).map((key) => key.slice(prefix.length));
 }
 

@@ -68,9 +68,12 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
     }
     case 'secondary': {
       // A certificate belongs to one cluster: a copy that followed the primary would displace the original.
-      const untold = primaryToNotify(row, dr.state.view().contact?.sealed === true);
+      const unnotifiedPrimary = primaryToNotify(row, dr.state.view().contact?.sealed === true);
       // With the package key, a snapshot would yield the root keys of later rotations.
-      const announceTo = untold && { ...untold, packageKey: { publicKey: '', privateKey: '' } };
+      const announceTo = unnotifiedPrimary && {
+        ...unnotifiedPrimary,
+        packageKey: { publicKey: '', privateKey: '' },
+      };
       return [role({ ...row, link: undefined, announceTo })];
     }
   }
@@ -82,8 +85,8 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
  */
 function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
   const { clusterId, clusterName } = dr.self.identity(row.setId);
-  const heard = dr.state.sessions().flatMap((session) => session.clusterAddresses);
-  const addresses = new Set(heard.map(dialAddress).filter((address) => address !== undefined));
+  const secondaryAddresses = dr.state.sessions().flatMap((session) => session.clusterAddresses);
+  const addresses = new Set(secondaryAddresses.map(dialAddress).filter((address) => address !== undefined));
   return {
     ...row,
     copied: true,

@@ -44,11 +44,11 @@ export async function surveyStranded(
   const row = dr.state.row();
   const former = row.mode === 'primary' ? row.formerly?.primaryClusterId : undefined;
   const promotion = await recordStrandedCount(dr);
-  const sets = await keptBy('', ownStrandedRows(barrier), quarantinedId);
+  const sets = await locatedSetsOf('', ownStrandedRows(barrier), quarantinedId);
   const unreachable: { secondary: string; reason: string }[] = [];
-  const ask = async (id: string, rows: () => StrandedRows) => {
+  const collectSets = async (id: string, rows: () => StrandedRows) => {
     try {
-      sets.push(...(await keptBy(id, rows(), quarantinedId)));
+      sets.push(...(await locatedSetsOf(id, rows(), quarantinedId)));
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       unreachable.push({ secondary: id, reason: error.message });
@@ -59,14 +59,14 @@ export async function surveyStranded(
     if (primary === undefined || proves !== true) continue;
     // Skip the old registration of a cluster that has rejoined under a new secondary ID.
     if (following.some((other) => other.clusterId === usedBy && other.id !== id)) continue;
-    await ask(id, () => primary.strandedRows(id));
+    await collectSets(id, () => primary.strandedRows(id));
     isFormerAway ||= usedBy === former && unreachable.at(-1)?.secondary === id;
   }
   const role = performance.roles.running();
   const lastPromotion = role?.kind === 'primary' ? await barrier.read(loadPromotion) : undefined;
   if (role?.kind === 'primary') {
     for (const { id, usedBy } of await barrier.read((tx) => SECONDARIES.list(tx)))
-      if (usedBy !== undefined) await ask(id, () => role.server.sessions.strandedRows(id));
+      if (usedBy !== undefined) await collectSets(id, () => role.server.sessions.strandedRows(id));
   }
   return {
     // Remove duplicates: two clusters that stopped at the same WAL entry save the same set.
@@ -81,7 +81,7 @@ export async function surveyStranded(
   };
 }
 
-async function keptBy(
+async function locatedSetsOf(
   keeper: string,
   rows: StrandedRows,
   quarantinedId: string | undefined,

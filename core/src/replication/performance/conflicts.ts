@@ -36,7 +36,7 @@ export class Conflicts {
     const { barrier } = this.#deps;
     this.#cached ??= {
       unwatch: [
-        barrier.ledger.onChange((keys) => keys.some(isOfTable) && this.#forget()),
+        barrier.ledger.onChange((keys) => keys.some(affectsConflicts) && this.#forget()),
         barrier.ledger.onReplace(() => this.#forget()),
       ],
       list: barrier.read((tx) => this.#find(tx)),
@@ -82,7 +82,7 @@ export class Conflicts {
   }
 }
 
-function isOfTable(key: string): boolean {
+function affectsConflicts(key: string): boolean {
   return (
     key === HELD_MOUNTS_KEY ||
     partOfKey(key) !== undefined ||

@@ -1,7 +1,7 @@
 /** The dependencies of performance replication on the node and on DR. */
 
 import type { TreeStatus } from '@holdfast/api/dr-status';
-import type { Drained } from '../../model/ha/drain.ts';
+import type { DrainThenStop } from '../../model/ha/drain.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { MountEntry, MountId } from '../../model/mounts/mount.ts';
@@ -65,7 +65,7 @@ export type PerformanceDeps = NodeDeps & {
   identity(setId: string): Identity;
   readonly dr: DrProtection;
   /** Absent without a kernel. */
-  readonly drain?: Drained;
+  readonly drain?: DrainThenStop;
   /** `check` and `use` refuse while a node or DR secondary is too old (`../version-gate.ts`). */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;

@@ -24,7 +24,7 @@ export function enablingDr(
     const response = await enable();
     return as === 'primary' || mode === 'disabled'
       ? response
-      : warned(response, PERFORMANCE_TEXT.drReplacesRole(mode));
+      : withWarning(response, PERFORMANCE_TEXT.drReplacesRole(mode));
   });
 }
 
@@ -38,7 +38,7 @@ export async function disablingDr(
 ): Promise<Response> {
   const wasCopy = isCopy(roles);
   const response = await disable();
-  return isCopy(roles) && !wasCopy ? warned(response, PERFORMANCE_TEXT.copy) : response;
+  return isCopy(roles) && !wasCopy ? withWarning(response, PERFORMANCE_TEXT.copy) : response;
 }
 
 /** Runs the DR command `promote`. Warns that an unplanned failover may have lost changes of paths filters. */
@@ -50,7 +50,7 @@ export async function promotingDr(
   const { mode } = roles.row();
   if (mode === 'disabled') return response;
   const promotion = await roles.deps.barrier.read(roles.deps.dr.lastPromotion);
-  return promotion?.planned ? response : warned(response, failoverWarning(mode));
+  return promotion?.planned ? response : withWarning(response, failoverWarning(mode));
 }
 
 /** The warning for the DR failover of a cluster with this performance role. */
@@ -63,6 +63,6 @@ function isCopy(roles: PerformanceRoleMachine): boolean {
   return row.mode === 'secondary' && row.isCopy === true;
 }
 
-function warned(response: Response, warning: string): Response {
+function withWarning(response: Response, warning: string): Response {
   return { ...response, warnings: [...(response.warnings ?? []), warning] };
 }

@@ -62,7 +62,7 @@ export function ownMember(deps: PerformanceDeps, secondaryId: string): SetMember
 }
 
 /** Returns the member without its link states, as it is remembered after the contact has ended. */
-export function remembered(member: SetMember): SetMember {
+export function withoutLinkState(member: SetMember): SetMember {
   const unknown = { connected: null, lagSeconds: null };
   return { ...member, ...unknown, drSecondaries: member.drSecondaries.map((dr) => ({ ...dr, ...unknown })) };
 }

@@ -158,8 +158,8 @@ function promotionStatus(promotion: Promotion | undefined): PerformancePromotion
 
 function linkStatus(follower: PerformanceFollower | undefined, lagMs: number | undefined) {
   if (follower === undefined) {
-    const nobody = { primary_cluster_addr: '', known_primary_cluster_addrs: [], primaries: [] };
-    return { state: 'idle', connection_state: 'idle', ...nobody } as const;
+    const noPrimary = { primary_cluster_addr: '', known_primary_cluster_addrs: [], primaries: [] };
+    return { state: 'idle', connection_state: 'idle', ...noPrimary } as const;
   }
   const { link, session, lastSession, problem } = follower;
   const sync = session?.sync;

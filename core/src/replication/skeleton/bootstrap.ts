@@ -121,18 +121,19 @@ export abstract class Bootstrap {
 
   /** The primary may have rotated its root key during the copy. */
   async #rootKeyOf(staged: Ledger, signal: Signal): Promise<Bytes> {
-    const beside = this.#deps.barrier.over(staged);
-    if (this.#rootKey !== undefined && (await beside.verifyRootKey(this.#rootKey))) return this.#rootKey;
+    const stagedBarrier = this.#deps.barrier.over(staged);
+    if (this.#rootKey !== undefined && (await stagedBarrier.verifyRootKey(this.#rootKey)))
+      return this.#rootKey;
     this.#wipeRootKey();
     this.#rootKey = await this.fetchRootKey(signal);
-    if (await beside.verifyRootKey(this.#rootKey)) return this.#rootKey;
+    if (await stagedBarrier.verifyRootKey(this.#rootKey)) return this.#rootKey;
     throw new Fault(REPLICATION_TEXT.rotatedMeanwhile);
   }
 
   async #swap(staged: Ledger, rootKey: Bytes, sealRows: readonly Entry[]): Promise<void> {
     const { barrier } = this.#deps;
     const { signal } = this.#scope;
-    const beside = barrier.over(staged);
+    const stagedBarrier = barrier.over(staged);
     try {
       await this.finish({
         reason: 'initial synchronization finished',
@@ -142,11 +143,11 @@ export abstract class Bootstrap {
         },
         prepare: async (write) => {
           assert(this.#isSwapping, 'a swap claims the staged ledger first');
-          await beside.unseal(rootKey);
-          await copyOwnRows(barrier, beside);
-          await copyRootKeys(barrier, beside, rootKey);
+          await stagedBarrier.unseal(rootKey);
+          await copyOwnRows(barrier, stagedBarrier);
+          await copyRootKeys(barrier, stagedBarrier, rootKey);
           if (sealRows.length > 0) await putOwn(staged, sealRows);
-          await write(beside);
+          await write(stagedBarrier);
         },
         commit: () => this.staged.adopt(),
         reopen: async () => {
@@ -159,7 +160,7 @@ export abstract class Bootstrap {
         },
       });
     } finally {
-      beside.seal();
+      stagedBarrier.seal();
       this.#isSwapping = false;
       if (signal.aborted) await this.#release();
     }

@@ -35,7 +35,7 @@ export async function publicKeyResponse({ barrier, env }: SkeletonDeps, key: str
  * Returns the activation token that was given to `secondary/enable`. It can be used only once, so this cluster's seal is tested
  * first.
  */
-export async function tokenToSpend(
+export async function requireActivationToken(
   { seal }: SkeletonDeps,
   { token }: ConnectOptions,
   signal: Signal,

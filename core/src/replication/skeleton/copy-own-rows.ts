@@ -23,12 +23,12 @@ const OWN_ROWS_PER_COMMIT = 8;
 export async function copyOwnRows(from: Store, to: Store): Promise<void> {
   for (let after: string | undefined; ; ) {
     const keys = await from.read((tx) => tx.scan('own/', OWN_ROWS_PER_PAGE, after));
-    const carried = keys.filter((key) => !NOT_COPIED.test(key));
-    for (let at = 0; at < carried.length; at += OWN_ROWS_PER_COMMIT) {
-      const some = carried.slice(at, at + OWN_ROWS_PER_COMMIT);
-      const values = await from.read((tx) => Promise.all(some.map((key) => tx.get(key))));
+    const keysToCopy = keys.filter((key) => !NOT_COPIED.test(key));
+    for (let at = 0; at < keysToCopy.length; at += OWN_ROWS_PER_COMMIT) {
+      const batch = keysToCopy.slice(at, at + OWN_ROWS_PER_COMMIT);
+      const values = await from.read((tx) => Promise.all(batch.map((key) => tx.get(key))));
       await to.transact(async (tx) => {
-        for (const [n, key] of some.entries()) {
+        for (const [n, key] of batch.entries()) {
           const value = values[n];
           if (value !== undefined) tx.put(key, value);
         }

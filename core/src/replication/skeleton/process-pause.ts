@@ -30,9 +30,9 @@ export class PauseDetector {
     const monotonic = this.#clock.monotonic();
     const wall = this.#clock.now();
     // A monotonic clock may stop with its machine, and a wall clock may be set. A gap in either counts.
-    const passed = Math.max(monotonic - this.#monotonic, wall - this.#wall);
+    const elapsedMs = Math.max(monotonic - this.#monotonic, wall - this.#wall);
     this.#monotonic = monotonic;
     this.#wall = wall;
-    this.#paused ||= passed > PROCESS_PAUSE_MS;
+    this.#paused ||= elapsedMs > PROCESS_PAUSE_MS;
   }
 }

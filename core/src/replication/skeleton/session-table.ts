@@ -13,7 +13,7 @@ import { followerOf, type WalFollower } from '../sync/retention.ts';
 import { type Session, SILENT_MS } from './session.ts';
 import type { StrandedRows } from './stranded/rows.ts';
 
-type Seen = NonNullable<Parameters<typeof followerOf>[0]>;
+type SessionProgress = NonNullable<Parameters<typeof followerOf>[0]>;
 
 /** A primary's work on the connection of one admitted secondary. */
 export interface Sender<View> {
@@ -29,7 +29,7 @@ type Entry<S, View> =
   | { readonly kind: 'connected'; readonly sender: S }
   | { readonly kind: 'disconnected'; readonly last: View };
 
-export class SessionTable<S extends Sender<View>, View extends Seen> {
+export class SessionTable<S extends Sender<View>, View extends SessionProgress> {
   readonly #env: Env;
   readonly #noun: string;
   readonly #startedMonotonic: number;

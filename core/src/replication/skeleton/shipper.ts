@@ -61,7 +61,7 @@ export class Shipper<F> {
   readonly #order = new Mutex();
   readonly #acknowledged = new RisingIndex(NONE);
   /** Counts the rotations that the secondary has committed. */
-  readonly #taken = new RisingIndex(0);
+  readonly #committedRotations = new RisingIndex(0);
   readonly #written: Meter;
   #rotations = 0;
   #sent = NONE;
@@ -131,12 +131,13 @@ export class Shipper<F> {
   async sendRotation(frame: F): Promise<void> {
     this.#rotations += 1;
     await orAborted(this.#feed.send(frame), this.#signal);
-    await this.#taken.reached(this.#rotations, this.#signal);
+    await this.#committedRotations.reached(this.#rotations, this.#signal);
   }
 
   rotationTaken(): void {
-    if (this.#taken.value === this.#rotations) throw new MalformedFrame('took a rotation that was not sent');
-    this.#taken.raise(this.#rotations);
+    if (this.#committedRotations.value === this.#rotations)
+      throw new MalformedFrame('took a rotation that was not sent');
+    this.#committedRotations.raise(this.#rotations);
   }
 
   async #ship(indexMin: number, indexMax: number): Promise<void> {

@@ -168,8 +168,8 @@ async function* piecesOf(
   for (const file of files) {
     for (end += file.bytes; position < end; ) {
       // An interruption loses the piece in transit, so pieces are large only on a connection that has already transferred a lot.
-      const earned = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / 2));
-      const bytes = Math.min(end - position, bytesMax, earned);
+      const rampedBytes = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / 2));
+      const bytes = Math.min(end - position, bytesMax, rampedBytes);
       position += bytes;
       inFlight.push(request(primary, bytes));
       if (bytesPerSecond > 0) await timers.sleep((bytes * 1000) / bytesPerSecond, signal);

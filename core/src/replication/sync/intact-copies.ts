@@ -16,9 +16,9 @@ export async function repairFromPeer(
   peer: EntrySource,
   classes = REPLICATED_CLASSES,
 ): Promise<number> {
-  let healed = 0;
+  let repaired = 0;
   const take = async ({ entries }: { readonly entries: readonly Entry[] }) => {
-    healed += await ledger.repairEntries(entries);
+    repaired += await ledger.repairEntries(entries);
   };
   for (const keyClass of classes) {
     const hashes = ledger.integrity
@@ -29,7 +29,7 @@ export async function repairFromPeer(
       await peer.request({ kind: 'fetch-request', class: keyClass, keys }, take);
     }
   }
-  return healed;
+  return repaired;
 }
 
 /** The view with which a peer serves such requests: an entry that is damaged there too is left out. */

@@ -46,10 +46,10 @@ export async function eraseDiscarded(barrier: BarrierControl): Promise<Purged['r
 
 /** The state of the last purge request; undefined when there was none. */
 export async function purgeState(tx: ReadTx): Promise<FilterPurge | undefined> {
-  const asked = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
-  if (asked === undefined) return undefined;
+  const requested = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
+  if (requested === undefined) return undefined;
   const done = await getJson<Purged>(tx, PURGED_KEY);
-  return (done?.through === asked.through && done.result) || 'pending';
+  return (done?.through === requested.through && done.result) || 'pending';
 }
 
 /**

@@ -12,7 +12,7 @@ import type { Env, LogLevel } from '../../base/env.ts';
 import type { Memory } from '../../base/memory.ts';
 import type { AuditBroker } from '../../model/audit/broker.ts';
 import type { AutopilotControl, AutopilotIntervals } from '../../model/ha/autopilot.ts';
-import type { Drained, StoppedState } from '../../model/ha/drain.ts';
+import type { DrainThenStop, StoppedState } from '../../model/ha/drain.ts';
 import type { Fitness } from '../../model/ha/fitness.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { RaftLifecycle } from '../../model/ha/raft-lifecycle.ts';
@@ -176,7 +176,7 @@ export interface Core {
   /** Gives up the active role to another node (sys/step-down). A single node takes it again. */
   stepDown(): Promise<void>;
   /** Runs a role change or stop after the calls to external systems have finished. */
-  readonly drain: Drained;
+  readonly drain: DrainThenStop;
   /** While a stop waits for calls to external systems: the state that clients see already. */
   stoppingAs?(): StoppedState | undefined;
 }

@@ -14,7 +14,7 @@ import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
 import { descend } from '../../model/namespaces/registry.ts';
 import type { Acl, Capability } from '../../model/policy/acl.ts';
 import { aclBelow } from '../../model/policy/acl-below.ts';
-import { findEscape, USING } from '../../model/policy/escape.ts';
+import { findEscape, USE_CAPABILITIES } from '../../model/policy/escape.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { Core } from './core.ts';
 
@@ -103,6 +103,6 @@ async function hasRightsOverBoth(
   }
   // A secret is read at its own path. A key, a role or a mount is also used at others.
   if (origin === destination || (below !== undefined && destination.type === 'kv')) return true;
-  const search = findEscape(await rulesAt(origin), await rulesAt(destination), USING);
+  const search = findEscape(await rulesAt(origin), await rulesAt(destination), USE_CAPABILITIES);
   return (await runPaced(search, paceOf(core.env))) === undefined;
 }

@@ -5,16 +5,16 @@ import { badRequest } from '../../base/refusal.ts';
 import { NO_CONTENT } from '../../model/logical/request.ts';
 import { decodeShare } from '../../storage/seal/share-text.ts';
 import { systemRoute } from '../kernel/core.ts';
-import { exportsOf, operatorOf } from './export/access.ts';
+import { requireExportControl, requireRootTokenId } from './export/access.ts';
 
 /** Only printable ASCII, because key holders read the address on a terminal. */
 const ADDRESS = /^https?:\/\/[!-~]{1,255}$/;
 
 export const exportRoute = systemRoute(sysExport, {
-  read: async (context) => ({ data: exportsOf(context).status(operatorOf(context)) }),
+  read: async (context) => ({ data: requireExportControl(context).status(requireRootTokenId(context)) }),
   async update(context) {
     const { fields } = context;
-    const [operator, exports] = [operatorOf(context), exportsOf(context)];
+    const [operator, exports] = [requireRootTokenId(context), requireExportControl(context)];
     const targetSnapshot = fromBase64(fields.target_snapshot);
     if (!ADDRESS.test(fields.target_address))
       throw badRequest('target_address must be an HTTP or HTTPS address');
@@ -35,8 +35,8 @@ export const exportRoute = systemRoute(sysExport, {
     return { data: exports.status(operator) };
   },
   async delete(context) {
-    operatorOf(context);
-    await exportsOf(context).cancel(context.fields.force);
+    requireRootTokenId(context);
+    await requireExportControl(context).cancel(context.fields.force);
     return NO_CONTENT;
   },
 });

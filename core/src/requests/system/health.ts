@@ -70,8 +70,8 @@ function check(fields: HealthFields): void {
  * clients, or if the caller accepts standby nodes. A node without its database reports `sealed`, because liveness probes accept
  * both.
  */
-function reportedState(core: Core, standing: NodeStatus, fields: HealthFields): HealthState {
-  const { state, performanceStandby, servesReads } = standing;
+function reportedState(core: Core, nodeStatus: NodeStatus, fields: HealthFields): HealthState {
+  const { state, performanceStandby, servesReads } = nodeStatus;
   if (core.stoppingAs?.() !== undefined) return state;
   if (core.raftLifecycle === undefined) {
     if (state !== 'uninitialized' && core.ha.database.isUnreachable()) return 'sealed';
@@ -137,8 +137,8 @@ function epochFields({ replication, barrier }: Core): Json {
   return { replication_dr_set_id: setId, replication_dr_epoch: { counter: epoch.counter, id: epoch.id } };
 }
 
-function healthJson(core: Core, standing: NodeStatus): Json {
-  const { state, initialized, sealed, standby, performanceStandby } = standing;
+function healthJson(core: Core, nodeStatus: NodeStatus): Json {
+  const { state, initialized, sealed, standby, performanceStandby } = nodeStatus;
   const open = !sealed;
   const seal = core.seal.remembered();
   const identity = open ? core.identity() : undefined;
@@ -166,29 +166,29 @@ function healthJson(core: Core, standing: NodeStatus): Json {
     ...(open && isExported(core.barrier.ledger) && { exported: true }),
     ...storageFields(core),
     ...fitnessFields(core),
-    ...raftFields(core, standing),
+    ...raftFields(core, nodeStatus),
   };
 }
 
 const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   check(fields);
   const isUnsure = await mayBeReplaced(core);
-  const standing = nodeStatusOf(core);
-  if (!standing.sealed) core.replication.forwarding.noteHealthCheck();
+  const nodeStatus = nodeStatusOf(core);
+  if (!nodeStatus.sealed) core.replication.forwarding.noteHealthCheck();
   const state =
-    isUnsure && !standing.sealed && !standing.standby
+    isUnsure && !nodeStatus.sealed && !nodeStatus.standby
       ? 'ha-unhealthy'
-      : reportedState(core, standing, fields);
+      : reportedState(core, nodeStatus, fields);
   const { status, fields: names } = CODES[state];
   const first =
-    state === 'standby' && standing.performanceStandby ? fields.performancestandbycode : undefined;
+    state === 'standby' && nodeStatus.performanceStandby ? fields.performancestandbycode : undefined;
   // By default an unfit node stays in the load balancer: nobody is fitter, and operators repair it through the API.
   const isUnfit = state === 'active' && core.fitness?.causes().some((cause) => LOCAL_CAUSES.includes(cause));
   const given = [isUnfit ? fields.unfitcode : undefined, first, ...names.map((name) => fields[name])].find(
     (code) => code !== undefined,
   );
   const faults = flagValue(fields.faults) ? core.env.faults?.() : undefined;
-  const body = healthJson(core, standing);
+  const body = healthJson(core, nodeStatus);
   const code = given === undefined ? status : Number(given);
   return { status: code, bare: faults ? { ...body, faults: [...faults] } : body };
 };

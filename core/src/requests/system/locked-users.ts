@@ -14,12 +14,12 @@ const sumOf = (rows: readonly { readonly counts: number }[]) =>
 
 export const lockedUsersRoute = systemRoute(sysLockedUsers, {
   read: async ({ tx, env, fields }) => {
-    const asked = fields.mount_accessor || undefined;
+    const requestedAccessor = fields.mount_accessor || undefined;
     const own: OfMount[] = [];
     const found = new Map<string, { namespace: Namespace | undefined; mounts: OfMount[] }>([
       [namespaceId(tx.namespace), { namespace: tx.namespace, mounts: own }],
     ]);
-    for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), asked)) {
+    for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), requestedAccessor)) {
       const namespace = (await mountByAccessorInCluster(tx, accessor))?.namespace;
       if (!(await isAccessibleNamespace(tx, namespace))) continue;
       const group = found.get(namespaceId(namespace)) ?? { namespace, mounts: [] };
@@ -30,8 +30,8 @@ export const lockedUsersRoute = systemRoute(sysLockedUsers, {
         alias_identifiers: [...users].sort(),
       });
     }
-    if (asked !== undefined && found.size === 1 && own.length === 0)
-      own.push({ mount_accessor: asked, counts: 0, alias_identifiers: null });
+    if (requestedAccessor !== undefined && found.size === 1 && own.length === 0)
+      own.push({ mount_accessor: requestedAccessor, counts: 0, alias_identifiers: null });
     const rows = [...found.values()].map(({ namespace, mounts }) => ({
       namespace_id: namespaceId(namespace),
       namespace_path: namespacePath(namespace),

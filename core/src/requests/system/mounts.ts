@@ -91,9 +91,9 @@ const unmount = withExternalCall({
     return secrets.length > 0 ? undefined : remove(context as Call);
   },
   prepare: (context) => secretsOfMount(context as Call),
-  async call(order, external) {
-    await revokeAwaited(order, external, async () => 'stop');
-    return { uuid: order.uuid };
+  async call(removal, external) {
+    await revokeAwaited(removal, external, async () => 'stop');
+    return { uuid: removal.uuid };
   },
   async handle(context, { uuid }: { readonly uuid: string | undefined }) {
     const call = context as Call;

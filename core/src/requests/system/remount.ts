@@ -107,7 +107,7 @@ async function revokeFirst(
   const deadline = clock.monotonic() + REVOKING_MS_MAX;
   for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
     const due = secretsOutliveMove(core, entry)
-      ? await external.writeAll((tx) => unreleased(core, tx, secrets))
+      ? await external.writeAll((tx) => releaseLeases(core, tx, secrets))
       : secrets;
     await revokeAwaited({ core, secrets: due }, external, async ({ id }, failure) => {
       await external.writeAll((tx) => noteRevokeError(tx, id, failure));
@@ -119,7 +119,7 @@ async function revokeFirst(
 }
 
 /** Releases the leases, and returns those whose secrets must be revoked anyway. */
-async function unreleased(
+async function releaseLeases(
   core: Core,
   tx: Tx,
   secrets: readonly SecretLease[],

@@ -43,21 +43,21 @@ async function prepare(call: Call): Promise<Search> {
  * Returns the associated data for encrypting the pagination cursor. The cursor is encrypted because it may name a secret that the
  * caller cannot see.
  */
-function purposeOf({ fields, request }: Call): Uint8Array {
+function cursorAssociatedData({ fields, request }: Call): Uint8Array {
   return utf8(`${request.namespace?.id ?? ''}sys/search ${fields.path}`);
 }
 
 function positionOf(call: Call): SearchPosition | undefined {
   if (call.fields.after === '') return undefined;
   const sealed = fromHex(call.fields.after);
-  const opened = sealed && call.cipher.open(sealed, purposeOf(call));
+  const opened = sealed && call.cipher.open(sealed, cursorAssociatedData(call));
   if (opened === undefined) throw badRequest('after must be the "next" of a search with the same path');
   return JSON.parse(text(opened));
 }
 
 async function handle(call: Call, { matches, next }: Found): Promise<Response> {
   callerOf(call);
-  const sealed = next && toHex(call.cipher.seal(utf8(JSON.stringify(next)), purposeOf(call)));
+  const sealed = next && toHex(call.cipher.seal(utf8(JSON.stringify(next)), cursorAssociatedData(call)));
   return { data: { matches, next: sealed ?? null } };
 }
 

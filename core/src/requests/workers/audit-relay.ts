@@ -28,17 +28,17 @@ export class AuditRelay {
     this.#message = this.#writer.nextMessage;
     const batch = this.#batches.get(deviceUuid) ?? this.#begin(deviceUuid);
     const at = batch.lines.push(line) - 1;
-    const taken = await batch.isTaken;
-    if (typeof taken === 'boolean') return taken;
-    if (taken[at] !== true) throw new Fault('the audit device did not take the entry');
+    const accepted = await batch.isTaken;
+    if (typeof accepted === 'boolean') return accepted;
+    if (accepted[at] !== true) throw new Fault('the audit device did not take the entry');
     return true;
   }
 
   #begin(deviceUuid: string): Batch {
     const lines: string[] = [];
-    const isTaken = this.#writer.call('audit', deviceUuid, lines).then((taken) => {
-      if (!taken) this.#deviceGone();
-      return taken;
+    const isTaken = this.#writer.call('audit', deviceUuid, lines).then((accepted) => {
+      if (!accepted) this.#deviceGone();
+      return accepted;
     });
     const batch = { lines, isTaken };
     this.#batches.set(deviceUuid, batch);

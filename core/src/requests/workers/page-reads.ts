@@ -50,10 +50,10 @@ export class PageReads {
       if (!marks.has(keyHash)) {
         const expected = await pages.find(keyHash);
         const value = expected && (await writer.call('getUnchecked', key));
-        const fits =
+        const matchesIndex =
           expected === undefined ||
           (value !== undefined && equalConstantTime(expected, env.crypto.sha256(value)));
-        if (fits && !marks.has(keyHash)) return value;
+        if (matchesIndex && !marks.has(keyHash)) return value;
       }
     } catch (error) {
       if (!(error instanceof DamagedPage)) throw error;

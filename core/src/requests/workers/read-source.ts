@@ -40,16 +40,16 @@ export class WorkerReadSource implements ReadSource {
     const { backends, writer } = this.#deps;
     const material = read.filter((key) => mayBeKeyMaterial(backends, key));
     if (material.length > 0) await writer.call('confirmRead', material);
-    this.#mustServe();
+    this.#assertServing();
   }
 
   async #catchUp(cohort: Call['cohort']): Promise<void> {
     await this.#deps.writer.call('catchUp', cohort);
-    this.#mustServe();
+    this.#assertServing();
     await this.#edge.current();
   }
 
-  #mustServe(): void {
+  #assertServing(): void {
     const { env, state, isCurrent } = this.#deps;
     if (!isCurrent() || !state.isGranted(env.clock)) throw new NotActive();
   }

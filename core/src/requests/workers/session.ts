@@ -23,7 +23,7 @@ import { ServingScope } from '../serving/serving-scope.ts';
 import type { ToWriter } from './calls.ts';
 import type { SharedMemory } from './publisher.ts';
 import { WorkerReadSource } from './read-source.ts';
-import { createWorkerCore, partOf } from './worker-core.ts';
+import { createWorkerCore, withWriterFallback } from './worker-core.ts';
 import { WorkerLedger } from './worker-ledger.ts';
 
 export type SessionDeps = SharedMemory & {
@@ -118,7 +118,7 @@ export class Session {
         rateLimits,
         caching: facts.node === 'active' || 'caught-up',
         epochs: core.epochs,
-        outside: partOf<Outside>({}),
+        outside: withWriterFallback<Outside>({}),
         mayWrite: () => false,
         reachStore: needsWriter,
       });

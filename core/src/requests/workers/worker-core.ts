@@ -60,7 +60,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
     openLocalRecord: undefined,
     relay: (deviceUuid, line) => relay.write(deviceUuid, line),
   });
-  return partOf<Core>({
+  return withWriterFallback<Core>({
     env,
     config: facts.config,
     store: withFewAttempts(barrier),
@@ -74,7 +74,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
     get mounts() {
       return deps.mounts();
     },
-    ha: partOf<Core['ha']>({
+    ha: withWriterFallback<Core['ha']>({
       confirmLease: () => (state.isGranted(env.clock) ? undefined : writer.call('confirmServing', '', true)),
       commitFailure: (failure) => (facts.hasLeaderLease ? new NotActive() : failure),
     }),
@@ -87,7 +87,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
 }
 
 /** A `T` whose other members throw NeedsWriter. */
-export function partOf<T extends object>(members: Partial<T>): T {
+export function withWriterFallback<T extends object>(members: Partial<T>): T {
   return partial(members, needsWriter);
 }
 
@@ -115,7 +115,7 @@ function envOf({ env, facts, state }: WorkerCoreDeps): Env {
 
 function barrierOf({ ledger, state, backends }: WorkerCoreDeps, env: Env): BarrierControl {
   const barrier = createBarrier(
-    partOf<Ledger>({
+    withWriterFallback<Ledger>({
       head: () => ledger.head(),
       begin: () => ledger.begin(),
       validate: (transaction) => ledger.validate(transaction),
@@ -151,28 +151,28 @@ function withFewAttempts(store: Store): Store {
 
 function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCoreDeps): Replication {
   const material = (keys: readonly string[] = []) => keys.filter((key) => mayBeKeyMaterial(backends, key));
-  return partOf<Replication>({
+  return withWriterFallback<Replication>({
     // The grant ends before any of these three changes.
     fenced: () => false,
     settled: () => undefined,
     isOutOfService: () => false,
     drMode: () => facts.drMode,
-    performance: partOf<Replication['performance']>({
+    performance: withWriterFallback<Replication['performance']>({
       mode: () => facts.performanceMode,
       setId: () => facts.setId,
       // The session ends before the data becomes partial.
       isPartial: () => (isCurrent() ? false : needsWriter()),
       // As on a standby node, the stored progress substitutes for that of the running role.
-      roles: partOf<Replication['performance']['roles']>({ running: () => undefined }),
+      roles: withWriterFallback<Replication['performance']['roles']>({ running: () => undefined }),
     }),
-    guard: partOf<Replication['guard']>({
+    guard: withWriterFallback<Replication['guard']>({
       guardsAll: facts.guardsAll,
       // The grant of the workers ends with the write lease.
       guardsReads: false,
       admit: (demands) => writer.call('admit', demands),
       confirm: (demands) => writer.call('confirm', demands),
     }),
-    keys: partOf<Replication['keys']>({
+    keys: withWriterFallback<Replication['keys']>({
       get isIdle() {
         return state.get('hasUnconfirmedKeys') === 0;
       },
@@ -193,7 +193,7 @@ function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCore
 /** Only the writer counts failed logins, so it also gets every login of a user who has any. */
 function lockoutOf(writer: ToWriter, env: Env): Lockout {
   const stored = createLockout(env);
-  return partOf<Lockout>({
+  return withWriterFallback<Lockout>({
     isLocked: async (tx, attempt) =>
       (await writer.call('hasFailedLogins', attempt)) ? needsWriter() : stored.isLocked(tx, attempt),
     succeeded: stored.succeeded,
@@ -202,7 +202,7 @@ function lockoutOf(writer: ToWriter, env: Env): Lockout {
 
 /** The writer reserves the leases of a commit itself, so a worker that dies holds none. A batch token has no commit. */
 function leaseQuotasOf(writer: ToWriter): Core['leaseQuotas'] {
-  return partOf<Core['leaseQuotas']>({
+  return withWriterFallback<Core['leaseQuotas']>({
     async reserve(leases, _before, path) {
       const uncounted = leases.filter(({ isUncounted }) => isUncounted);
       if (uncounted.length > 0) await writer.call('checkLeases', uncounted, path);

@@ -43,7 +43,7 @@ export class ScanCheck {
   #after: Key = '';
   /** The keys of this page that were written since the page before. */
   readonly #written = new Set<Key>();
-  #passed = 0;
+  #entriesScanned = 0;
 
   constructor(env: Pick<Env, 'crypto' | 'sumOnThread'>, entries: number) {
     this.#sha256 = (message) => env.crypto.sha256(message);
@@ -57,7 +57,7 @@ export class ScanCheck {
 
   /** The approximate fraction of the scan that is done. */
   get share(): number {
-    return Math.min(1, this.#passed / Math.max(1, this.#entriesAtStart));
+    return Math.min(1, this.#entriesScanned / Math.max(1, this.#entriesAtStart));
   }
 
   /** Takes each WAL entry up to the index of `page`, before `exact`. The empty page is the last, and covers all further keys. */
@@ -77,7 +77,7 @@ export class ScanCheck {
     const exact = this.#written.size === 0 ? page : page.filter(({ key }) => !this.#written.has(key));
     this.#written.clear();
     this.#after = page.at(-1)?.key ?? this.#after;
-    this.#passed += page.length;
+    this.#entriesScanned += page.length;
     return exact;
   }
 

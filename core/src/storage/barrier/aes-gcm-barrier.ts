@@ -589,8 +589,8 @@ class AesGcmBarrier implements BarrierControl {
   /** Runs `attempt` until it has no conflict: concurrently at first, then exclusively, so that it cannot starve. */
   async #retry<T>(attempt: (pass: () => Promise<void>, tries?: Tries) => Promise<T>): Promise<T> {
     const tries = { left: TRANSACTION_RETRIES_MAX + 1 };
-    const among = await this.#tries(tries, () => attempt(() => this.#gate.pass(), tries));
-    if (among !== undefined) return among.value;
+    const concurrent = await this.#tries(tries, () => attempt(() => this.#gate.pass(), tries));
+    if (concurrent !== undefined) return concurrent.value;
     return this.#gate.alone(async () => {
       const alone = await this.#tries({ left: ALONE_RETRIES_MAX }, () => attempt(async () => undefined));
       if (alone === undefined) throw new Fault('a transaction met conflicts even when it ran alone');
@@ -705,7 +705,7 @@ class AesGcmBarrier implements BarrierControl {
       if (tx.hasDeleted) metrics.sample('vault.barrier.delete', clock.monotonic() - begun);
       if (writtenSet !== undefined && set !== undefined && set.active >= (this.#keyring?.set?.active ?? 0))
         this.#installSet(set);
-      if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);
+      if (written !== undefined && next !== undefined) this.#installCommitted(written, next, sealed);
       if (counted !== undefined) this.#encryptionsStored = counted;
       this.#runEffects(tx, position);
     } finally {
@@ -714,7 +714,7 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   /** Installs in memory a keyring that this barrier has committed. Its active key has encrypted `count` entries. */
-  #follow(written: Bytes, keyring: Keyring, count: number): void {
+  #installCommitted(written: Bytes, keyring: Keyring, count: number): void {
     const roots = this.#sealedHere.get(written);
     this.#sealedHere.delete(written);
     const before = this.#keyring?.active ?? 0;

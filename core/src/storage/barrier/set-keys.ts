@@ -31,22 +31,22 @@ export const MEMBERS_KEY = 'local/replication/performance/members';
 export const ABSENCES_KEY = 'local/replication/performance/absences';
 
 /** Keys below `shared/` (for format compatibility) of which each cluster has its own. A trailing slash marks a prefix. */
-const OF_EACH_CLUSTER: readonly string[] = [
+const PER_CLUSTER_KEYS: readonly string[] = [
   EPOCHS_KEY,
   KEYRING_KEY,
   'shared/core/version-history',
   'shared/import/',
 ];
 
-/** The keys of `OF_EACH_CLUSTER`, as key ranges. */
+/** The keys of `PER_CLUSTER_KEYS`, as key ranges. */
 export const RANGES_OF_EACH_CLUSTER: readonly { readonly from: Key; readonly to: Key }[] =
-  OF_EACH_CLUSTER.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
+  PER_CLUSTER_KEYS.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
 
 /** Whether `key` belongs to the replication set, rather than to one cluster. */
 export function isSetKey(key: Key): boolean {
   return (
     key.startsWith('shared/') &&
-    !OF_EACH_CLUSTER.some((own) => (own.endsWith('/') ? key.startsWith(own) : key === own))
+    !PER_CLUSTER_KEYS.some((own) => (own.endsWith('/') ? key.startsWith(own) : key === own))
   );
 }
 

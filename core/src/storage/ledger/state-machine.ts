@@ -221,7 +221,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.env.metrics.sample('vault.wal.persistWALs', this.env.clock.monotonic() - begun);
     if (this.catchUp !== undefined) this.own.note(draft.own);
     this.#index.committed(draft.entries.size);
-    this.#take(draft, content);
+    this.#advanceTo(draft, content);
     this.onWritten?.();
     if (draft.own.has(WRITE_TEST_KEY)) this.wasRefused = false;
   }
@@ -234,7 +234,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
   /** `write` for a draft whose rows another node has stored. */
   publish(draft: Draft<BackingOf<Index>>): void {
     this.recent.noteAll(this.nextSequence(), [...draft.entries.keys()]);
-    this.#take(draft, draft.content());
+    this.#advanceTo(draft, draft.content());
   }
 
   /** Records that another node has truncated the WAL before `oldest`. */
@@ -242,7 +242,7 @@ export class StateMachine<Index extends IndexStore = IndexStore> {
     this.#content = { ...this.#content, oldest };
   }
 
-  #take(draft: Draft, content: Content<BackingOf<Index>>): void {
+  #advanceTo(draft: Draft, content: Content<BackingOf<Index>>): void {
     this.#content = content;
     this.#durable = this.#noted;
     const keys = [...draft.entries.keys()];

@@ -133,8 +133,8 @@ export class RootKeyOpener {
     const offer = this.#attempt.submit(share, entries, options);
     if (offer.kind === 'failed') {
       this.#env.log.named('core').write('warn', 'unseal failed: at least one of the shares is wrong');
-      const keepsNone = config.threshold === 1 || config.keyFingerprint !== undefined;
-      throw new Refusal(400, keepsNone ? wrongKeys : [wrongKeys, SEAL_TEXT.rightOnesKept]);
+      const discardsAllShares = config.threshold === 1 || config.keyFingerprint !== undefined;
+      throw new Refusal(400, discardsAllShares ? wrongKeys : [wrongKeys, SEAL_TEXT.rightOnesKept]);
     }
     if (offer.kind !== 'complete') return undefined;
     const quorum = quorumOf(this.#env, entries.sealedRootKey, offer.shares);

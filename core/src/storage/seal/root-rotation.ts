@@ -88,17 +88,17 @@ export class RootRotation {
       });
       if (sealedRootKey !== shares.sealedRootKey) await hooks.versionGate?.().use(tx, FEATURE);
     };
-    const patience = createScope(signal);
+    const deadline = createScope(signal);
     const giveUp = () => {
-      void patience.end();
+      void deadline.end();
       // A rewrap or another rotation may be ahead in the queue.
       rewrapper.interrupt(new Refusal(503, SEAL_TEXT.slowKeyService));
     };
-    env.timers.sleep(REKEY_WRAP_MS_MAX, patience.signal).then(giveUp, () => undefined);
+    env.timers.sleep(REKEY_WRAP_MS_MAX, deadline.signal).then(giveUp, () => undefined);
     return this.#mutex.run(async () => {
       const { id } = barrier.rootKeyInfo();
       try {
-        await this.#rotate({}, patience.signal, write).finally(() => patience.end());
+        await this.#rotate({}, deadline.signal, write).finally(() => deadline.end());
         return [];
       } catch (error) {
         if (!(error instanceof NotRotated)) throw error;

@@ -89,7 +89,7 @@ export function otherOwnersOf({ slots }: SealPlan): readonly (readonly [SealSlot
 /** Pairs each enabled seal with its copy, by priority. A seal that was renamed takes a copy of its type that no other seal has. */
 function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]): readonly SealSlot[] {
   const unclaimed = new Set(copies.filter((copy) => !wrappers.some((wrapper) => isOf(copy, wrapper))));
-  const rivals = wrappers.filter(
+  const disabledWithoutCopy = wrappers.filter(
     (wrapper) => wrapper.disabled && !copies.some((copy) => isOf(copy, wrapper)),
   );
   return wrappers
@@ -100,7 +100,7 @@ function slotsOf(wrappers: readonly KeyWrapper[], copies: readonly WrappedCopy[]
         copies.find((each) => isOf(each, wrapper)) ??
         [...unclaimed].find(({ type }) => type === wrapper.type);
       if (copy !== undefined) unclaimed.delete(copy);
-      return { wrapper, copy, isContested: rivals.some(({ type }) => type === wrapper.type) };
+      return { wrapper, copy, isContested: disabledWithoutCopy.some(({ type }) => type === wrapper.type) };
     });
 }
 

@@ -103,12 +103,12 @@ export function createShareCollection(crypto: Crypto, clock: Clock): ShareCollec
       configNonce = config.nonce;
       if (config.keyFingerprint !== undefined) return offerUnchecked(share, config);
 
-      const mark = fingerprint(crypto, share);
-      const name = toHex(mark);
+      const shareFingerprint = fingerprint(crypto, share);
+      const name = toHex(shareFingerprint);
       if (round.has(name)) return { kind: 'duplicate' };
       round.add(name);
       counted.add(name);
-      if (hasFingerprint(config, mark)) {
+      if (hasFingerprint(config, shareFingerprint)) {
         lastKept = clock.monotonic();
         if (!kept.has(name)) kept.set(name, share.slice());
       }

@@ -36,10 +36,10 @@ export async function openSyslogDevice(
   const address = options['address']?.trim();
   const paths = address ? [address] : agentSockets;
   const timeoutMs = writeTimeoutOf(options);
-  const ways = paths.flatMap((path) =>
+  const candidates = paths.flatMap((path) =>
     (['unixgram', 'unix'] as const).map((type) => unixConnect(type, path, timeoutMs, rules)),
   );
-  const connects = await Promise.all(ways);
+  const connects = await Promise.all(candidates);
   const device = await reconnectingDevice(`the syslog agent at ${paths.join(', ')}`, () => firstOf(connects));
   const priority = 8 * facility + INFORMATIONAL;
   return {

@@ -95,9 +95,9 @@ export class EventStreams {
   #watch(address: string): Relays {
     const relays: Relays = new Map();
     this.#relays.set(address, relays);
-    const look = setTimeout(async () => {
+    const timer = setTimeout(async () => {
       const [isCurrent] = relays.values();
-      if (isCurrent !== undefined && (await isCurrent().catch(() => false))) return void look.refresh();
+      if (isCurrent !== undefined && (await isCurrent().catch(() => false))) return void timer.refresh();
       this.#relays.delete(address);
       for (const response of relays.keys()) response.destroy();
     }, CHECK_INTERVAL_MS).unref();

@@ -26,10 +26,10 @@ export async function callAws(call: AwsCall, signal: Signal, keeper?: Connection
   const { url, region } = destinationOf(call);
   const body = formOf(service, action, parameters);
   const headers = await signedHeaders({ service, region, keys }, url, body);
-  const question = { method: 'POST', url, headers, body, replyBytesMax: HTTP_REPLY_BYTES_MAX };
+  const request = { method: 'POST', url, headers, body, replyBytesMax: HTTP_REPLY_BYTES_MAX };
   const msMax = call.isRetry ? RETRY_MS_MAX : FIRST_ATTEMPT_MS_MAX;
   const isRepeatable = isReadOnlyAction(call);
-  const reply = await exchange({ ...question, msMax, keeper, isRepeatable }, signal).catch(
+  const reply = await exchange({ ...request, msMax, keeper, isRepeatable }, signal).catch(
     (error: unknown) => {
       throw new AwsFailure(wasNotSent(error) ? 'unreached' : 'lost', messageOf(error));
     },

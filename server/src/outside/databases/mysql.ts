@@ -28,10 +28,10 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseMysqlAddress(target.url);
   const ssl = await sslOf(target, address);
   const mayBePlain = address.tls === 'preferred' && !ssl?.rejectUnauthorized && !target.tls.isRequired;
-  const ways = address.places.flatMap((place) =>
+  const candidates = address.places.flatMap((place) =>
     (mayBePlain ? [ssl, undefined] : [ssl]).map((ssl) => ({ ...place, ssl })),
   );
-  return connectToFirst(target, ways, address.connectMsMax, ({ host, port, ssl }, socket) =>
+  return connectToFirst(target, candidates, address.connectMsMax, ({ host, port, ssl }, socket) =>
     logIn(socket, ssl && (() => startTls(socket, host, ssl)), address.variables, {
       ...loginOf(target, address.user, address.password),
       ...{ host, port, database: address.database, connectTimeout: address.connectMsMax },

@@ -34,17 +34,17 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const { user, password } = loginOf(target, address.user, address.password ?? '');
   const certificates = certificatesOf(target);
   const tls = { ...address.tls, mode: modeFor(address.tls.mode, target.tls) };
-  const ways = address.hosts.flatMap((host) =>
+  const candidates = address.hosts.flatMap((host) =>
     targetsFor({ ...host, address: dialledAddress(host) }, tls.mode),
   );
   const ssl = sslOptions(tls, { ...certificates, serverName: target.tls.serverName });
   // Unusable files fail only the attempts with TLS.
   await ssl.catch(() => undefined);
   const session = { ...address, user, database: address.database === address.user ? user : address.database };
-  return connectToFirst(target, ways, address.connectMsMax, async (way, socket) => {
+  return connectToFirst(target, candidates, address.connectMsMax, async (candidate, socket) => {
     const config = {
       password: () => password,
-      ssl: way.tls && withName(way.host, await ssl),
+      ssl: candidate.tls && withName(candidate.host, await ssl),
     };
     return openSession(address.auth, clientOver(socket, session, config));
   });

@@ -20,8 +20,8 @@ export function pushMetrics(
   env: Env,
   gaugeState: () => void,
 ): () => void {
-  const world = { clock: env.clock, log: env.log.named('telemetry') };
-  const sinks = telemetry.collectors.map((config) => new Sink(collectorOf(config, telemetry), world));
+  const sinkEnv = { clock: env.clock, log: env.log.named('telemetry') };
+  const sinks = telemetry.collectors.map((config) => new Sink(collectorOf(config, telemetry), sinkEnv));
   registry.onRecord((measurement) => {
     for (const sink of sinks) sink.add(measurement);
   });

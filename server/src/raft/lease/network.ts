@@ -49,13 +49,13 @@ export class TunnelNetwork implements LeaseNetwork {
     };
   }
 
-  ask(pin: string, question: LeaseMessage): Promise<LeaseReply> {
+  ask(pin: string, request: LeaseMessage): Promise<LeaseReply> {
     const present = this.#links.get(pin);
     if (present !== undefined && present.waiting.length >= this.#unansweredMax) this.#drop(pin, present);
     const link = this.#links.get(pin) ?? this.#connect(pin);
     const answer = Promise.withResolvers<LeaseReply>();
     link.waiting.push(answer);
-    link.connection.then((connection) => send(connection, question)).catch(() => this.#drop(pin, link));
+    link.connection.then((connection) => send(connection, request)).catch(() => this.#drop(pin, link));
     return answer.promise;
   }
 
@@ -83,10 +83,10 @@ export class TunnelNetwork implements LeaseNetwork {
 }
 
 /** Serves the lease requests of a caller that the tunnels have admitted. */
-export function serveLease(socket: TLSSocket, answer: (question: LeaseMessage) => LeaseReply): void {
+export function serveLease(socket: TLSSocket, answer: (request: LeaseMessage) => LeaseReply): void {
   const connection = statusConnection(socket);
   const close = () => connection.close();
-  receive<LeaseMessage>(connection, (question) => send(connection, answer(question))).then(close, close);
+  receive<LeaseMessage>(connection, (request) => send(connection, answer(request))).then(close, close);
 }
 
 function send(connection: FrameSocket, message: LeaseMessage | LeaseReply): Promise<void> {

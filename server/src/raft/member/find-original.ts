@@ -73,17 +73,17 @@ async function outsiderAt(
 ): Promise<'voter' | 'cluster' | 'unmoved' | undefined> {
   const { dialler, state, pin } = search;
   if (listed.some(({ address }) => address === node.address)) return undefined;
-  const asked = await queryNode(search, node.address).catch(() => undefined);
-  if (asked === undefined || asked.answer === 'late') return undefined;
-  const { answer, remote } = asked;
+  const queried = await queryNode(search, node.address).catch(() => undefined);
+  if (queried === undefined || queried.answer === 'late') return undefined;
+  const { answer, remote } = queried;
   const known = nodeWithPin(state.registry, remote.pin);
   const entry = known && entryOf(listed, known);
   const isMoving = locationStatusOf(state, pin) === 'moving';
   if (entry !== undefined) {
     // `peers.json` may have another name for the same machine.
-    const there = isMoving ? await dialler.identify(entry.address) : remote;
-    if (there === undefined) return 'unmoved';
-    return there.instance === remote.instance ? undefined : 'cluster';
+    const atListedAddress = isMoving ? await dialler.identify(entry.address) : remote;
+    if (atListedAddress === undefined) return 'unmoved';
+    return atListedAddress.instance === remote.instance ? undefined : 'cluster';
   }
   const isAlone = listed.length === 1;
   if (isRemoval(answer)) return isAlone || isMoving ? 'cluster' : undefined;
@@ -96,8 +96,8 @@ async function outsiderAt(
 async function queryNode({ dialler, state: { registry }, pin }: Search, at: string) {
   const address = nodeWithPin(registry, pin)?.address ?? '';
   const claim = { address, generation: registry.generation, isolated: true };
-  const question: StatusRequest = { address, edition: registryVersionOf(registry), claim };
+  const request: StatusRequest = { address, edition: registryVersionOf(registry), claim };
   const remote = await dialler.dial(at, 'status');
   const connection = statusConnection(remote.socket);
-  return { remote, answer: await requestStatus(connection, question).finally(() => connection.close()) };
+  return { remote, answer: await requestStatus(connection, request).finally(() => connection.close()) };
 }

@@ -104,12 +104,12 @@ export class LocalMember {
   async converge(status: EtcdStatus | undefined): Promise<void> {
     const { options, roster } = this.#parts;
     const { self, state } = roster;
-    const duty = memberActionOf(self, state.data, await this.#files());
-    if (duty !== 'run') await this.stop();
+    const action = memberActionOf(self, state.data, await this.#files());
+    if (action !== 'run') await this.stop();
     if (self?.member === undefined) return;
     const memberId = self.member.id;
-    if (duty === 'ask-for-member') return this.#requestNewMember(memberId);
-    if (duty === 'start-empty') {
+    if (action === 'ask-for-member') return this.#requestNewMember(memberId);
+    if (action === 'start-empty') {
       // A rebuild that fails must not replace the files of the member that was lost first.
       const wasDamaged =
         this.#lost !== undefined || (state.data && self.damagedMember === state.data.memberId);
@@ -121,7 +121,7 @@ export class LocalMember {
     // Record the member ID durably before etcd starts. This also repeats an earlier write that failed.
     await roster.setData({
       memberId,
-      served: duty === 'run' && (state.data?.served === true || status !== undefined),
+      served: action === 'run' && (state.data?.served === true || status !== undefined),
     });
     if (this.#running === undefined && options.env.clock.monotonic() >= this.#startAt) this.#start('join');
   }

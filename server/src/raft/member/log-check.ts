@@ -16,9 +16,9 @@ import { commitKey, LOG_KEYS, partKey, WRITER_KEY } from '../log/keys.ts';
 import {
   type ComparedSpan,
   type ComparisonResult,
+  findDivergedMembers,
   type Group,
   groupMembers,
-  judge,
 } from './log-comparison.ts';
 import type { MemberOptions } from './options.ts';
 import { hasDamagedMember, type NodeRecord, quorumOf, votes, withDamagedMember } from './registry.ts';
@@ -53,7 +53,7 @@ type Parts = {
 export class LogCheck {
   readonly #parts: Parts;
   readonly #mutex = new Mutex();
-  #judgement = AGREEMENT;
+  #comparison = AGREEMENT;
   /** The members at the last comparison that covered all of them. One that starts or returns is compared at once. */
   #compared = '';
   #comparedAt = Number.NEGATIVE_INFINITY;
@@ -66,12 +66,12 @@ export class LogCheck {
 
   /** Whether the member of `node` must not be used. */
   isDiverged(node: NodeRecord): boolean {
-    return hasDamagedMember(node) || this.#judgement.odd.includes(node.member?.id ?? '');
+    return hasDamagedMember(node) || this.#comparison.odd.includes(node.member?.id ?? '');
   }
 
   /** Whether the member of `node` differs from the others, even if it is unknown which is right. */
   differs(node: NodeRecord): boolean {
-    return this.isDiverged(node) || this.#judgement.disputed.includes(node.member?.id ?? '');
+    return this.isDiverged(node) || this.#comparison.disputed.includes(node.member?.id ?? '');
   }
 
   /** Requests a comparison, because a read that began at the commit `from` has failed its checksum. */
@@ -85,7 +85,7 @@ export class LogCheck {
     const members = this.#members();
     if (members.length < 2) this.#compared = '';
     if (members.length < 2 || agoMs < PAUSE_MS_MIN) return;
-    const isCalm = this.#judgement === AGREEMENT && this.#suspicion === undefined && !this.#hasSkipped();
+    const isCalm = this.#comparison === AGREEMENT && this.#suspicion === undefined && !this.#hasSkipped();
     if (!isCalm || agoMs >= ROUTINE_MS || this.#compared !== members.join()) await this.#compare();
   }
 
@@ -101,7 +101,7 @@ export class LogCheck {
       if (outcome === 'differs') await this.#compare();
       if (roster.self !== undefined && this.isDiverged(roster.self))
         throw new Fault('the Raft log of this node differs from those of the other nodes');
-      if (outcome === 'agrees' || (outcome === 'differs' && this.#judgement !== AGREEMENT)) return;
+      if (outcome === 'agrees' || (outcome === 'differs' && this.#comparison !== AGREEMENT)) return;
       await options.env.timers.sleep(TAKEOVER_RETRY_MS, signal);
     }
     throw new Fault('the Raft log of this node could not be compared with those of the other voters');
@@ -112,7 +112,7 @@ export class LogCheck {
     const { client, roster } = this.#parts;
     const { nodes } = roster.registry;
     const hasOther = nodes.some((node) => votes(node) && !this.isDiverged(node));
-    if (!hasOther) this.#judgement = AGREEMENT;
+    if (!hasOther) this.#comparison = AGREEMENT;
     client.avoid(
       nodes.filter((node) => hasOther && this.isDiverged(node)).map((node) => this.#endpointOf(node)),
     );
@@ -121,7 +121,7 @@ export class LogCheck {
   #compareWithVoters(): Promise<'agrees' | 'differs' | 'unknown'> {
     const own = this.#parts.roster.self?.member?.id ?? '';
     const [voters, members] = [this.#voters(), this.#members()];
-    const others = voters.filter((id) => id !== own && !this.#judgement.odd.includes(id));
+    const others = voters.filter((id) => id !== own && !this.#comparison.odd.includes(id));
     const needed = Math.min(quorumOf(voters.length) - 1, others.filter((id) => this.#isLive(id)).length);
     // Without a local member that responds, the calls go to those of the others.
     if (needed <= 0 || !members.includes(own)) return Promise.resolve('agrees');
@@ -139,15 +139,16 @@ export class LogCheck {
   #compare(): Promise<void> {
     return this.#mutex.run(async () => {
       this.#comparedAt = this.#parts.options.env.clock.monotonic();
-      const first = await this.#judge();
+      const first = await this.#compareOnce();
       if (first === AGREEMENT) this.#suspicion = undefined;
-      const second = first === undefined || first === AGREEMENT ? first : await this.#judge();
-      if (second !== undefined && first?.odd.join() === second.odd.join()) await this.#act(second);
+      const second = first === undefined || first === AGREEMENT ? first : await this.#compareOnce();
+      if (second !== undefined && first?.odd.join() === second.odd.join())
+        await this.#applyComparison(second);
     });
   }
 
   /** Compares the members. Undefined if too few responded. */
-  async #judge(): Promise<ComparisonResult | undefined> {
+  async #compareOnce(): Promise<ComparisonResult | undefined> {
     const { roster, reports } = this.#parts;
     const members = this.#members();
     const stored = Math.max(0, ...[...reports().values()].map(({ store }) => store?.applied ?? 0));
@@ -161,13 +162,13 @@ export class LogCheck {
     const measured = await Promise.all(
       groups.map(async (group) => ({ ...group, isShort: (await this.#lastCommitOf(group)) < stored })),
     );
-    return judge(measured, this.#voters(), this.#suspicion && roster.self?.member?.id);
+    return findDivergedMembers(measured, this.#voters(), this.#suspicion && roster.self?.member?.id);
   }
 
-  async #act(judgement: ComparisonResult): Promise<void> {
+  async #applyComparison(comparison: ComparisonResult): Promise<void> {
     const { options, roster, store } = this.#parts;
     const known = roster.registry.nodes.filter((node) => this.differs(node));
-    this.#judgement = judgement;
+    this.#comparison = comparison;
     this.updateRouting();
     for (const node of roster.registry.nodes.filter((one) => this.differs(one) && !known.includes(one))) {
       options.env.log.write(
@@ -176,8 +177,8 @@ export class LogCheck {
         { node_id: node.id },
       );
     }
-    if (judgement.isFinal && judgement.odd.length > 0)
-      await store.update((registry) => judgement.odd.reduce(withDamagedMember, registry));
+    if (comparison.isFinal && comparison.odd.length > 0)
+      await store.update((registry) => comparison.odd.reduce(withDamagedMember, registry));
   }
 
   #group(members: readonly string[], spans: readonly ComparedSpan[]): Promise<readonly Group[]> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judge } from './log-comparison.ts';
+import { findDivergedMembers } from './log-comparison.ts';
 
 test('a member is given up only when the voters show that it is the wrong one', () => {
   // Each word is a group of equal members: "-" has skipped transactions, and "!" lacks commits that a store has.
@@ -21,7 +21,7 @@ test('a member is given up only when the voters show that it is the wrong one', 
       lag: Number(word.includes('-')),
       isShort: word.includes('!'),
     }));
-    const { odd, isFinal, disputed } = judge(groups, [...voters], suspect);
+    const { odd, isFinal, disputed } = findDivergedMembers(groups, [...voters], suspect);
     const action = odd.length === 0 ? 'disputed' : isFinal ? 'replace' : 'avoid';
     assert.equal(`${action} ${[...odd, ...disputed].join('')}`, expected, words);
   }

@@ -84,7 +84,7 @@ export async function groupMembers(
  * skipped no transaction win, except one with the member `suspect`, which has failed a checksum. The winning group always has a
  * voter, so the cluster can continue.
  */
-export function judge(
+export function findDivergedMembers(
   groups: readonly (Group & { readonly isShort: boolean })[],
   voters: readonly string[],
   suspect?: string,

@@ -203,8 +203,8 @@ export class Peers {
       const isRemoved = roster.peer(caller.pin) === undefined && roster.registry.removed.includes(caller.pin);
       const isKnown = roster.peer(caller.pin) !== undefined || isRemoved;
       if (!isKnown && caller.pin !== roster.pin) break;
-      const question: StatusRequest | Inspection = JSON.parse(text(frame));
-      if ('inspect' in question) {
+      const request: StatusRequest | Inspection = JSON.parse(text(frame));
+      if ('inspect' in request) {
         const isSealed = this.#options.isSealed?.();
         await send(
           connection,
@@ -215,7 +215,7 @@ export class Peers {
         continue;
       }
       if (!isKnown) break;
-      const answer = await this.#handleStatusRequest(question, caller);
+      const answer = await this.#handleStatusRequest(request, caller);
       await send(connection, {
         ...answer,
         edition: registryVersionOf(roster.registry),
@@ -226,12 +226,12 @@ export class Peers {
   }
 
   async #handleStatusRequest(
-    question: StatusRequest,
+    request: StatusRequest,
     caller: Remote,
   ): Promise<Omit<StatusResponse, 'edition'>> {
     const { roster, tunnels, report } = this.#parts;
     const { pin } = caller;
-    const claim = claimOf(question, question.address);
+    const claim = claimOf(request, request.address);
     if (roster.peer(pin) === undefined) {
       if (this.#claim().isolated && !claim.isolated)
         return { objection: { kind: 'isolated', hasLeader: false } };
@@ -242,13 +242,12 @@ export class Peers {
       if (kind !== 'isolated') this.#warn(pin, claim.address, kind);
       return { objection: { kind, hasLeader: (await report()).hasLeader } };
     }
-    if (question.registry !== undefined && tunnels.isBound(caller))
-      roster.learn(asRegistry(question.registry));
+    if (request.registry !== undefined && tunnels.isBound(caller)) roster.learn(asRegistry(request.registry));
     if (!this.reports.has(pin)) {
       this.#suggest(pin, claim.address);
       void this.poll(pin);
     }
-    return { report: await report(), registry: roster.newerThan(question.edition) };
+    return { report: await report(), registry: roster.newerThan(request.edition) };
   }
 
   /** Why to refuse a caller that is not the accepted process of its node. */
@@ -270,16 +269,16 @@ export class Peers {
     if (expected === undefined) throw new Fault('the node is not in the Raft configuration');
     const { session } = link;
     if (session !== undefined && (session.address === expected || session.tried === expected))
-      return this.#converse(session);
+      return this.#exchangeStatus(session);
     try {
-      const report = await this.#converse(await this.#connect(pin, link, expected));
+      const report = await this.#exchangeStatus(await this.#connect(pin, link, expected));
       link.hint = undefined;
       return report;
     } catch (error) {
       const address = session?.address ?? link.hint ?? expected;
       if (error instanceof Refused || address === expected) throw error;
       link.hint = address;
-      return this.#converse(await this.#connect(pin, link, address));
+      return this.#exchangeStatus(await this.#connect(pin, link, address));
     }
   }
 
@@ -295,16 +294,16 @@ export class Peers {
     return link.session;
   }
 
-  async #converse(session: Session): Promise<Report> {
+  async #exchangeStatus(session: Session): Promise<Report> {
     const { options, roster, tunnels } = this.#parts;
     const { remote, address } = session;
-    const question: StatusRequest = {
+    const request: StatusRequest = {
       address: options.self.address,
       edition: registryVersionOf(roster.registry),
       claim: this.#claim(),
       registry: session.edition && roster.newerThan(session.edition),
     };
-    const answer = await requestStatus(session.connection, question, this.#multiplier);
+    const answer = await requestStatus(session.connection, request, this.#multiplier);
     if (answer === 'late') {
       tunnels.disconnect(remote.pin);
       throw new Fault('no answer');

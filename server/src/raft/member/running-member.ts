@@ -58,7 +58,7 @@ const REVIEW_MS = 1000;
 /** A delay that lets the response to a `remove-peer` of this node be sent, ms. */
 const REMOVED_AFTER_MS = 1000;
 /** An idle node checks its disk and its etcd process this often, ms. */
-const IDLE_TEND_MS = 1000;
+const IDLE_SUPERVISE_MS = 1000;
 /** A report does not wait longer for etcd, whatever the multiplier: the node that asks may have a smaller one, ms. */
 const REPORT_MS_MAX = 600;
 /**
@@ -88,7 +88,7 @@ export class RunningMember implements RaftMember {
   readonly #scope = createScope();
   readonly #removal = Promise.withResolvers<void>();
   readonly #jobs: Jobs;
-  readonly #pace: ActivityTracker;
+  readonly #activityTracker: ActivityTracker;
   #listener: Listener | undefined;
   #closing: Promise<void> | undefined;
   #quorumLost: Promise<void> | undefined;
@@ -122,7 +122,7 @@ export class RunningMember implements RaftMember {
     const store = new RegistryStore(client, roster, this.#scope.signal);
     this.client = client;
     this.multiplier = multiplier;
-    this.#pace = new ActivityTracker(env.clock);
+    this.#activityTracker = new ActivityTracker(env.clock);
     this.#options = options;
     this.#sockets = sockets;
     this.#jobs = new Jobs(env, undefined, this.#scope);
@@ -189,7 +189,7 @@ export class RunningMember implements RaftMember {
         {
           copy: (socket, caller) =>
             this.#recovery?.withholdsCopies ? socket.destroy() : this.replicaPeers.accept(socket, caller),
-          lease: (socket, { pin }) => serveLease(socket, (question) => this.leaser.answer(pin, question)),
+          lease: (socket, { pin }) => serveLease(socket, (message) => this.leaser.answer(pin, message)),
         },
       ),
     );
@@ -209,8 +209,8 @@ export class RunningMember implements RaftMember {
       await orAborted(this.#participation.introduce(), signal);
       if (recovery !== undefined)
         this.#startJob('finish the recovery', (ending) => recovery.finish(ending).then(() => 'done'));
-      this.#startJob('run etcd', () => this.#tend(quorum));
-      this.#startJob('change the Raft membership', (ending) => this.#lead(ending));
+      this.#startJob('run etcd', () => this.#superviseEtcd(quorum));
+      this.#startJob('change the Raft membership', (ending) => this.#reconcileIfLeader(ending));
       this.#startJob('record this node in the Raft configuration', () =>
         this.#participation.record().then(() => Math.max(CALM_MS, this.#pause())),
       );
@@ -325,12 +325,12 @@ export class RunningMember implements RaftMember {
     await this.#refreshStatus();
     if (!isLeader(this.#status)) return;
     await this.peers.refresh();
-    const next = successor({ ...this.#seen(), registry: this.roster.registry })?.member;
+    const next = successor({ ...this.#reconcilerView(), registry: this.roster.registry })?.member;
     if (next !== undefined)
       await this.client.moveLeader(this.#options.self.id, next.id, { timeoutMs: MOVE_LEADER_MS_MAX });
   }
 
-  async #tend(quorum: QuorumWatch): Promise<number | 'done'> {
+  async #superviseEtcd(quorum: QuorumWatch): Promise<number | 'done'> {
     const { env, folder } = this.#options;
     const { roster, peers, local } = this;
     if (roster.self === undefined) {
@@ -355,14 +355,14 @@ export class RunningMember implements RaftMember {
     await this.tunnels.converge();
     await (mayRun ? local.converge(this.#status) : local.stop());
     await roster.save();
-    return Math.min(IDLE_TEND_MS, this.#pause());
+    return Math.min(IDLE_SUPERVISE_MS, this.#pause());
   }
 
-  async #lead(signal: Signal): Promise<number> {
+  async #reconcileIfLeader(signal: Signal): Promise<number> {
     const { env, self } = this.#options;
     if (!isLeader(this.#status)) return this.#pause();
     const parts = { client: this.client, store: this.store, log: env.log, endpoint: self.id };
-    if (!(await reconcile(parts, this.#seen(), signal))) return this.#pause();
+    if (!(await reconcile(parts, this.#reconcilerView(), signal))) return this.#pause();
     await this.#refreshStatus();
     return 0;
   }
@@ -419,7 +419,7 @@ export class RunningMember implements RaftMember {
     return pin === this.roster.pin ? this.#disk : this.peers.reportOf(pin)?.disk;
   }
 
-  #seen(): Omit<ReconcilerView, 'registry' | 'members'> {
+  #reconcilerView(): Omit<ReconcilerView, 'registry' | 'members'> {
     const self = this.roster.pin;
     const ledMs = (this.#options.env.clock.monotonic() - this.#term.since) / this.multiplier;
     return {
@@ -474,7 +474,7 @@ export class RunningMember implements RaftMember {
     const { roster, peers, leaser } = this;
     const reports = [this.#lastReport(), ...peers.reports.values()];
     const more = `${roster.registry.version} ${leaser.lastRenewal()?.holder.id}`;
-    const reported = this.#pace.activityOf(reports, more);
+    const reported = this.#activityTracker.activityOf(reports, more);
     const activity = reports.length > roster.peers.length ? reported : 'changing';
     if (PAUSES_MS[activity] < PAUSES_MS[this.#lastActivity]) this.#jobs.wake();
     this.#lastActivity = activity;

@@ -212,7 +212,7 @@ function splice(
   writerFor?: (request: Buffer) => Write | undefined,
 ): void {
   near.on('error', () => near.destroy());
-  const carry = (from: Socket, to: Socket, write: Write) => {
+  const pipe = (from: Socket, to: Socket, write: Write) => {
     from.on('data', (chunk: Buffer) => write(chunk) || from.pause()).resume();
     to.on('drain', () => from.resume());
     from.once('end', () => to.end());
@@ -229,8 +229,8 @@ function splice(
       near.once('data', (request: Buffer) => {
         answer = writerFor?.(request) ?? answer;
       });
-      carry(near, far, (chunk) => far.write(chunk));
-      carry(far, near, (chunk) => answer(chunk));
+      pipe(near, far, (chunk) => far.write(chunk));
+      pipe(far, near, (chunk) => answer(chunk));
     },
     () => near.destroy(),
   );

@@ -79,10 +79,10 @@ export class KeyVaultClient implements KeyService {
 
   async #call(address: string, value: Bytes | undefined, signal: AbortSignal): Promise<JsonReply> {
     const url = new URL(`${address}?api-version=${API_VERSION}`);
-    const question = { url, headers: { authorization: `Bearer ${await this.#token(signal)}` } };
+    const request = { url, headers: { authorization: `Bearer ${await this.#token(signal)}` } };
     const reply = await (value === undefined
-      ? getJson(question, signal)
-      : postJson(question, { alg: ALGORITHM, value: toBase64(value, 'base64url') }, signal));
+      ? getJson(request, signal)
+      : postJson(request, { alg: ALGORITHM, value: toBase64(value, 'base64url') }, signal));
     if (reply.status === 200) return reply;
     // The token may have been revoked before its expiry.
     if (reply.status === 401) this.#token = azureTokens(this.#config);

@@ -33,8 +33,8 @@ const httpClient: HttpClient = {
     const login = logins.getStore() ?? {};
     const url = new URL(request.url);
     const body = typeof request.body === 'string' ? request.body : undefined;
-    const question = { method: request.method, url, headers: request.headers.toJSON(), body };
-    const reply = await callConfigured(question, login.signal).catch((error: unknown) => {
+    const outgoing = { method: request.method, url, headers: request.headers.toJSON(), body };
+    const reply = await callConfigured(outgoing, login.signal).catch((error: unknown) => {
       login.outage = messageOf(error);
       throw error;
     });

@@ -148,12 +148,12 @@ function Values({ answer: { data, warnings } }: { readonly answer: ApiResponse }
     <>
       <Warnings lines={warnings} />
       {Object.entries(FIELDS)
-        .filter(([member]) => member in data)
-        .map(([member, label]) => (
+        .filter(([field]) => field in data)
+        .map(([field, label]) => (
           <SecretValue
-            key={member}
+            key={field}
             label={label}
-            value={String(data[member])}
+            value={String(data[field])}
             copyLabel={`Copy ${label.toLowerCase()}`}
             startShown={label === 'Username'}
           />

@@ -26,7 +26,7 @@ type Props<K extends Kind> = {
 export function EntryPage<K extends Kind>(props: Props<K>) {
   const { mount, tab, name } = useRouteParams();
   return (
-    <Shown
+    <EntryDetails
       key={`${mount} ${tab} ${name}`}
       {...props}
       mount={mount}
@@ -36,7 +36,7 @@ export function EntryPage<K extends Kind>(props: Props<K>) {
   );
 }
 
-function Shown<K extends Kind>({
+function EntryDetails<K extends Kind>({
   engine,
   Form,
   usage,

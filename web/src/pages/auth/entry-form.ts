@@ -45,17 +45,21 @@ export function firstValues(type: string, redirectUri: string): Readonly<Record<
 const NEW_ONLY: ReadonlySet<string> = new Set(['role_id', 'local_secret_ids']);
 
 /**
- * Returns the layout of an endpoint's form. For an existing item, `kept` is the help text that says what happens if a secret
+ * Returns the layout of an endpoint's form. For an existing item, `emptySecretHelp` is the help text that says what happens if a secret
  * field is left empty. For a new item it is undefined.
  */
-export function layoutOf(endpoint: Endpoint, kept?: string): Layout {
-  const shown = formFields(endpoint).filter(({ name }) => kept === undefined || !NEW_ONLY.has(name));
+export function layoutOf(endpoint: Endpoint, emptySecretHelp?: string): Layout {
+  const shown = formFields(endpoint).filter(
+    ({ name }) => emptySecretHelp === undefined || !NEW_ONLY.has(name),
+  );
   const fields = shown.map(({ name }) => name);
-  const secrets = shown.filter(({ field }) => field.sensitive === true && kept !== undefined);
+  const secrets = shown.filter(({ field }) => field.sensitive === true && emptySecretHelp !== undefined);
   return {
     fields,
     groups: groupsOf(fields),
-    help: Object.fromEntries(secrets.map(({ name, field }) => [name, `${field.description} ${kept}`])),
+    help: Object.fromEntries(
+      secrets.map(({ name, field }) => [name, `${field.description} ${emptySecretHelp}`]),
+    ),
   };
 }
 

@@ -82,7 +82,7 @@ function Entry({ method, list, name }: EntryProps) {
         <Settings method={method} list={list} name={name} data={answer.data} onSaved={again} />
       )}
       {roleTag !== undefined && <RoleTags endpoint={roleTag} mount={method.mount.path} role={name} />}
-      {answer !== undefined && <Leave method={method} list={list} name={name} />}
+      {answer !== undefined && <EntryActions method={method} list={list} name={name} />}
     </>
   );
 }
@@ -167,12 +167,12 @@ function Settings({
   );
 }
 
-function Leave(entry: EntryProps) {
+function EntryActions(entry: EntryProps) {
   const { method, list, name } = entry;
   const { path: mount } = method.mount;
   const { one, isMapping = list.item.backend === 'ldap-auth', deletion } = nounOf(list.path);
   const go = useGo();
-  const [ended, setEnded] = useState(false);
+  const [isRevoked, setRevoked] = useState(false);
   const request = requestOf(entry);
   const whyNot = useDenialReason([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
   // An item's tokens can be told from others only if it has its own login path.
@@ -180,7 +180,7 @@ function Leave(entry: EntryProps) {
     method.declared.login?.path.includes('{') && !isMapping ? `auth/${mount}login/${name}` : undefined;
   return (
     <Card title={`${one.charAt(0).toUpperCase()}${one.slice(1)} actions`}>
-      {ended && <Notice tone="success" live title={`All tokens of this ${one} are revoked.`} />}
+      {isRevoked && <Notice tone="success" live title={`All tokens of this ${one} are revoked.`} />}
       <div className="actions-list">
         {prefix !== undefined && (
           <ActionRow title="Revoke all tokens" text={`Revokes every token issued to this ${one}.`}>
@@ -193,7 +193,7 @@ function Leave(entry: EntryProps) {
               kind="secondary"
               act={async () => {
                 await call(sysLeasesRevokePrefix, 'update', { prefix });
-                setEnded(true);
+                setRevoked(true);
               }}
             >
               <p>The {one} is logged out everywhere and can log in again.</p>

@@ -18,10 +18,10 @@ export function RoleTags({
   readonly mount: string;
   readonly role: string;
 }) {
-  const [made, setMade] = useState<ApiResponse>();
+  const [response, setResponse] = useState<ApiResponse>();
   const request = `auth/${mount}role/${role}/tag`;
   const whyNot = useDenialReason([request]);
-  const value = String(made?.data['tag_value']);
+  const value = String(response?.data['tag_value']);
   return (
     <Card title="Role tags">
       <p className="help">{endpoint.description}</p>
@@ -33,14 +33,14 @@ export function RoleTags({
         help={{ policies: 'Some of the policies of the role. All of them when empty.' }}
         submit="Generate role tag"
         why={whyNot(request, 'update')}
-        before={async () => setMade(undefined)}
-        onDone={setMade}
+        before={async () => setResponse(undefined)}
+        onDone={setResponse}
       />
-      <Warnings lines={made?.warnings ?? []} />
-      {made !== undefined && (
+      <Warnings lines={response?.warnings ?? []} />
+      {response !== undefined && (
         <Rows
           rows={[
-            { term: 'Tag key', value: <code>{String(made.data['tag_key'])}</code> },
+            { term: 'Tag key', value: <code>{String(response.data['tag_key'])}</code> },
             {
               term: 'Tag value',
               value: (

@@ -27,13 +27,13 @@ const VALUES = {
 
 /** The card that generates credentials for a role. `saves` counts the changes to the role, and resets the form. */
 export function NewCredentials({ saves, ...entry }: Entry & { readonly saves: number }) {
-  const [made, setMade] = useState<ApiResponse>();
+  const [response, setResponse] = useState<ApiResponse>();
   return (
     <Card title="Credentials">
-      {made === undefined ? (
-        <Request key={saves} {...entry} onDone={setMade} />
+      {response === undefined ? (
+        <Request key={saves} {...entry} onDone={setResponse} />
       ) : (
-        <IssuedCredentials answer={made} forget={() => setMade(undefined)} />
+        <IssuedCredentials answer={response} forget={() => setResponse(undefined)} />
       )}
     </Card>
   );

@@ -14,7 +14,7 @@ import { proposedName } from '../replication/proposed-name.ts';
 import { backupFields } from './fields.ts';
 import { BACKUP_CRUMBS, BACKUP_PATH, useBackups } from './use-backups.ts';
 
-const USUAL = {
+const DEFAULTS = {
   storage_type: 'local',
   interval: '24h',
   increment_interval: '1m',
@@ -38,8 +38,8 @@ export default function CreateBackup() {
 /** The form of a new schedule. `status` is undefined when the token cannot read it. */
 function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const go = useGo();
-  const taken = status?.backups.map((row) => row.name) ?? [];
-  const proposed = proposedName('nightly', taken);
+  const existingNames = status?.backups.map((row) => row.name) ?? [];
+  const proposed = proposedName('nightly', existingNames);
   const suggested = status?.suggested_directory ?? '';
   // Two schedules cannot share their files.
   const directory = suggested && `${suggested}/${proposed}`;
@@ -48,7 +48,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
   const form = useEndpointForm({
     endpoint: sysBackupConfig,
     operation: 'update',
-    initial: { ...USUAL, path_prefix: directory },
+    initial: { ...DEFAULTS, path_prefix: directory },
     values: { name },
   });
   const path = `${BACKUP_PATH}config/${name}`;
@@ -61,7 +61,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
     if (value === 'aws-s3' && isProposed) form.type('path_prefix', '');
     if (value === 'local' && form.typed['path_prefix'] === '') form.type('path_prefix', directory);
   };
-  const refuseTaken = async (): Promise<void> => {
+  const requireUnusedName = async (): Promise<void> => {
     if (await itemExists(sysBackupConfig, { name }))
       throw new Error('A backup with this name already exists.');
   };
@@ -72,7 +72,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
         {...backupFields(form)}
         submit="Save"
         why={name === '' ? 'Enter a name.' : whyNot(path, 'sudo')}
-        before={refuseTaken}
+        before={requireUnusedName}
         onDone={() => go(`/backups?new=${encodeURIComponent(name)}`)}
         after={
           isProposed && (

@@ -65,7 +65,9 @@ export default function Restore() {
         also <Link href="/secrets/recover">recover one secret, mount or namespace</Link>.
       </PageHeader>
       {loading && <Loading what="Loading the backups" />}
-      {!loading && restored === undefined && <Choice backups={data?.backups ?? []} onDone={setRestored} />}
+      {!loading && restored === undefined && (
+        <RestoreForm backups={data?.backups ?? []} onDone={setRestored} />
+      )}
       {restored !== undefined && (
         <Notice tone="success" live title={`This cluster was restored to ${utcText(restored.restored_to)}.`}>
           <p>
@@ -85,7 +87,7 @@ export default function Restore() {
 
 type Done = { readonly onDone: (restored: BackupRestored) => void };
 
-function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
+function RestoreForm({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
   const [name, setName] = useState(backups[0]?.name ?? '');
   // A relative time is fixed when it is typed, so that the plan stays valid.
   const [{ text, time }, setTime] = useState<{ readonly text: string; readonly time?: number | undefined }>({
@@ -107,10 +109,13 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
     ...shares.fields,
     ...(time !== undefined && { time: new Date(time).toISOString() }),
   };
-  const asked = JSON.stringify([fields, isEmpty]);
+  const requestKey = JSON.stringify([fields, isEmpty]);
   const windows = windowsText(backups.find((row) => row.name === name)?.windows ?? []);
   const plan = async (): Promise<void> =>
-    setPlanned({ asked, plan: dataOf(await call(sysBackupRestore, 'update', { ...fields, dry_run: true })) });
+    setPlanned({
+      asked: requestKey,
+      plan: dataOf(await call(sysBackupRestore, 'update', { ...fields, dry_run: true })),
+    });
   return (
     <>
       <Card title="Backup and point in time">
@@ -146,7 +151,9 @@ function Choice({ backups, onDone }: Done & { readonly backups: readonly BackupR
           />
         </Form>
       </Card>
-      {planned?.asked === asked && <ConfirmRestore plan={planned.plan} fields={fields} onDone={onDone} />}
+      {planned?.asked === requestKey && (
+        <ConfirmRestore plan={planned.plan} fields={fields} onDone={onDone} />
+      )}
     </>
   );
 }

@@ -50,9 +50,9 @@ export function ConnectionState({ mount, name }: Entry) {
 }
 
 function Facts({ data }: { readonly data: Json }) {
-  const moment = (member: string, none: string) =>
-    data[member] === null ? none : utcText(String(data[member]));
-  const problem = Object.entries(PROBLEMS).find(([member]) => data[member] !== '');
+  const timeText = (field: string, none: string) =>
+    data[field] === null ? none : utcText(String(data[field]));
+  const problem = Object.entries(PROBLEMS).find(([field]) => data[field] !== '');
   return (
     <>
       {data['connected'] === true && <Notice tone="success" title="The engine can log in." />}
@@ -73,12 +73,12 @@ function Facts({ data }: { readonly data: Json }) {
       )}
       <Rows
         rows={[
-          { term: 'Last root rotation', value: moment('last_root_rotation', 'Never') },
-          { term: 'Next root rotation', value: moment('next_root_rotation', 'Not scheduled') },
+          { term: 'Last root rotation', value: timeText('last_root_rotation', 'Never') },
+          { term: 'Next root rotation', value: timeText('next_root_rotation', 'Not scheduled') },
           {
             term: 'Found after failovers',
             value: countedText(Number(data['recovered_users']), 'user'),
-            help: `A user whose lease was lost gets a new one. Last search: ${moment('last_search', 'none')}.`,
+            help: `A user whose lease was lost gets a new one. Last search: ${timeText('last_search', 'none')}.`,
           },
         ]}
       />

@@ -13,7 +13,7 @@ export function admissionFields({ token, address, caCert }: Admission): Readonly
 }
 
 export function AdmissionFields({
-  there,
+  there: primaryName,
   value,
   onChange,
 }: {
@@ -28,9 +28,9 @@ export function AdmissionFields({
   return (
     <>
       <TokenField
-        label={`Token of ${there}`}
+        label={`Token of ${primaryName}`}
         {...field('token')}
-        help={`Your own token, if it may add secondaries on ${there}. An activation token from there works too.`}
+        help={`Your own token, if it may add secondaries on ${primaryName}. An activation token from there works too.`}
       />
       {readActivationToken(value.token) !== undefined && (
         <>
@@ -44,7 +44,7 @@ export function AdmissionFields({
             label="CA certificate (PEM)"
             optional
             {...field('caCert')}
-            help={`Only if a private CA signed the certificate of ${there}.`}
+            help={`Only if a private CA signed the certificate of ${primaryName}.`}
           />
         </>
       )}

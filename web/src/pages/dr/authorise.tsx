@@ -112,7 +112,7 @@ function KeyHolders({ attempt, error, again }: ReturnType<typeof useAttempt>) {
     );
   }
   if (otp !== undefined && attempt.last?.outcome === 'completed' && attempt.last.nonce === nonce) {
-    return <Collect delivered={attempt.last.encodedToken} otp={otp} />;
+    return <DecodeToken delivered={attempt.last.encodedToken} otp={otp} />;
   }
   if (otp === undefined || !attempt.started || attempt.nonce !== nonce)
     return (
@@ -176,22 +176,22 @@ function StartAttemptForm({ attempt, again }: { readonly attempt: Attempt; reado
   );
 }
 
-function finish(encoded: string, otp: string): void {
+function storeDecodedToken(encoded: string, otp: string): void {
   keepSecret('operation-token', decodeToken(encoded, otp));
   dropSecrets('otp', 'otp-nonce', 'encoded-token', 'attempt-token');
 }
 
-function Collect({ delivered, otp }: { readonly delivered: string; readonly otp: string }) {
+function DecodeToken({ delivered, otp }: { readonly delivered: string; readonly otp: string }) {
   const encoded = useSecret('encoded-token') ?? delivered;
   useEffect(() => {
-    if (encoded !== '') finish(encoded, otp);
+    if (encoded !== '') storeDecodedToken(encoded, otp);
   }, [encoded, otp]);
   if (encoded !== '') return null;
   return (
     <PastedToken
       label="Encoded token"
       help="All keys were entered. The last holder did not use the link, and has this token on their screen."
-      take={(pasted) => finish(pasted, otp)}
+      take={(pasted) => storeDecodedToken(pasted, otp)}
     />
   );
 }

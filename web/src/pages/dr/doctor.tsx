@@ -28,7 +28,7 @@ export default function Doctor() {
       <Authorised>
         {(options) => (
           <>
-            <Examination options={options} />
+            <ConnectionCard options={options} />
             {isPaired && <NodeFindings options={options} />}
           </>
         )}
@@ -37,7 +37,7 @@ export default function Doctor() {
   );
 }
 
-function Examination({ options }: { readonly options: CallOptions }) {
+function ConnectionCard({ options }: { readonly options: CallOptions }) {
   const { dr } = useCluster();
   const follows = (dr?.primaries.length ?? 0) > 0;
   const peer = dr?.source ? 'the source' : follows ? 'the current primary' : 'a primary';

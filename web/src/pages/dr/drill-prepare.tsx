@@ -110,6 +110,6 @@ async function createToken(): Promise<string> {
   } else {
     await call(sysPoliciesAclName, 'update', { name: NAME, policy: POLICY }, IN_ROOT);
   }
-  const wish = { ...TOKEN, ttl: '1h' };
-  return String((await call(tokenCreateOrphan, 'update', wish, IN_ROOT)).auth?.['client_token']);
+  const request = { ...TOKEN, ttl: '1h' };
+  return String((await call(tokenCreateOrphan, 'update', request, IN_ROOT)).auth?.['client_token']);
 }

@@ -75,12 +75,12 @@ export default function Drills() {
           </p>
         </Notice>
       )}
-      {dr?.role !== 'fenced' && <Authorised>{(options) => <OfThisCluster options={options} />}</Authorised>}
+      {dr?.role !== 'fenced' && <Authorised>{(options) => <ClusterDrills options={options} />}</Authorised>}
     </ReplicationFrame>
   );
 }
 
-function OfThisCluster({ options }: Access) {
+function ClusterDrills({ options }: Access) {
   const { dr } = useCluster();
   const [search, setSearch] = useSearchParams();
   const reading = useTypedRead<DrillStatus>(sysDrillStatus, {}, options);
@@ -235,7 +235,7 @@ function Outcome({ passed }: { readonly passed: boolean }) {
 
 function OneDrill({ id, options }: Access & { readonly id: string }) {
   const { data: signed, error } = useTypedRead<SignedDrill>(sysDrillRecord, { id }, options);
-  const { data: proof } = useTypedRead<{ readonly valid: boolean }>(
+  const { data: verification } = useTypedRead<{ readonly valid: boolean }>(
     sysDrillVerify,
     { record: signed?.record, signature: signed?.signature },
     { ...options, operation: 'update', when: signed !== undefined },
@@ -260,7 +260,10 @@ function OneDrill({ id, options }: Access & { readonly id: string }) {
             help: 'From the promotion request to the first write',
           },
           { term: 'Entries', value: numberText(record.entries), help: `Copied in ${msText(record.copy_ms)}` },
-          { term: 'Signature', value: proof === undefined ? '' : proof.valid ? 'Valid' : 'Not valid' },
+          {
+            term: 'Signature',
+            value: verification === undefined ? '' : verification.valid ? 'Valid' : 'Not valid',
+          },
         ]}
       />
       {record.error !== '' && (

@@ -45,32 +45,39 @@ export function failoverWarnings(
   }
   return others
     .filter(({ state }) => state === 'standby')
-    .flatMap((cluster) => ofSecondary(cluster, self, now));
+    .flatMap((cluster) => secondaryWarnings(cluster, self, now));
 }
 
-function ofSecondary(
+function secondaryWarnings(
   cluster: ObservedCluster,
   self: ObservedCluster | undefined,
   now: number,
 ): readonly FailoverWarning[] {
   const name = clusterLabel(cluster);
-  const doubt = (known: string, text: string, title = `${known}.`) => [{ cluster, title, text, known }];
-  const heard = Date.parse(cluster.last_contact ?? '');
-  if (now - heard < CONTACT_LEAD_MS && heard - Date.parse(self?.last_contact ?? '') > CONTACT_LEAD_MS)
-    return doubt(
+  const warning = (known: string, text: string, title = `${known}.`) => [{ cluster, title, text, known }];
+  const lastContactMs = Date.parse(cluster.last_contact ?? '');
+  if (
+    now - lastContactMs < CONTACT_LEAD_MS &&
+    lastContactMs - Date.parse(self?.last_contact ?? '') > CONTACT_LEAD_MS
+  )
+    return warning(
       `${name} is still connected to the primary`,
       'This cluster may only be cut off by a network partition.',
     );
   const epochs = (cluster.epoch ?? 0) - (self?.epoch ?? 0);
   if (epochs === 0 && cluster.last_index === null)
-    return doubt(
+    return warning(
       `${name} may have newer data`,
       'It shows its last WAL entry only to a token. Compare it there.',
     );
   if (self !== undefined && bestFailoverTarget([self, cluster]) === self) return [];
   const ahead = (cluster.last_index ?? 0) - (self?.last_index ?? 0);
   const has = epochs > 0 ? 'data of a later epoch' : countedText(ahead, 'more WAL entry', 'more WAL entries');
-  return doubt(`${name} has newer data`, `It has ${has} than this cluster.`, `${name} is the better choice.`);
+  return warning(
+    `${name} has newer data`,
+    `It has ${has} than this cluster.`,
+    `${name} is the better choice.`,
+  );
 }
 
 /** Warnings for clusters whose state is unknown. Only the primary is expected to be unreachable. */
@@ -95,7 +102,7 @@ export function confirmationText(
   doubts: readonly FailoverWarning[],
 ): string | undefined {
   const known = [
-    ...doubts.map((doubt) => doubt.known),
+    ...doubts.map((warning) => warning.known),
     ...(plan.possible === 'force' ? ['force overrides the blockers above'] : []),
   ];
   return known.length === 0 ? undefined : `I know that ${known.join(', and that ')}`;

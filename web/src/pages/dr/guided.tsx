@@ -137,13 +137,13 @@ function WorkflowPage({ verb }: { readonly verb: Workflow }) {
         (isOpen ? (
           <Steps {...{ plan, words, there, running, waiting, run }} />
         ) : (
-          <Closed plan={plan} isPrimary={isPrimary} />
+          <NotRunnable plan={plan} isPrimary={isPrimary} />
         ))}
     </ReplicationFrame>
   );
 }
 
-function Closed({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: boolean }) {
+function NotRunnable({ plan, isPrimary }: { readonly plan: Plan; readonly isPrimary: boolean }) {
   return (
     <>
       {isPrimary ? (
@@ -199,13 +199,13 @@ function Steps(props: StepsProps) {
   if (isFailover && seen === undefined && !who.loading) doubts.push(ALL_STATES_UNKNOWN);
   const needsAdmission = plan.needs.includes('primary_token');
   // A dry run needs the same authorisation as the command.
-  const trial = useTypedRead(
+  const dryRun = useTypedRead(
     ENDPOINTS[plan.verb],
     { dr_operation_token: token, dry_run: true },
     { token: null, operation: 'update', when: Boolean(token) && !props.running },
   );
-  const isRefused = trial.error instanceof ServerError && trial.error.status === 403;
-  const lacks =
+  const isRefused = dryRun.error instanceof ServerError && dryRun.error.status === 403;
+  const missingAuth =
     !token || isRefused
       ? `Step 2 needs ${isRefused ? 'another' : 'a'} token, or the key holders.`
       : needsAdmission && admission.token === ''
@@ -237,7 +237,7 @@ function Steps(props: StepsProps) {
       <Card
         title="Authorize"
         actions={
-          lacks === undefined && trial.answer !== undefined && <Tag tone="success">Token accepted</Tag>
+          missingAuth === undefined && dryRun.answer !== undefined && <Tag tone="success">Token accepted</Tag>
         }
       >
         {!token && <p className="help">With the on-call token, you need no key shares.</p>}
@@ -258,14 +258,14 @@ function Steps(props: StepsProps) {
             {plan.verb}.
           </Notice>
         ) : (
-          <ErrorNotice error={trial.error} title="The token was not checked" />
+          <ErrorNotice error={dryRun.error} title="The token was not checked" />
         )}
       </Card>
       <Loss plan={plan} />
       <ConfirmStep
         {...props}
         doubts={doubts}
-        why={who.loading ? 'The other clusters have not responded yet.' : lacks}
+        why={who.loading ? 'The other clusters have not responded yet.' : missingAuth}
         fields={{ dr_operation_token: token, ...(needsAdmission && admissionFields(admission)) }}
       />
     </div>
@@ -302,7 +302,7 @@ function ConfirmStep({
   waiting,
   run,
   doubts,
-  why: lacks,
+  why: missingAuth,
   fields,
 }: StepsProps & {
   readonly doubts: readonly FailoverWarning[];
@@ -314,7 +314,7 @@ function ConfirmStep({
   const lacksWitness = plan.needs.includes('without_witness');
   const withoutWitness = lacksWitness && isOverridden;
   const why =
-    lacks ??
+    missingAuth ??
     (lacksWitness && !isOverridden ? 'Restore the witness, or choose to promote without it.' : undefined);
   const label =
     plan.resumes === null

@@ -45,7 +45,10 @@ export function TimelineCard({ failover }: { readonly failover: AutomaticFailove
 }
 
 export function HooksCard({ report: { hooks = [], public_address } }: { readonly report: Report }) {
-  const findings = [...hooks.map(ofDelivery), ...(public_address ? [ofAddress(public_address)] : [])];
+  const findings = [
+    ...hooks.map(deliveryFinding),
+    ...(public_address ? [addressFinding(public_address)] : []),
+  ];
   if (findings.length === 0) return null;
   return (
     <Card title="Hooks and public address">
@@ -54,7 +57,15 @@ export function HooksCard({ report: { hooks = [], public_address } }: { readonly
   );
 }
 
-function ofDelivery({ hook, event, epoch, state, attempts, last_attempt, error }: HookDelivery): Finding {
+function deliveryFinding({
+  hook,
+  event,
+  epoch,
+  state,
+  attempts,
+  last_attempt,
+  error,
+}: HookDelivery): Finding {
   const tried =
     last_attempt === null
       ? 'Not attempted.'
@@ -67,7 +78,7 @@ function ofDelivery({ hook, event, epoch, state, attempts, last_attempt, error }
   };
 }
 
-function ofAddress({ address, state, summary, checked_at }: PublicAddressCheck): Finding {
+function addressFinding({ address, state, summary, checked_at }: PublicAddressCheck): Finding {
   return {
     state: ADDRESS[state],
     title: 'Public address',

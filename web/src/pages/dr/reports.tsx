@@ -27,8 +27,8 @@ export default function Reports() {
   const [search] = useSearchParams();
   const { data, error, loading } = useReports(2_000);
   const reports = data?.reports ?? [];
-  const asked = search.get('id');
-  const shown = reports.find(({ id }) => asked === null || String(id) === asked);
+  const requestedId = search.get('id');
+  const shown = reports.find(({ id }) => requestedId === null || String(id) === requestedId);
   return (
     <ReplicationFrame>
       <ErrorNotice error={error} title="The reports cannot be read" />

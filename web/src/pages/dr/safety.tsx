@@ -35,9 +35,9 @@ export function SafetyCard() {
   );
   const { write_lease: lease, durability, safety_suspended: suspended, promotion_wait_ms: waitMs } = data;
   const findings = [
-    ...(lease ? [ofLease(lease, dr?.autoFailover?.mode === 'on')] : []),
-    ...(durability ? [ofDurability(durability)] : []),
-    ...(waitMs ? [ofGrant(waitMs)] : []),
+    ...(lease ? [leaseFinding(lease, dr?.autoFailover?.mode === 'on')] : []),
+    ...(durability ? [durabilityFinding(durability)] : []),
+    ...(waitMs ? [promotionWaitFinding(waitMs)] : []),
   ];
   if (findings.length === 0) return null;
   const refuses = lease?.state === 'lapsed' || durability?.state === 'blocked';
@@ -70,8 +70,8 @@ export function SafetyCard() {
       <Findings findings={findings} />
       {screen === 'app' && (refuses || suspended) && (
         <div className="form-actions">
-          {refuses && <Switch isSuspended={false} onDone={again} />}
-          {suspended && <Switch isSuspended onDone={again} />}
+          {refuses && <SuspendResumeButton isSuspended={false} onDone={again} />}
+          {suspended && <SuspendResumeButton isSuspended onDone={again} />}
         </div>
       )}
     </Card>
@@ -82,7 +82,7 @@ function secondaries(count: number): string {
   return countedText(count, 'secondary', 'secondaries');
 }
 
-function ofLease(
+function leaseFinding(
   { state, require_secondaries, ttl_ms, granted_by }: WriteLeaseStatus,
   hasWitness: boolean,
 ): Finding {
@@ -91,12 +91,17 @@ function ofLease(
   return { state: STATES[state], title: 'Write lease', reason };
 }
 
-function ofDurability({ state, default: level, required_secondaries, following }: DurabilityStatus): Finding {
+function durabilityFinding({
+  state,
+  default: level,
+  required_secondaries,
+  following,
+}: DurabilityStatus): Finding {
   const reason = `${level === 'local' ? 'Writes to synchronous mounts' : 'Writes'} wait until ${secondaries(required_secondaries)} stored them on disk. In sync: ${listText(following) || 'none'}.`;
   return { state: STATES[state], title: 'Synchronous mode', reason };
 }
 
-function ofGrant(waitMs: number): Finding {
+function promotionWaitFinding(waitMs: number): Finding {
   return {
     state: STATES.held,
     title: 'Write lease',
@@ -104,20 +109,26 @@ function ofGrant(waitMs: number): Finding {
   };
 }
 
-function Switch({ isSuspended, onDone }: { readonly isSuspended: boolean; readonly onDone: () => void }) {
+function SuspendResumeButton({
+  isSuspended,
+  onDone,
+}: {
+  readonly isSuspended: boolean;
+  readonly onDone: () => void;
+}) {
   const endpoint = isSuspended ? sysReplicationDrSafetyResume : sysReplicationDrSafetySuspend;
   const path = `sys/${endpoint.path}`;
-  const order = {
+  const action = {
     why: useDenialReason([path])(path, 'update', 'sudo'),
     act: () => call(endpoint, 'update').then(onDone),
   };
   return isSuspended ? (
-    <ActionButton {...order} label="Resume write safety" title="Resume write safety now?" confirm="Resume">
+    <ActionButton {...action} label="Resume write safety" title="Resume write safety now?" confirm="Resume">
       <p>This cluster then refuses writes until enough secondaries are in sync.</p>
     </ActionButton>
   ) : (
     <RoleButton
-      {...order}
+      {...action}
       label="Suspend write safety"
       title={(here) => `Let ${here} accept writes without its secondaries?`}
       confirm="Suspend"

@@ -71,7 +71,7 @@ function Line({
   const uncounted = useCluster().dr?.source ? 'Pulls snapshots' : 'Lag unknown';
   const behind =
     lag_records === null ? uncounted : `${countedText(lag_records, 'WAL entry', 'WAL entries')} behind`;
-  const [look, text] =
+  const [lineClass, text] =
     since !== undefined
       ? ['unknown', 'Lag unknown']
       : connected === null
@@ -80,7 +80,7 @@ function Line({
           ? ['up', behind]
           : ['down', 'No link'];
   return (
-    <p className={`site-line ${look}`}>
+    <p className={`site-line ${lineClass}`}>
       <strong>
         {text}
         {since === undefined &&

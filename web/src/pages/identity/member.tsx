@@ -51,13 +51,13 @@ export default function MemberPage() {
           savedText="Saved. It applies from the next request."
           onSaved={again}
         >
-          {(editing, stored) => <Change {...editing} kind={kind} id={id} data={stored} />}
+          {(editing, stored) => <MemberForm {...editing} kind={kind} id={id} data={stored} />}
         </SummaryCard>
       )}
       {data !== undefined && (kind.name === 'entities' || data['type'] === 'external') && (
         <Aliases kind={kind} id={id} data={data} onChange={again} />
       )}
-      {data !== undefined && <Leave kind={kind} id={id} data={data} onChange={again} />}
+      {data !== undefined && <MemberActions kind={kind} id={id} data={data} onChange={again} />}
     </>
   );
 }
@@ -86,7 +86,7 @@ function factsOf(kind: Kind, data: Json): readonly Row[] {
   ];
 }
 
-function Change({ kind, id, data, ...editing }: MemberProps & Editing) {
+function MemberForm({ kind, id, data, ...editing }: MemberProps & Editing) {
   const isGroup = kind.name === 'groups';
   const hasMembers = isGroup && data['type'] === 'internal';
   const form = useEndpointForm({
@@ -115,7 +115,7 @@ function Change({ kind, id, data, ...editing }: MemberProps & Editing) {
   );
 }
 
-function Leave({ kind, id, data, onChange }: MemberProps & { readonly onChange: () => void }) {
+function MemberActions({ kind, id, data, onChange }: MemberProps & { readonly onChange: () => void }) {
   const go = useGo();
   const request = `${kind.request}/id/${id}`;
   const whyNot = useDenialReason([request]);

@@ -71,7 +71,7 @@ function Listed({ kind }: { readonly kind: Kind }) {
         </Empty>
       )}
       {members.length > 0 && (
-        <Filtered label={kind.many} items={members} text={searched}>
+        <Filtered label={kind.many} items={members} text={searchText}>
           {(shown) => (
             <Table label={kind.many} columns={COLUMNS[kind.name]}>
               {shown.map((member) => (
@@ -157,6 +157,6 @@ function aliasText(alias: Alias): string {
   return `${alias.name} (${alias.mount})`;
 }
 
-function searched(member: Member): string {
+function searchText(member: Member): string {
   return `${member.name} ${member.id} ${member.aliases.map(aliasText).join(' ')}`;
 }

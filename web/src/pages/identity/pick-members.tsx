@@ -33,7 +33,7 @@ export function PickMembers({
   /** Below the list to choose from. */
   readonly children?: ReactNode;
 }) {
-  const left = from.filter(({ id }) => !ids.includes(id));
+  const unpicked = from.filter(({ id }) => !ids.includes(id));
   return (
     <fieldset className="field-group">
       <legend>{label}</legend>
@@ -59,14 +59,14 @@ export function PickMembers({
           })}
         </ul>
       )}
-      {left.length > 0 && (
+      {unpicked.length > 0 && (
         <SelectField
           label={add}
           value=""
           onChange={(id) => onChange([...ids, id])}
           options={[
             { value: '', label: 'Choose by name' },
-            ...left.map((member) => ({ value: member.id, label: memberText(member) })),
+            ...unpicked.map((member) => ({ value: member.id, label: memberText(member) })),
           ]}
         />
       )}

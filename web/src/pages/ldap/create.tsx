@@ -7,7 +7,7 @@ import { NewEntry } from '../accounts/new-entry.tsx';
 import { EntryForm } from './entry-form.tsx';
 import { LDAP } from './kinds.ts';
 
-const FIRST = { rotation_period: '24h', default_ttl: '1h', max_ttl: '24h' };
+const DEFAULTS = { rotation_period: '24h', default_ttl: '1h', max_ttl: '24h' };
 
 export default function Create() {
   const { mount, tab } = useRouteParams();
@@ -21,7 +21,7 @@ export default function Create() {
     <>
       <EngineHeader engine={LDAP} mount={mount} />
       <Card title={`New ${kind.one}`}>
-        <NewEntry key={tab} engine={LDAP} Form={EntryForm} data={FIRST} {...{ mount, kind }}>
+        <NewEntry key={tab} engine={LDAP} Form={EntryForm} data={DEFAULTS} {...{ mount, kind }}>
           {rotation}
         </NewEntry>
       </Card>

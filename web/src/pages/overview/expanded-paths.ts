@@ -19,11 +19,11 @@ export type Lister = (path: string) => Promise<readonly string[] | undefined>;
 export async function expandedPaths(
   acl: Json,
   mount: Mount,
-  lister: Lister,
+  listNames: Lister,
 ): Promise<readonly GrantedPath[]> {
   const { metadata } = kvPrefixes(mount);
   const namesIn: Lister = async (folder) =>
-    reaches(acl, { path: metadata + folder, can: 'list' }) ? lister(metadata + folder) : undefined;
+    reaches(acl, { path: metadata + folder, can: 'list' }) ? listNames(metadata + folder) : undefined;
 
   /** A path that the token can write to is useful even while it is empty. */
   const isMissing = async ({ path, access }: GrantedPath): Promise<boolean> => {

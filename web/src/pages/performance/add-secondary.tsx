@@ -77,7 +77,7 @@ function FilteredTokenForm(props: FormProps) {
 }
 
 function TokenForm({
-  taken,
+  taken: usedIds,
   onAdded,
   proposed = NO_FILTER,
 }: FormProps & { readonly proposed?: FilterChoice }) {
@@ -85,7 +85,7 @@ function TokenForm({
     endpoint: SECONDARY_TOKEN,
     operation: 'update',
     required: ['id'],
-    initial: { id: proposedName('region', taken) },
+    initial: { id: proposedName('region', usedIds) },
   });
   const choice = useDraft('filter', proposed);
   const generate = async (): Promise<void> => {

@@ -12,8 +12,8 @@ const FACTS = { serial_number: 'Serial number', state: 'State', id: 'Key ID', ac
 export function Issued({ answer: { data, warnings } }: { readonly answer: ApiResponse }) {
   const secret = String(data['private_key'] ?? data['key'] ?? '');
   useShownOnce(secret, secret === '' ? undefined : 'the key');
-  const rows = Object.entries(FACTS).flatMap(([member, term]) =>
-    member in data ? [{ term, value: String(data[member]) }] : [],
+  const rows = Object.entries(FACTS).flatMap(([field, term]) =>
+    field in data ? [{ term, value: String(data[field]) }] : [],
   );
   if ('expiration' in data)
     rows.push({

@@ -47,12 +47,12 @@ export default function IssuerPage() {
         first={['issuer_name', 'leaf_not_after_behavior']}
         why={whyNot(path, 'patch')}
       />
-      {reading.answer && <Whole title={title} />}
+      {reading.answer && <IssuerActions title={title} />}
     </>
   );
 }
 
-function Whole({ title }: { readonly title: string }) {
+function IssuerActions({ title }: { readonly title: string }) {
   const { mount, name } = useRouteParams();
   const go = useGo();
   const paths = {
@@ -61,7 +61,7 @@ function Whole({ title }: { readonly title: string }) {
     config: `${mount}config/issuers`,
   };
   const whyNot = useDenialReason(Object.values(paths));
-  const sending =
+  const actionFor =
     (path: string, operation: 'update' | 'delete', field = 'issuer_ref') =>
     async () => {
       await call(pki(path), operation, { [field]: name }, { mount });
@@ -80,7 +80,7 @@ function Whole({ title }: { readonly title: string }) {
             title={`Make ${title} the default?`}
             confirm="Make default"
             why={whyNot(paths.config, 'update')}
-            act={sending('config/issuers', 'update', 'default')}
+            act={actionFor('config/issuers', 'update', 'default')}
           >
             <p>Clients must trust its root before they can verify its certificates.</p>
           </ActionButton>
@@ -97,7 +97,7 @@ function Whole({ title }: { readonly title: string }) {
             confirm="Revoke"
             typed={confirmWord(title)}
             why={whyNot(paths.revoke, 'update')}
-            act={sending(`${ISSUER}/revoke`, 'update')}
+            act={actionFor(`${ISSUER}/revoke`, 'update')}
           >
             <p>This cannot be undone. A parent in another mount needs a revocation of its own.</p>
           </ActionButton>
@@ -107,7 +107,7 @@ function Whole({ title }: { readonly title: string }) {
           name={title}
           text="Its key stays."
           why={whyNot(paths.issuer, 'delete')}
-          act={sending(ISSUER, 'delete')}
+          act={actionFor(ISSUER, 'delete')}
         >
           Its certificates no longer have a CRL or OCSP responses.
         </DeleteAction>

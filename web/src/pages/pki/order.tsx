@@ -43,9 +43,10 @@ function OperationForm({ order: operation }: { readonly order: PkiOperation }) {
   const acl = useAcl();
   const go = useGo();
   const [answer, setAnswer] = useState<ApiResponse>();
-  const ways = action === 'issue' || action === 'sign' ? usesOf(acl, pkiUses(mount, acl, action), name) : [];
+  const grants =
+    action === 'issue' || action === 'sign' ? usesOf(acl, pkiUses(mount, acl, action), name) : [];
   // The path names an issuer only for a token that may not use the role's own.
-  const issuers = ways[0]?.issuer === undefined ? [] : ways.flatMap((way) => way.issuer ?? []);
+  const issuers = grants[0]?.issuer === undefined ? [] : grants.flatMap((grant) => grant.issuer ?? []);
   const [issuer, setIssuer] = useState(issuers[0]);
   const endpoint = pki(issuer === undefined ? operation.path : `issuer/{issuer_ref}/${operation.path}`);
   const { fields, groups } = layoutOf(endpoint, operation);

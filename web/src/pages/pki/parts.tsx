@@ -42,24 +42,24 @@ export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
 export function OperationLinks({ to }: { readonly to: readonly (keyof typeof PKI_OPERATIONS)[] }) {
   const { mount, name } = useRouteParams();
   const acl = useAcl();
-  const needsOf = (order: keyof typeof PKI_OPERATIONS): readonly Area[] => {
-    if (order === 'issue' || order === 'sign')
-      return pkiUses(mount, acl, order).map(({ path }) => ({ path: path + name, can: 'update' }));
-    const path = PKI_OPERATIONS[order].path
+  const needsOf = (operation: keyof typeof PKI_OPERATIONS): readonly Area[] => {
+    if (operation === 'issue' || operation === 'sign')
+      return pkiUses(mount, acl, operation).map(({ path }) => ({ path: path + name, can: 'update' }));
+    const path = PKI_OPERATIONS[operation].path
       .replace(/\{(?:role|issuer_ref)\}/, () => name)
       .replace(/\{\w+\}$/, '');
-    return [order === 'role' ? creating(mount + path) : { path: mount + path, change: true }];
+    return [operation === 'role' ? creating(mount + path) : { path: mount + path, change: true }];
   };
   return (
     <div className="form-actions">
-      {to.map((order, at) => (
+      {to.map((operation, at) => (
         <ButtonLink
-          key={order}
-          needs={needsOf(order)}
-          to={pkiRoute(mount, 'new', order, ...(name === '' ? [] : [name]))}
-          kind={at === 0 && order !== 'revoke' ? 'primary' : 'secondary'}
+          key={operation}
+          needs={needsOf(operation)}
+          to={pkiRoute(mount, 'new', operation, ...(name === '' ? [] : [name]))}
+          kind={at === 0 && operation !== 'revoke' ? 'primary' : 'secondary'}
         >
-          {PKI_OPERATIONS[order].title}
+          {PKI_OPERATIONS[operation].title}
         </ButtonLink>
       ))}
     </div>
@@ -99,7 +99,7 @@ export function ValidityTag({ details }: { readonly details: Json }) {
 }
 
 export function Details({ details }: { readonly details: Json }) {
-  const moment = (name: string) => utcText(String(details[name]));
+  const timeText = (name: string) => utcText(String(details[name]));
   return (
     <Rows
       rows={[
@@ -107,10 +107,10 @@ export function Details({ details }: { readonly details: Json }) {
         { term: 'DNS names', value: [details['dns_names']].flat().join(', ') },
         { term: 'Signed by', value: String(details['issuer']) },
         { term: 'Key', value: `${details['key_type']} ${details['key_bits'] || ''}` },
-        { term: 'Valid from', value: moment('not_before') },
-        { term: 'Valid until', value: moment('not_after') },
+        { term: 'Valid from', value: timeText('not_before') },
+        { term: 'Valid until', value: timeText('not_after') },
         ...(details['revocation_time']
-          ? [{ term: 'Revoked at', value: moment('revocation_time_rfc3339') }]
+          ? [{ term: 'Revoked at', value: timeText('revocation_time_rfc3339') }]
           : []),
       ]}
     />
@@ -121,14 +121,14 @@ const DOCUMENTS = { certificate: 'certificate', csr: 'request', ca_chain: 'chain
 
 /** The public documents in a response. */
 export function Documents({ data }: { readonly data: Json }) {
-  return Object.entries(DOCUMENTS).map(([member, noun]) => {
-    const text = [data[member] ?? []]
+  return Object.entries(DOCUMENTS).map(([field, noun]) => {
+    const text = [data[field] ?? []]
       .flat()
       .map((part) => `${String(part).trim()}\n`)
       .join('');
     return (
       text !== '' && (
-        <div key={member} className="form-actions">
+        <div key={field} className="form-actions">
           <Button onClick={() => downloadText(`${noun}.pem`, text)}>Download {noun}</Button>
           <CopyButton text={text} label={`Copy ${noun}`} copied="Copied!" />
         </div>

@@ -30,9 +30,9 @@ export function Tidy() {
     const timer = running ? setTimeout(again, POLL_MS) : undefined;
     return () => clearTimeout(timer);
   }, [running, again]);
-  const rows = Object.entries(ROWS).flatMap(([member, term]) => {
-    const value = String(answer?.data[member] ?? '');
-    return value === '' ? [] : [{ term, value: member.startsWith('time_') ? utcText(value) : value }];
+  const rows = Object.entries(ROWS).flatMap(([field, term]) => {
+    const value = String(answer?.data[field] ?? '');
+    return value === '' ? [] : [{ term, value: field.startsWith('time_') ? utcText(value) : value }];
   });
   const cancel = (
     <ActionButton

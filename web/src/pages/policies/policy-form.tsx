@@ -11,7 +11,7 @@ import { CodeEditor } from './editor.tsx';
 import { policyErrorLine } from './error-line.ts';
 import { PathCheck } from './path-check.tsx';
 
-type Wrong = { readonly text: string; readonly line: number | undefined };
+type PolicyError = { readonly text: string; readonly line: number | undefined };
 
 export function PolicyForm({
   title,
@@ -39,7 +39,7 @@ export function PolicyForm({
   readonly children?: ReactNode;
 }) {
   const policy = useDraft('policy', initial);
-  const [wrong, setWrong] = useState<Wrong | undefined>();
+  const [wrong, setWrong] = useState<PolicyError | undefined>();
   const save = async (): Promise<void> => {
     setWrong(undefined);
     try {

@@ -121,7 +121,7 @@ export function Plan({
       </Step>
       <Step number={4} title="Recover" state={done ? 'done' : plan ? 'current' : 'later'}>
         {plan && !real.run && (
-          <Confirmation plan={plan} why={obstacleOf(plan, isMissingOnly)} act={real.start} />
+          <Confirmation plan={plan} why={disabledReason(plan, isMissingOnly)} act={real.start} />
         )}
         {done && (
           <Notice
@@ -149,9 +149,9 @@ export function Plan({
  * so that nobody confirms the plan of another path.
  */
 function useRun(request: Json) {
-  const asked = JSON.stringify(request);
+  const requestKey = JSON.stringify(request);
   const [started, setStarted] = useState<{ readonly asked: string; readonly run: Recovery }>();
-  const first = started?.asked === asked ? started.run : undefined;
+  const first = started?.asked === requestKey ? started.run : undefined;
   const reading = useTypedRead<Recovery>(
     sysRecoveryStatus,
     { id: first?.id },
@@ -161,11 +161,11 @@ function useRun(request: Json) {
   const error = isUnanswered(reading.error) ? undefined : reading.error;
   usePollWhile(reading.data?.state === 'running' && error === undefined, reading);
   const start = async (): Promise<void> =>
-    setStarted({ asked, run: dataOf(await call(sysRecoveryRecover, 'update', request)) });
+    setStarted({ asked: requestKey, run: dataOf(await call(sysRecoveryRecover, 'update', request)) });
   return { run, error, start };
 }
 
-function obstacleOf(plan: Recovery, isMissingOnly: boolean): string | undefined {
+function disabledReason(plan: Recovery, isMissingOnly: boolean): string | undefined {
   // During an upgrade the active node may be older than this page, and would overwrite what the user wants to keep.
   if (isMissingOnly && plan.missing_only !== true)
     return 'The active node cannot recover only what is missing. Upgrade it first.';

@@ -49,9 +49,9 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
     const found = loaded.find(
       (one) => isLoadOf(one, point) && [undefined, one.auto_config_name].includes(backup?.name),
     );
-    const order = { name: backup?.name, ...loadFields(point) };
+    const request = { name: backup?.name, ...loadFields(point) };
     onLoad(
-      (found ?? dataOf<LoadedSnapshotStatus>(await call(sysBackupLoad, 'update', order))).snapshot_id,
+      (found ?? dataOf<LoadedSnapshotStatus>(await call(sysBackupLoad, 'update', request))).snapshot_id,
       path,
     );
   };
@@ -68,7 +68,7 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
       <Form
         submit="Load the backup"
         failed="The backup cannot be loaded"
-        why={obstacleOf(text, time, now)}
+        why={disabledReason(text, time, now)}
         act={() => load({ time: time ?? now })}
       >
         {backups.length > 1 && (
@@ -114,7 +114,7 @@ export function PointInTime({ onLoad }: { readonly onLoad: (id: string, path?: s
   );
 }
 
-function obstacleOf(text: string, time: number | undefined, now: number): string | undefined {
+function disabledReason(text: string, time: number | undefined, now: number): string | undefined {
   if (text.trim() === '') return 'Enter a time.';
   if (time === undefined) return INVALID_TIME;
   return time > now ? 'This time is in the future.' : undefined;

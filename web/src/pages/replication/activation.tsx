@@ -20,9 +20,9 @@ export function Activation({ type, answer }: Props & { readonly answer: ApiRespo
   const ttl = answer.wrapInfo?.['ttl'];
   const expires = readActivationToken(token)?.expires;
   const now = useNow();
-  const isOver = expires !== undefined && expires <= now;
-  useShownOnce(token, isOver ? undefined : 'the activation token');
-  const expiry = isOver ? (
+  const isExpired = expires !== undefined && expires <= now;
+  useShownOnce(token, isExpired ? undefined : 'the activation token');
+  const expiry = isExpired ? (
     <Tag tone="danger">It has expired. Generate another one.</Tag>
   ) : (
     expires && `in ${durationText(Math.ceil((expires - now) / 1000))}`

@@ -30,18 +30,18 @@ export function ExportSet({
   // Stops fetching secrets once the user has left the page.
   const reading = useRef(new AbortController());
   useEffect(() => {
-    const mine = new AbortController();
-    reading.current = mine;
-    return () => mine.abort();
+    const controller = new AbortController();
+    reading.current = controller;
+    return () => controller.abort();
   }, []);
   const write = async (): Promise<void> => {
     const lines: string[] = [];
     let from: unknown = 0;
-    const asked = { ...options, signal: reading.current.signal };
+    const callOptions = { ...options, signal: reading.current.signal };
     setWritten(undefined);
     while (typeof from === 'number') {
       setRead(lines.length);
-      const answer = await call(endpoint, 'read', { id: set.id, from, limit: PAGE }, asked);
+      const answer = await call(endpoint, 'read', { id: set.id, from, limit: PAGE }, callOptions);
       lines.push(...recordLines(answer.text));
       from = answer.data['next_index'];
     }

@@ -99,8 +99,8 @@ function Automation({ type, added }: { readonly type: ReplicationType; readonly 
   // A token without its filter would replicate every mount, so the script stops at the first failure.
   if (filter) requests.unshift({ verb: 'write', path: `${base}/primary/paths-filter/${id}`, body: filter });
   const texts = requests.map((request) => callText({ origin }, request));
-  const all = (way: 'cli' | 'api'): string =>
-    ['(', 'set -e', ...texts.map((text) => text[way].replace(/^curl/, 'curl --fail')), ')'].join('\n');
+  const all = (format: 'cli' | 'api'): string =>
+    ['(', 'set -e', ...texts.map((text) => text[format].replace(/^curl/, 'curl --fail')), ')'].join('\n');
   const status = callText({ origin }, { verb: 'read', path: `${base}/status`, needsNoToken: true });
   return (
     <>

@@ -16,9 +16,9 @@ export function useBulkAction(list: List | undefined, again: () => void) {
   useEffect(() => recoveryChangesStore.subscribe(again), [again]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   const [outcome, setOutcome] = useState<Outcome>();
-  const settle = async (order: () => Promise<Outcome>): Promise<void> => {
+  const settle = async (operation: () => Promise<Outcome>): Promise<void> => {
     setOutcome(undefined);
-    setOutcome(await order());
+    setOutcome(await operation());
     setPicked(new Set());
     noteRecoveryChange();
   };

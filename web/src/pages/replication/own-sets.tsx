@@ -26,10 +26,10 @@ export function OwnSets({ type }: { readonly type: ReplicationType }) {
   );
 }
 
-/** Returns pairs of mount UUID and path from the data of sys/mounts or sys/auth. `before` is a prefix for each path. */
-function pathsByUuid(listing: Json, before: string): readonly (readonly [string, string])[] {
+/** Returns pairs of mount UUID and path from the data of sys/mounts or sys/auth. `prefix` is a prefix for each path. */
+function pathsByUuid(listing: Json, prefix: string): readonly (readonly [string, string])[] {
   return Object.entries(listing).flatMap(([path, entry]) => {
     const uuid = typeof entry === 'object' && entry !== null && 'uuid' in entry ? entry.uuid : undefined;
-    return typeof uuid === 'string' ? [[uuid, `${before}${path}`] as const] : [];
+    return typeof uuid === 'string' ? [[uuid, `${prefix}${path}`] as const] : [];
   });
 }

@@ -33,7 +33,7 @@ type Write = {
   readonly reason: string;
   readonly cas: string;
 };
-type Left = {
+type Unrestorable = {
   readonly kind: string;
   readonly reason: string;
   readonly paths: readonly { readonly path: string }[];
@@ -92,14 +92,14 @@ function OneSet({
 }) {
   const { data, error, loading, again } = useTypedRead<{
     readonly writes: readonly Write[];
-    readonly left: readonly Left[];
+    readonly left: readonly Unrestorable[];
     readonly complete: boolean;
     readonly reason: string;
   }>(TYPES[type].putBackSet, { id });
   const request = `sys/replication/${type}/put-back/${id}`;
   const whyNot = useDenialReason([request]);
   const { picked, setPicked, settle, notices } = useBulkAction(data, again);
-  const keeper = strandedPageOf(useCluster(), type, kept_by);
+  const strandedPage = strandedPageOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];
   const chosen = writes.filter(({ path, state }) => picked.has(path) && state !== 'same');
   const inConflict = new Set(
@@ -172,10 +172,10 @@ function OneSet({
         </div>
       )}
       {data !== undefined && data.left.length > 0 && <NotPutBack left={data.left} />}
-      {keeper.address && (
+      {strandedPage.address && (
         <p className="help">
           When you no longer need any of these,{' '}
-          <UiLink address={keeper.address} page={keeper.page}>
+          <UiLink address={strandedPage.address} page={strandedPage.page}>
             drop the set on {kept_by}
           </UiLink>
           .
@@ -199,7 +199,7 @@ function strandedPageOf({ dr, performance }: Cluster, type: ReplicationType, id:
   };
 }
 
-function NotPutBack({ left }: { readonly left: readonly Left[] }) {
+function NotPutBack({ left }: { readonly left: readonly Unrestorable[] }) {
   return (
     <Table label="Lost writes that cannot be put back" columns={['Cannot be put back', 'Reason']}>
       {left.map(({ kind, reason, paths }) => (

@@ -80,7 +80,7 @@ export function RepairCard({
   const { reindex } = TYPES[type];
   const endpoints = [sysReplicationRecover, reindex, sysReplicationMerkleCheck];
   const mayNot = useMayNot(endpoints.map(({ path }) => `sys/${path}`));
-  const through = (endpoint: Endpoint) => ({
+  const propsFor = (endpoint: Endpoint) => ({
     type,
     why: mayNot(`sys/${endpoint.path}`),
     act: async () => {
@@ -92,9 +92,9 @@ export function RepairCard({
   return (
     <Card title="Repair">
       <div className="actions-list">
-        <Repair command="recover" {...through(sysReplicationRecover)} />
-        <Repair command="reindex" {...through(reindex)} />
-        {type === 'dr' && <Repair command="merkle-check" {...through(sysReplicationMerkleCheck)} />}
+        <Repair command="recover" {...propsFor(sysReplicationRecover)} />
+        <Repair command="reindex" {...propsFor(reindex)} />
+        {type === 'dr' && <Repair command="merkle-check" {...propsFor(sysReplicationMerkleCheck)} />}
       </div>
     </Card>
   );

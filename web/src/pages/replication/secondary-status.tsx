@@ -29,12 +29,12 @@ const SILENT: StateLabel = {
 export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
   const now = useNow();
-  const mine = lag.get(OWN_LAG);
+  const ownLag = lag.get(OWN_LAG);
   // A dead host leaves its link open for a while.
   const hangs = dr.connectionState === 'ready' && dr.lagUnknownSince !== undefined;
   const state = hangs ? SILENT : stateLabel(dr.state);
   const connection = hangs ? SILENT : connectionLabel(dr.connectionState);
-  const without = dr.role === 'idle' || dr.role === 'replaced';
+  const hasNoPrimary = dr.role === 'idle' || dr.role === 'replaced';
   const since = useUnknownSince() ?? (dr.lagUnknownSince && clockText(dr.lagUnknownSince, now));
   return (
     <>
@@ -53,15 +53,15 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
           figures={[
             {
               term: 'State',
-              value: <Tag tone={without ? 'warning' : state.tone}>{state.text}</Tag>,
+              value: <Tag tone={hasNoPrimary ? 'warning' : state.tone}>{state.text}</Tag>,
               help: state.help,
             },
             {
               term: 'Connection',
-              value: <Tag tone={without ? 'neutral' : connection.tone}>{connection.text}</Tag>,
+              value: <Tag tone={hasNoPrimary ? 'neutral' : connection.tone}>{connection.text}</Tag>,
               help: connection.help,
             },
-            ...(without
+            ...(hasNoPrimary
               ? []
               : [
                   {
@@ -79,13 +79,17 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
           ]}
         />
         {dr.lastError !== '' && <Rows rows={[{ term: 'Last error', value: <samp>{dr.lastError}</samp> }]} />}
-        {mine !== undefined && !without && (
-          <LagCharts charts={[{ title: 'Last five minutes', samples: mine, omitsLatest: true }]} />
+        {ownLag !== undefined && !hasNoPrimary && (
+          <LagCharts charts={[{ title: 'Last five minutes', samples: ownLag, omitsLatest: true }]} />
         )}
       </Card>
-      {!without && <PrimaryCards dr={dr} />}
+      {!hasNoPrimary && <PrimaryCards dr={dr} />}
       <Card title="Replication set">
-        <StatusRows dr={dr} isCompared={!without} more={[{ term: 'Secondary ID', value: dr.secondaryId }]} />
+        <StatusRows
+          dr={dr}
+          isCompared={!hasNoPrimary}
+          more={[{ term: 'Secondary ID', value: dr.secondaryId }]}
+        />
       </Card>
     </>
   );

@@ -56,11 +56,11 @@ export function StrandedSets(access: StrandedAccess) {
   const { list, options } = endpointsOf(access);
   const { answer, error, loading, again } = useRead(list, {}, options);
   const sets = answer === undefined ? [] : parseSets(answer.data);
-  const asked = search.get('set');
-  const shown = sets.find((set) => set.id === asked);
+  const requestedId = search.get('set');
+  const shown = sets.find((set) => set.id === requestedId);
   if (loading) return <Loading what="Loading the stranded sets" />;
   if (error !== undefined) return <ErrorNotice error={error} title="The stranded sets cannot be read" />;
-  if (asked === null) return <List type={access.type} sets={sets} />;
+  if (requestedId === null) return <List type={access.type} sets={sets} />;
   if (shown === undefined) return <SetNotFound />;
   return <OneSet key={shown.id} set={shown} access={access} onDropped={again} />;
 }
@@ -92,7 +92,7 @@ function List({ type, sets }: { readonly type: ReplicationType; readonly sets: r
               <td>{writtenText(set)}</td>
               <td>{agoText(set.kept, now)}</td>
               <td>
-                <Whole set={set} />
+                <CompletenessTag set={set} />
               </td>
             </tr>
           ))}
@@ -127,7 +127,7 @@ function writtenText({ firstTime, lastTime }: StrandedSet): string {
   return `${utcText(firstTime)} to ${clockText(lastTime, Date.parse(firstTime))}`;
 }
 
-function Whole({ set }: { readonly set: StrandedSet }) {
+function CompletenessTag({ set }: { readonly set: StrandedSet }) {
   return set.complete ? <Tag tone="success">Complete</Tag> : <Tag tone="warning">Partial</Tag>;
 }
 

@@ -9,8 +9,8 @@ export function keepAttemptToken(token: string): void {
 
 /** Whether the current operation token is the one that the attempt generated. */
 export function usesAttemptToken(): boolean {
-  const { 'attempt-token': made, 'operation-token': used } = secretsStore.get();
-  return made !== undefined && made === used;
+  const { 'attempt-token': generated, 'operation-token': used } = secretsStore.get();
+  return generated !== undefined && generated === used;
 }
 
 /** Discards all secrets of the attempt, including its token. */

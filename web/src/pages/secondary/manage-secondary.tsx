@@ -26,7 +26,7 @@ import { OperationTokenField, useOperationToken, whyNoToken } from './operation-
 export default function ManageSecondary() {
   const [token, setToken] = useOperationToken();
   const [answer, setAnswer] = useState<ApiResponse | undefined>();
-  const through = (endpoint: Endpoint) => ({
+  const propsFor = (endpoint: Endpoint) => ({
     why: whyNoToken(token),
     act: async () => {
       setAnswer(undefined);
@@ -52,15 +52,15 @@ export default function ManageSecondary() {
       </Card>
       <Card title="Repair">
         <div className="actions-list">
-          <Repair command="recover" {...through(sysReplicationDrSecondaryRecover)} />
-          <Repair command="reindex" {...through(sysReplicationDrSecondaryReindex)} />
-          <Repair command="merkle-check" {...through(sysReplicationDrSecondaryMerkleCheck)} />
+          <Repair command="recover" {...propsFor(sysReplicationDrSecondaryRecover)} />
+          <Repair command="reindex" {...propsFor(sysReplicationDrSecondaryReindex)} />
+          <Repair command="merkle-check" {...propsFor(sysReplicationDrSecondaryMerkleCheck)} />
           <ActionRow
             title="Delete the operation token"
             text="It never expires. Delete it when the operation is done."
           >
             <ActionButton
-              {...through(sysReplicationDrSecondaryOperationTokenDelete)}
+              {...propsFor(sysReplicationDrSecondaryOperationTokenDelete)}
               label="Delete token"
               title="Delete the operation token?"
               confirm="Delete"

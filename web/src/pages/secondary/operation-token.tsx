@@ -62,8 +62,8 @@ export default function OperationToken() {
   // The response that started the attempt is newer than the last poll, so it is used until the next poll.
   const attempt =
     begun !== undefined && begun.over === reading.answer ? begun.attempt : parseAttempt(reading.answer.data);
-  const started = (its: Attempt): void => {
-    flushSync(() => setBegun({ attempt: its, over: read.current }));
+  const started = (newAttempt: Attempt): void => {
+    flushSync(() => setBegun({ attempt: newAttempt, over: read.current }));
     reading.again();
   };
   const stage = attemptStage(attempt, { otp, nonce, encoded });
@@ -214,7 +214,7 @@ function Start({
 
 /** Step 3, for every key holder. */
 function Running({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
-  const mine = useSecret('otp-nonce') === attempt.nonce;
+  const startedHere = useSecret('otp-nonce') === attempt.nonce;
   const otp = useSecret('otp');
   const { screen } = useCluster();
   useEffect(() => keepSecret('seen-nonce', attempt.nonce), [attempt.nonce]);
@@ -224,7 +224,7 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
     <Card title="Key holders enter their keys">
       <form className="stack" noValidate onSubmit={(event) => void submit(event)}>
         <p>
-          {mine
+          {startedHere
             ? 'You started this attempt. The other key holders enter their keys on this page, here or in their own browsers.'
             : 'Another browser or tab started this attempt. Ask the person who started it for the nonce. Enter your key only if it is the same as below.'}
         </p>
@@ -243,7 +243,7 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
               : [{ term: 'PGP key', value: <code>{attempt.pgpFingerprint}</code> }]),
           ]}
         />
-        {mine && otp !== undefined && (
+        {startedHere && otp !== undefined && (
           <p className="with-action">
             Keep this tab open: it holds the one-time password.
             <CopyButton text={otp} label="Copy OTP" copied="OTP copied!" secret kind="quiet" />
@@ -306,7 +306,7 @@ function Superseded({ attempt: { started, nonce, last } }: { readonly attempt: A
  * received the encoded token.
  */
 function Finished({ encoded }: { readonly encoded: string | undefined }) {
-  const mine = useSecret('otp-nonce') !== undefined;
+  const startedHere = useSecret('otp-nonce') !== undefined;
   const otp = useSecret('otp') ?? '';
   const fingerprint = useSecret('pgp-fingerprint') ?? '';
   return (
@@ -318,7 +318,7 @@ function Finished({ encoded }: { readonly encoded: string | undefined }) {
             this browser can read it.
           </Notice>
         )}
-        {!mine && (
+        {!startedHere && (
           <Notice tone="info">
             Yours was the last key. Give the encoded token to the person who started the attempt. Only their
             one-time password or PGP key can decode it.

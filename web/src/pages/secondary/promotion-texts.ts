@@ -18,7 +18,7 @@ export type PromotionTexts = {
 };
 
 export function promotionTexts(dr: DrStatus, contact: Contact, here: string): PromotionTexts {
-  const there = shortLabel(dr.serving, partOf(contact));
+  const primaryName = shortLabel(dr.serving, primaryRoleLabel(contact));
   const title = contactTitle(dr, contact, here);
   if (dr.source?.snapshot) {
     const { serves, snapshot } = dr.source;
@@ -27,16 +27,16 @@ export function promotionTexts(dr: DrStatus, contact: Contact, here: string): Pr
       title,
       text: NO_FENCING,
       losses: [
-        `Writes that ${there} accepted after ${clockText(snapshot.requested)} are not here. There is no failback.`,
+        `Writes that ${primaryName} accepted after ${clockText(snapshot.requested)} are not here. There is no failback.`,
       ],
-      agree: serves ? `Run ${here} alongside ${there}, with different data` : undefined,
+      agree: serves ? `Run ${here} alongside ${primaryName}, with different data` : undefined,
     };
   }
-  const partition = `This cluster cannot tell an outage from a network partition. Check from a third location that ${there} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`;
+  const partition = `This cluster cannot tell an outage from a network partition. Check from a third location that ${primaryName} is down. If it is still serving clients, it keeps accepting writes until it learns of the promotion (split brain).`;
   const effects: Readonly<Record<Contact['kind'], readonly [Tone, string]>> = {
     alive: [
       'danger',
-      `Promoting ${here} fences it. To swap roles without data loss, demote ${there} first, then promote ${here}.`,
+      `Promoting ${here} fences it. To swap roles without data loss, demote ${primaryName} first, then promote ${here}.`,
     ],
     silent: ['warning', partition],
     never: ['warning', partition],
@@ -52,49 +52,49 @@ export function promotionTexts(dr: DrStatus, contact: Contact, here: string): Pr
     ],
   };
   const [tone, text] = effects[contact.kind];
-  const isUnheard = contact.kind === 'silent' || contact.kind === 'never';
-  const losses = [...lossLines(dr, contact, there), ...(isUnheard ? siblingLines(dr) : [])];
-  const agree = tone === 'danger' ? `Stop ${there} and let ${here} take over` : undefined;
+  const hasNoContact = contact.kind === 'silent' || contact.kind === 'never';
+  const losses = [...lossLines(dr, contact, primaryName), ...(hasNoContact ? siblingLines(dr) : [])];
+  const agree = tone === 'danger' ? `Stop ${primaryName} and let ${here} take over` : undefined;
   return { tone, title, text, losses, agree };
 }
 
 /** The last contact with the primary, for those who authorize a promotion. `here` is how this cluster is called. */
 export function contactTitle(dr: DrStatus, contact: Contact, here: string): string {
-  const label = servingLabel(dr.serving, partOf(contact));
-  const there = atStart(label);
+  const label = servingLabel(dr.serving, primaryRoleLabel(contact));
+  const primaryName = atStart(label);
   switch (contact.kind) {
     case 'alive':
-      return `${there} is running: ${here} had contact with it ${durationText(Math.max(0.1, contact.secondsAgo))} ago.`;
+      return `${primaryName} is running: ${here} had contact with it ${durationText(Math.max(0.1, contact.secondsAgo))} ago.`;
     case 'silent':
-      return `${there} is not responding. ${here} last had contact with it at ${clockText(contact.time)}, ${durationText(contact.secondsAgo)} ago.`;
+      return `${primaryName} is not responding. ${here} last had contact with it at ${clockText(contact.time)}, ${durationText(contact.secondsAgo)} ago.`;
     case 'never':
       return `${here} has had no contact with ${label} since it started.`;
     case 'revoked':
-      return `${there} is running. It revoked ${here} as a secondary.`;
+      return `${primaryName} is running. It revoked ${here} as a secondary.`;
     case 'replaced':
       return dr.serving?.isSilent
-        ? `${there} was promoted. Whether it is still serving is unknown.`
-        : `${there} was promoted and is serving clients.`;
+        ? `${primaryName} was promoted. Whether it is still serving is unknown.`
+        : `${primaryName} was promoted and is serving clients.`;
     case 'demoted':
-      return `${there} was demoted. No cluster is serving clients.`;
+      return `${primaryName} was demoted. No cluster is serving clients.`;
     case 'none':
       return `${here} has no primary.`;
   }
 }
 
-function partOf(contact: Contact): string {
+function primaryRoleLabel(contact: Contact): string {
   return contact.kind === 'replaced' ? 'the new primary' : 'the primary';
 }
 
 /** Describes the possible data loss, and says so where it is unknown. */
-function lossLines(dr: DrStatus, contact: Contact, there: string): readonly string[] {
+function lossLines(dr: DrStatus, contact: Contact, primaryName: string): readonly string[] {
   const facts = dr.ifPromoted;
-  if (facts?.losesNothing === true) return [`No data loss: every write of ${there} is here.`];
+  if (facts?.losesNothing === true) return [`No data loss: every write of ${primaryName} is here.`];
   if (contact.kind === 'replaced') {
     const since = dr.serving?.since;
     return [
-      `The writes that ${there} accepted ${since === undefined ? 'since then' : `since ${clockText(since)}`} are not here. Their number is unknown.`,
-      `They are lost unless ${there} comes back, in which case it keeps them as stranded writes.`,
+      `The writes that ${primaryName} accepted ${since === undefined ? 'since then' : `since ${clockText(since)}`} are not here. Their number is unknown.`,
+      `They are lost unless ${primaryName} comes back, in which case it keeps them as stranded writes.`,
     ];
   }
   if (contact.kind === 'none') return ['The number of writes that are missing here is unknown.'];
@@ -103,9 +103,9 @@ function lossLines(dr: DrStatus, contact: Contact, there: string): readonly stri
     missing === undefined
       ? 'The number of writes that are missing here is unknown.'
       : missing === 0
-        ? `All writes reported by ${there} were replicated.`
-        : `${countedText(missing, 'write')} reported by ${there} ${missing === 1 ? 'was' : 'were'} not replicated.`;
-  return [known, ...laterLines(facts?.missingSeconds, contact, there)];
+        ? `All writes reported by ${primaryName} were replicated.`
+        : `${countedText(missing, 'write')} reported by ${primaryName} ${missing === 1 ? 'was' : 'were'} not replicated.`;
+  return [known, ...laterLines(facts?.missingSeconds, contact, primaryName)];
 }
 
 /** Advises checking the other secondaries, which may be unreachable from here. */
@@ -116,14 +116,16 @@ function siblingLines({ lastWal }: DrStatus): readonly string[] {
   ];
 }
 
-function laterLines(seconds: number | undefined, contact: Contact, there: string): readonly string[] {
-  const back = `If ${there} comes back, it keeps them as stranded writes.`;
+function laterLines(seconds: number | undefined, contact: Contact, primaryName: string): readonly string[] {
+  const back = `If ${primaryName} comes back, it keeps them as stranded writes.`;
   if (contact.kind === 'alive') {
     const last = seconds === undefined ? 'last moments' : `last ${durationText(seconds)}`;
     return [`Writes of the ${last} may be missing, too. ${back}`];
   }
   if (contact.kind === 'silent') {
-    return [`Writes that ${there} accepted after ${clockText(contact.time)}, if any, are not here. ${back}`];
+    return [
+      `Writes that ${primaryName} accepted after ${clockText(contact.time)}, if any, are not here. ${back}`,
+    ];
   }
-  return [`Later writes of ${there}, if any, are not here. ${back}`];
+  return [`Later writes of ${primaryName}, if any, are not here. ${back}`];
 }

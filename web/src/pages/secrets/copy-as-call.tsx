@@ -23,10 +23,10 @@ export function CopyAsCall({
   readonly masked: string;
 }) {
   const [open, setOpen] = useState(false);
-  const [way, setWay] = useState<'Read' | 'Write'>('Read');
+  const [operation, setOperation] = useState<'Read' | 'Write'>('Read');
   const address = { ...secret, namespace: useNamespace() };
   const callsWith = (values: string) =>
-    way === 'Read' ? readCalls(address, version) : writeCalls(address, values);
+    operation === 'Read' ? readCalls(address, version) : writeCalls(address, values);
   const whole = callsWith(json);
   const shown = callsWith(masked);
   return (
@@ -37,9 +37,9 @@ export function CopyAsCall({
       </Button>
       <Dialog open={open} onClose={() => setOpen(false)} title="This secret from a terminal">
         <p className="with-action">
-          <Segments value={way} options={['Read', 'Write']} onChange={setWay} />
+          <Segments value={operation} options={['Read', 'Write']} onChange={setOperation} />
           <span className="help">
-            {way === 'Read'
+            {operation === 'Read'
               ? 'Both calls take the token from VAULT_TOKEN.'
               : 'The copied text contains the real values.'}
           </span>

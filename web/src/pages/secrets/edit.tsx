@@ -43,31 +43,32 @@ function Edit({ mount, path, version, may }: Props) {
   const [outdated, setOutdated] = useState<number>();
   const [isComparing, setComparing] = useState(false);
   const acl = useAcl();
-  const isBlind = secret.denied;
+  const cannotRead = secret.denied;
   if (secret.loading) return <Loading what="Loading the secret" />;
-  if (secret.error !== undefined && !isBlind)
+  if (secret.error !== undefined && !cannotRead)
     return <ErrorNotice error={secret.error} title="This secret cannot be read" />;
 
   const { current } = secret;
-  const two = mount.version === 2;
+  const isV2 = mount.version === 2;
   const back = secretRoute(mount.path, path);
   const exists = secret.document !== undefined || secret.history !== undefined;
   const mayReplace = may('data', 'update') || (!exists && may('data', 'create'));
-  const mayPatch = may('data', 'patch') && (isBlind ? current.number !== 0 : current.document !== undefined);
+  const mayPatch =
+    may('data', 'patch') && (cannotRead ? current.number !== 0 : current.document !== undefined);
   if (!mayReplace && !mayPatch) {
     return (
       <Empty
         title="You cannot change this secret"
-        action={!isBlind && <ButtonLink to={back}>Show the secret</ButtonLink>}
+        action={!cannotRead && <ButtonLink to={back}>Show the secret</ButtonLink>}
       >
         {lackText(acl, mount, path, 'update') ?? lackingText(kvPrefixes(mount).data + path, 'update')}
       </Empty>
     );
   }
-  const isPatch = mayPatch && (!mayReplace || (isBlind && keepsOthers));
+  const isPatch = mayPatch && (!mayReplace || (cannotRead && keepsOthers));
   const save = async (document: Json, base: number | undefined): Promise<void> => {
-    if (isBlind && Object.keys(document).length === 0) throw new Error('Enter at least one key.');
-    if (!two && !isBlind && !sameJson(await storedV1(mount, path), secret.document))
+    if (cannotRead && Object.keys(document).length === 0) throw new Error('Enter at least one key.');
+    if (!isV2 && !cannotRead && !sameJson(await storedV1(mount, path), secret.document))
       throw new Error('The secret was changed meanwhile. Copy your text, then open the secret again.');
     const data = isPatch ? patchBetween(current.document ?? {}, document) : document;
     try {
@@ -80,7 +81,7 @@ function Edit({ mount, path, version, may }: Props) {
       );
     } catch (error) {
       if (messageOf(error).includes('check-and-set parameter required')) setTypedBase('');
-      if (messageOf(error).includes(CAS_MISMATCH) && !isBlind && base) setOutdated(base);
+      if (messageOf(error).includes(CAS_MISMATCH) && !cannotRead && base) setOutdated(base);
       setComparing(false);
       throw error;
     }
@@ -88,7 +89,7 @@ function Edit({ mount, path, version, may }: Props) {
   };
   return (
     <>
-      {isBlind && (
+      {cannotRead && (
         <Notice tone={isPatch ? 'info' : 'warning'} title="Your token cannot read the current values">
           {isPatch
             ? 'The keys that you enter are merged into the secret. Its other keys stay as they are.'
@@ -100,13 +101,13 @@ function Edit({ mount, path, version, may }: Props) {
           The version is deleted or was never written. The version that you save becomes the current one.
         </Notice>
       )}
-      {two && version > 0 && secret.document !== undefined && (
+      {isV2 && version > 0 && secret.document !== undefined && (
         <Notice tone="info" title={`These are the values of version ${version}`}>
           Saving makes them the newest version.
         </Notice>
       )}
       <Card
-        title={two ? 'New version' : 'Edit'}
+        title={isV2 ? 'New version' : 'Edit'}
         actions={Boolean(current.number) && <Tag>Current version: {current.number}</Tag>}
       >
         <SecretForm
@@ -126,7 +127,7 @@ function Edit({ mount, path, version, may }: Props) {
           }
           act={save}
         >
-          {isBlind && mayPatch && mayReplace && (
+          {cannotRead && mayPatch && mayReplace && (
             <CheckboxField label="Keep the other keys" checked={keepsOthers} onChange={setKeepsOthers} />
           )}
           {typedBase !== undefined && (

@@ -125,11 +125,11 @@ export function lackText(
     .map((grant) => mount.path + patternText(withoutWildLeaf(grant.path.slice(data.length))))
     // A rule above the path is overridden here, so it is no alternative.
     .filter((granted) => !isFolder(granted) || !(mount.path + path).startsWith(granted));
-  const places = [...new Set(own)].sort();
-  const more = places.length > PATHS_MAX ? ', and more' : '';
+  const grantedNames = [...new Set(own)].sort();
+  const more = grantedNames.length > PATHS_MAX ? ', and more' : '';
   const hint =
-    places.length > 0
-      ? ` You can ${capability} secrets at ${places.slice(0, PATHS_MAX).join(', ')}${more}.`
+    grantedNames.length > 0
+      ? ` You can ${capability} secrets at ${grantedNames.slice(0, PATHS_MAX).join(', ')}${more}.`
       : '';
   return lackingText(patternText(data + path), capability) + hint;
 }

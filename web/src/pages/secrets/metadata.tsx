@@ -125,7 +125,7 @@ function Custom({
   save,
 }: {
   readonly initial: Readonly<Record<string, string>>;
-  readonly save: (members: Readonly<Record<string, string>>) => Promise<void>;
+  readonly save: (fields: Readonly<Record<string, string>>) => Promise<void>;
 }) {
   const typed = useDraft('pairs', () => pairsOf(initial), samePairs);
   const [errors, setErrors] = useState<PairErrors>({});

@@ -78,7 +78,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
           form={(settings) => ({ initial: settings })}
         />
       ))}
-      <Leave
+      <EngineActions
         mount={mount}
         whyNotTune={whyNot(tunePath, 'update')}
         whyNotDisable={whyNot(`sys/mounts/${bareMount}`, 'delete')}
@@ -87,7 +87,7 @@ function Settings({ mount }: { readonly mount: Mount }) {
   );
 }
 
-function Leave({
+function EngineActions({
   mount,
   whyNotTune,
   whyNotDisable,

@@ -50,13 +50,13 @@ export default function ShowSecret() {
       }
     >
       {(mount, path, may) => (
-        <Shown mount={mount} path={path} version={mount.version === 2 ? version : 0} may={may} />
+        <SecretView mount={mount} path={path} version={mount.version === 2 ? version : 0} may={may} />
       )}
     </SecretLayout>
   );
 }
 
-function Shown({
+function SecretView({
   mount,
   path,
   version,
@@ -282,23 +282,23 @@ function DeleteSecret({
   readonly onDone: () => void;
 }) {
   const go = useGo();
-  const two = mount.version === 2;
+  const isV2 = mount.version === 2;
   return (
     <div className="form-actions">
       <ActionButton
-        label={two ? 'Delete this version' : 'Delete secret'}
+        label={isV2 ? 'Delete this version' : 'Delete secret'}
         kind="danger"
         danger
-        title={two ? 'Delete the current version?' : `Delete ${path}?`}
+        title={isV2 ? 'Delete the current version?' : `Delete ${path}?`}
         confirm="Delete"
-        {...(!two && { typed: confirmWord(path) })}
+        {...(!isV2 && { typed: confirmWord(path) })}
         act={async () => {
-          await call(two ? kvV2Data : kvV1Secret, 'delete', { path }, { mount: mount.path });
-          if (two) onDone();
+          await call(isV2 ? kvV2Data : kvV1Secret, 'delete', { path }, { mount: mount.path });
+          if (isV2) onDone();
           else go(folderRoute(mount.path, parentOf(path)));
         }}
       >
-        {two ? (
+        {isV2 ? (
           <p>
             Reads no longer return it. It can be undeleted until it is destroyed.
             {!may('undelete', 'update') && ' You would need an administrator for that.'}

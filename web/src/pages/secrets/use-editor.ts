@@ -10,7 +10,7 @@ import { parseDocument, readRows, rowsOf } from './document.ts';
 import { parsePasted, type Remark } from './pasted-keys.ts';
 import type { View } from './value-tools.tsx';
 
-type Typing = {
+type EditorInput = {
   readonly view: View;
   readonly pairs: readonly Pair[];
   readonly text: string;
@@ -40,16 +40,16 @@ export type PasteReport = {
 };
 
 export function useEditor(initial: Json, base: number | undefined) {
-  const typed = useDraft<Typing>(
+  const typed = useDraft<EditorInput>(
     'secret',
-    () => ({ ...showing(initial, 'Rows'), pasted: undefined, base }),
+    () => ({ ...inputFor(initial, 'Rows'), pasted: undefined, base }),
     same,
   );
   const { view, pairs, text } = typed.value;
   const [errors, setErrors] = useState<Errors>({});
   const [report, setReport] = useState<PasteReport>();
 
-  const set = (change: Partial<Typing>): void => {
+  const set = (change: Partial<EditorInput>): void => {
     typed.set((before) => ({ ...before, ...change }));
     setErrors({});
   };
@@ -71,7 +71,7 @@ export function useEditor(initial: Json, base: number | undefined) {
   const switchTo = (wanted: View): void => {
     const document = wanted === view ? undefined : read();
     if (document === undefined) return;
-    const next = showing(document, wanted);
+    const next = inputFor(document, wanted);
     if (next.view === wanted) set(next);
     else setErrors({ text: 'Rows cannot show a key that is empty or has a line break.' });
   };
@@ -87,7 +87,7 @@ export function useEditor(initial: Json, base: number | undefined) {
       const replaced = keys.filter(
         (key) => Object.hasOwn(before, key) && !sameJson(before[key], document[key]),
       );
-      set({ ...showing({ ...before, ...document }, view), pasted: undefined });
+      set({ ...inputFor({ ...before, ...document }, view), pasted: undefined });
       setReport({ count: keys.length, replaced, remarks });
     } catch (error) {
       setErrors({ pasted: messageOf(error), lines: linesOf(error) });
@@ -96,7 +96,7 @@ export function useEditor(initial: Json, base: number | undefined) {
   const keepLiteral = (remark: Remark): void => {
     const document = read();
     if (document === undefined) return;
-    set(showing({ ...document, [remark.key]: remark.literal }, view));
+    set(inputFor({ ...document, [remark.key]: remark.literal }, view));
     setReport(report && { ...report, remarks: report.remarks.filter((other) => other !== remark) });
   };
   return { ...typed.value, errors, report, set, read, switchTo, paste, keepLiteral };
@@ -106,12 +106,12 @@ function linesOf(error: unknown): readonly number[] {
   return error instanceof LineError ? error.lines : [];
 }
 
-function showing(document: Json, wanted: View): Pick<Typing, 'view' | 'pairs' | 'text'> {
+function inputFor(document: Json, wanted: View): Pick<EditorInput, 'view' | 'pairs' | 'text'> {
   const pairs = rowsOf(document);
   return { view: pairs === undefined ? 'JSON' : wanted, pairs: pairs ?? [], text: jsonText(document) };
 }
 
 /** Empty rows are as good as none. */
-function same(now: Typing, before: Typing): boolean {
+function same(now: EditorInput, before: EditorInput): boolean {
   return !now.pasted && (now.view === 'JSON' ? now.text === before.text : samePairs(now.pairs, before.pairs));
 }

@@ -32,10 +32,10 @@ export type Secret = {
 
 /** Reads a secret and its history. `version` is 0 for the current one. */
 export function useSecret(mount: Mount, path: string, version: number, may: May): Secret {
-  const two = mount.version === 2;
-  const isPinned = two && version > 0;
+  const isV2 = mount.version === 2;
+  const isPinned = isV2 && version > 0;
   const data = useRead(
-    two ? kvV2Data : kvV1Secret,
+    isV2 ? kvV2Data : kvV1Secret,
     { path, ...(isPinned && { version }) },
     { mount: mount.path },
   );
@@ -45,7 +45,7 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
   const needsLatest = !may('metadata', 'read') || (may('data', 'patch') && !may('data', 'update'));
   const latest = useRead(kvV2Data, { path }, { mount: mount.path, when: isPinned && needsLatest });
   const answer = data.error === undefined ? data.answer : undefined;
-  const shown = useMemo(() => versionIn(answer, two), [answer, two]);
+  const shown = useMemo(() => versionIn(answer, isV2), [answer, isV2]);
   const current = useMemo(
     () => (isPinned ? versionIn(latest.answer, true) : shown),
     [isPinned, latest.answer, shown],

@@ -31,10 +31,10 @@ export async function writeSecret(
   cas: number | undefined,
   operation: 'update' | 'patch' = 'update',
 ): Promise<void> {
-  const two = mount.version === 2;
-  const document = jsonBody(two ? { data, ...(cas !== undefined && { options: { cas } }) } : data);
+  const isV2 = mount.version === 2;
+  const document = jsonBody(isV2 ? { data, ...(cas !== undefined && { options: { cas } }) } : data);
   try {
-    await call(two ? kvV2Data : kvV1Secret, operation, { path }, { mount: mount.path, document });
+    await call(isV2 ? kvV2Data : kvV1Secret, operation, { path }, { mount: mount.path, document });
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
     if (operation === 'patch' && error.status === 404)

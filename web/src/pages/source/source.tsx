@@ -20,7 +20,7 @@ import { FindingTable, pathsIn } from '../restore/report.tsx';
 import { SOURCE_FIELDS, SOURCE_LAYOUT } from './fields.ts';
 import { SourceProgress, type SourceProps } from './status.tsx';
 
-type Authority = { readonly options: CallOptions };
+type AuthProps = { readonly options: CallOptions };
 
 export default function Source() {
   const { dr } = useCluster();
@@ -89,7 +89,7 @@ function InitialSync({ source }: SourceProps) {
   );
 }
 
-function Settings({ source, options }: SourceProps & Authority) {
+function Settings({ source, options }: SourceProps & AuthProps) {
   const { data, error, loading, again } = useTypedRead<SourceDetails>(sysReplicationDrSource, {}, options);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each read is audited, so only news in the status causes one
   useEffect(again, [source.summary]);
@@ -106,7 +106,7 @@ function SettingsForm({
   details,
   options,
   again,
-}: Authority & { readonly details: SourceDetails; readonly again: () => void }) {
+}: AuthProps & { readonly details: SourceDetails; readonly again: () => void }) {
   const [saved, setSaved] = useState<Json>();
   const form = useEndpointForm({
     endpoint: sysReplicationDrSource,

@@ -21,7 +21,7 @@ const SOURCES = [
   { value: 'new', label: 'A new key', text: 'The server generates it and stores the private key.' },
   { value: 'own', label: 'An existing key', text: 'Your hosts trust it already.' },
 ];
-const HALVES = ['private_key', 'public_key'];
+const KEY_PAIR_FIELDS = ['private_key', 'public_key'];
 
 export default function Authority() {
   const { mount } = useRouteParams();
@@ -97,8 +97,8 @@ function NewIssuer({ mount, onChange }: Changing) {
         operation="update"
         options={{ mount }}
         initial={{ key_type: 'ed25519' }}
-        fields={['issuer_name', ...(source === 'new' ? ['key_type', 'key_bits'] : HALVES)]}
-        required={HALVES}
+        fields={['issuer_name', ...(source === 'new' ? ['key_type', 'key_bits'] : KEY_PAIR_FIELDS)]}
+        required={KEY_PAIR_FIELDS}
         labels={{ issuer_name: 'Name' }}
         submit="Add key"
         why={whyNot(path, 'update')}

@@ -26,7 +26,7 @@ const TYPES = [
 ];
 
 /** The initial values: short-lived user certificates that permit a terminal. */
-const USUAL = { allow_user_certificates: true, ttl: '30m', default_extensions: { 'permit-pty': '' } };
+const DEFAULTS = { allow_user_certificates: true, ttl: '30m', default_extensions: { 'permit-pty': '' } };
 
 export default function CreateRole() {
   const { mount } = useRouteParams();
@@ -43,7 +43,7 @@ export default function CreateRole() {
           {...roleForm(type)}
           endpoint={sshRole}
           operation="update"
-          initial={USUAL}
+          initial={DEFAULTS}
           values={{ role, key_type: type }}
           options={{ mount }}
           submit="Create role"

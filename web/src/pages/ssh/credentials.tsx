@@ -52,25 +52,25 @@ export default function CredentialsPage() {
 function Credentials({ mount, role }: { readonly mount: string; readonly role: string }) {
   const { answer: settings, loading } = useRead(sshRole, { role }, { mount });
   const [chosen, setChosen] = useState('');
-  const [made, setMade] = useState<ApiResponse>();
+  const [response, setResponse] = useState<ApiResponse>();
   const acl = useAcl();
   // A token may be allowed to use a role but not to read it, so the role's type may be unknown.
   const fitting = OPERATIONS.filter(({ type }) => type === (settings?.data['key_type'] ?? type));
   const granted = fitting.filter(({ value }) =>
     reaches(acl, { path: `${mount}${value}/${role}`, can: 'update' }),
   );
-  const ways = granted.length > 0 ? granted : fitting;
-  const way = ways.find(({ value }) => value === chosen) ?? ways[0];
-  if (loading || way === undefined) return <Loading what="Loading the role" />;
+  const offered = granted.length > 0 ? granted : fitting;
+  const operation = offered.find(({ value }) => value === chosen) ?? offered[0];
+  if (loading || operation === undefined) return <Loading what="Loading the role" />;
   return (
     <>
       <Card title="New credential">
-        {ways.length > 1 && (
-          <RadioCards label="Log in with" value={way.value} onChange={setChosen} options={ways} />
+        {offered.length > 1 && (
+          <RadioCards label="Log in with" value={operation.value} onChange={setChosen} options={offered} />
         )}
         <EndpointForm
-          key={way.value}
-          {...way.form}
+          key={operation.value}
+          {...operation.form}
           operation="update"
           values={{ role }}
           options={{ mount }}
@@ -79,12 +79,12 @@ function Credentials({ mount, role }: { readonly mount: string; readonly role: s
             cert_type: settings?.data['allow_user_certificates'] === false ? 'host' : 'user',
           }}
           labels={{ ip: 'IP address', cert_type: 'Certificate type' }}
-          before={async () => setMade(undefined)}
-          onDone={setMade}
+          before={async () => setResponse(undefined)}
+          onDone={setResponse}
         />
       </Card>
       <div aria-live="polite">
-        {made !== undefined && <IssuedCredentials answer={made} file={`id_${role}`} />}
+        {response !== undefined && <IssuedCredentials answer={response} file={`id_${role}`} />}
       </div>
     </>
   );

@@ -44,12 +44,12 @@ export default function Init() {
   const initialise = async (): Promise<void> => {
     initialisingStore.set(true);
     try {
-      await make();
+      await requestKeys();
     } finally {
       initialisingStore.set(false);
     }
   };
-  const make = async (): Promise<void> => {
+  const requestKeys = async (): Promise<void> => {
     const keys = Array.from({ length: count }, (_, at) => pgpKeys[at] ?? '');
     const holders = encrypt ? keys.map((key, at) => readKey(`PGP key ${at + 1}`, key)) : undefined;
     const [n, t] = [Number(shares), Number(threshold)];
@@ -69,9 +69,9 @@ export default function Init() {
       },
       { token: null },
     );
-    const made = data[auto === undefined ? 'keys_base64' : 'recovery_keys_base64'];
+    const keyShares = data[auto === undefined ? 'keys_base64' : 'recovery_keys_base64'];
     initialKeysStore.set({
-      keys: Array.isArray(made) ? made.map(String) : [],
+      keys: Array.isArray(keyShares) ? keyShares.map(String) : [],
       rootToken: String(data['root_token']),
       threshold: t,
       ...(auto && { recovery: { strict: data['recovery_strict'] === true } }),

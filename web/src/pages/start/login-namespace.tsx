@@ -13,7 +13,7 @@ import {
 } from '../../session/namespace.ts';
 import { useNamespace, useStore } from '../../session/use-store.ts';
 
-const TROUBLE = {
+const PROBLEM_TEXTS = {
   unknown: 'This cluster has no such namespace.',
   locked: 'This namespace is locked. Log in to its parent to unlock it.',
 } as const;
@@ -33,13 +33,13 @@ export function LoginNamespace({ listing, fixed }: Props) {
   const [search, setSearch] = useSearchParams();
   const [typed, setTyped] = useState(namespace);
   const chroot = useStore(chrootStore);
-  const trouble = namespace + chroot === '' ? undefined : namespaceProblem(listing);
+  const problem = namespace + chroot === '' ? undefined : namespaceProblem(listing);
   const change = (text: string): void => {
     setTyped(text);
     namespaceStore.set(parseNamespace(text));
   };
   /** Writes the namespace to the URL. It runs on blur only, because browsers limit the rate of URL changes. */
-  const note = (): void => {
+  const saveToUrl = (): void => {
     if (namespace === namespaceOfQuery(location.search)) return;
     setSearch(search, { replace: true });
   };
@@ -51,9 +51,9 @@ export function LoginNamespace({ listing, fixed }: Props) {
       {...(fixed !== undefined && { help: 'Only users of this namespace can log in to the application.' })}
       value={parseNamespace(typed) === namespace ? typed : namespace}
       onChange={change}
-      onBlur={note}
+      onBlur={saveToUrl}
       placeholder={namespaceLabel(chroot)}
-      error={trouble && TROUBLE[trouble]}
+      error={problem && PROBLEM_TEXTS[problem]}
     />
   );
 }

@@ -50,8 +50,8 @@ type Props = {
 export default function Login({ children, namespace }: Props) {
   const cluster = useCluster();
   const { ended } = useSession();
-  const kept = useStore(savedDraftsStore);
-  useUnloadWarning(kept !== undefined);
+  const savedDrafts = useStore(savedDraftsStore);
+  useUnloadWarning(savedDrafts !== undefined);
   const [search, setSearch] = useSearchParams();
   const [last, setLast] = useState(lastLogin);
   const listing = useListing();
@@ -64,11 +64,11 @@ export default function Login({ children, namespace }: Props) {
       {WHY[ended] !== undefined && (
         <Notice tone={ended === 'logout' ? 'success' : 'info'}>{WHY[ended]}</Notice>
       )}
-      {kept !== undefined && (
+      {savedDrafts !== undefined && (
         <Notice tone="warning" title="Your unsaved text is still here.">
           <p>
-            It is kept only in this page's memory. Log in as <strong>{kept.displayName}</strong> to continue.
-            Logging in as another user discards it.
+            It is kept only in this page's memory. Log in as <strong>{savedDrafts.displayName}</strong> to
+            continue. Logging in as another user discards it.
           </p>
           <Button onClick={dropDrafts}>Discard it</Button>
         </Notice>

@@ -64,7 +64,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
   const [refusals, setRefusals] = useState(0);
   const [found, setFound] = useState<Survey>(new Map());
   // The actions that this task has already run, as they were then. The values may have changed since.
-  const [own, setOwn] = useState<ReadonlyMap<string, Action>>(new Map());
+  const [completed, setCompleted] = useState<ReadonlyMap<string, Action>>(new Map());
   const [current, setCurrent] = useState<{ readonly path: string; readonly state: 'running' | 'failed' }>();
   const [agreed, setAgreed] = useState('');
   const [outcome, setOutcome] = useState<TaskState<V, Result>['outcome']>();
@@ -89,12 +89,12 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
 
   const effectIn = (known: Survey, action: Action): Effect | undefined => {
     const presence = known.get(action.path);
-    return presence && effectOf(action, presence, own.has(action.path));
+    return presence && effectOf(action, presence, completed.has(action.path));
   };
   const replacedIn = (known: Survey) => plan.filter((action) => effectIn(known, action) === 'replace');
   const stateOf = (action: Action): PlanLine['state'] => {
     if (current?.path === action.path) return current.state;
-    if (own.has(action.path)) return 'done';
+    if (completed.has(action.path)) return 'done';
     return found.get(action.path) === 'unknown' ? 'unreadable' : effectIn(found, action);
   };
 
@@ -116,7 +116,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
         setCurrent({ path, state: 'failed' });
         throw error;
       });
-      setOwn((before) => new Map(before).set(path, action));
+      setCompleted((before) => new Map(before).set(path, action));
       // An item that has been replaced needs no second agreement on a retry.
       setAgreed((before) =>
         pathsOf(plan.filter((each) => each !== action && before.split('\n').includes(each.path))),
@@ -136,7 +136,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
       onChange: (value) => typed.set((before) => ({ ...before, [name]: value })),
       error: refusals > 0 ? faults[name] : undefined,
     }),
-    lines: plan.map((action) => ({ action: own.get(action.path) ?? action, state: stateOf(action) })),
+    lines: plan.map((action) => ({ action: completed.get(action.path) ?? action, state: stateOf(action) })),
     replaced,
     isAgreed: agreed === pathsOf(replaced),
     agree: (isAgreed) => setAgreed(isAgreed ? pathsOf(replaced) : ''),

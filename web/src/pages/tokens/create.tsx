@@ -45,15 +45,15 @@ const FIELDS = [
 ];
 
 export default function CreateToken() {
-  const [made, setMade] = useState<ApiResponse>();
+  const [response, setResponse] = useState<ApiResponse>();
   return (
     <TokenTabs>
-      {made === undefined ? (
+      {response === undefined ? (
         <AfterAcl>
-          <NewToken onDone={setMade} />
+          <NewToken onDone={setResponse} />
         </AfterAcl>
       ) : (
-        <CreatedToken answer={made} onAnother={() => setMade(undefined)} />
+        <CreatedToken answer={response} onAnother={() => setResponse(undefined)} />
       )}
     </TokenTabs>
   );

@@ -20,7 +20,7 @@ export default function LookUp() {
   const [error, setError] = useState<unknown>();
   const [busy, setBusy] = useState(false);
   const why = by !== 'self' && typed === '' ? `Enter the ${by}.` : undefined;
-  const ask = async (): Promise<void> => {
+  const runLookup = async (): Promise<void> => {
     setBusy(true);
     setError(undefined);
     setRevoked(false);
@@ -35,7 +35,7 @@ export default function LookUp() {
   };
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (!busy && why === undefined) void ask();
+    if (!busy && why === undefined) void runLookup();
   };
   // Typing clears the result. Its buttons act on the old token, so it must not stay below a different one.
   const retype = (text: string): void => {
@@ -82,7 +82,7 @@ export default function LookUp() {
         <TokenCards
           key={found.accessor}
           token={found}
-          onChange={() => void ask()}
+          onChange={() => void runLookup()}
           onRevoked={() => {
             setFound(undefined);
             setRevoked(true);

@@ -30,12 +30,12 @@ export default function Role() {
       />
       <ErrorNotice error={error} title="This role cannot be shown" />
       {loading && <Loading what="Loading the role" />}
-      {answer !== undefined && <Shown name={name} data={answer.data} onSaved={again} />}
+      {answer !== undefined && <RoleDetails name={name} data={answer.data} onSaved={again} />}
     </>
   );
 }
 
-function Shown({
+function RoleDetails({
   name,
   data,
   onSaved,

@@ -34,7 +34,7 @@ type GeneratedKey = { readonly name: string; readonly data: Json };
 export default function CreateKey() {
   const { mount } = useRouteParams();
   const go = useGo();
-  const [made, setMade] = useState<GeneratedKey>();
+  const [generated, setGenerated] = useState<GeneratedKey>();
   const open = ({ name }: GeneratedKey) => go(totpKeyRoute(mount, name));
   return (
     <>
@@ -45,14 +45,14 @@ export default function CreateKey() {
           { to: totpRoute(mount), label: mount },
         ]}
       />
-      {made === undefined ? (
-        <NewKey mount={mount} onDone={(key) => (key.data['url'] ? setMade(key) : open(key))} />
+      {generated === undefined ? (
+        <NewKey mount={mount} onDone={(key) => (key.data['url'] ? setGenerated(key) : open(key))} />
       ) : (
         <Card title="Scan it with the app">
           <p role="status">The server shows this key only now.</p>
-          <TotpSecret data={made.data} />
+          <TotpSecret data={generated.data} />
           <div className="form-actions">
-            <Button kind="primary" onClick={() => open(made)}>
+            <Button kind="primary" onClick={() => open(generated)}>
               Done
             </Button>
           </div>
@@ -67,7 +67,7 @@ function NewKey({
   onDone,
 }: {
   readonly mount: string;
-  readonly onDone: (made: GeneratedKey) => void;
+  readonly onDone: (generated: GeneratedKey) => void;
 }) {
   const typed = useDraft('key', { name: '', source: 'new' });
   const name = typed.value.name.trim();

@@ -22,7 +22,7 @@ type Named = { readonly mount: string; readonly name: string };
 
 const USUAL_PERIOD_S = 30;
 /** The page knows the server's clock only to within this many seconds, so it reads the code again that long after a period starts. */
-const CLOCK_DOUBT_S = 4;
+const CLOCK_TOLERANCE_S = 4;
 
 export default function KeyPage() {
   const { mount, name } = useRouteParams();
@@ -92,19 +92,19 @@ function Key({ mount, name }: Named) {
 }
 
 function Countdown({ mount, name, period }: Named & { readonly period: number }) {
-  const passed = Math.floor(useNow() / 1000) % period;
-  const isChanging = passed < CLOCK_DOUBT_S;
+  const elapsed = Math.floor(useNow() / 1000) % period;
+  const isChanging = elapsed < CLOCK_TOLERANCE_S;
   const { answer, error } = useRead(
     totpCode,
     { name },
-    { mount, everyMs: 1000 * (isChanging ? Math.min(period, CLOCK_DOUBT_S) : period) },
+    { mount, everyMs: 1000 * (isChanging ? Math.min(period, CLOCK_TOLERANCE_S) : period) },
   );
   if (answer === undefined || error !== undefined)
     return <ErrorNotice error={error} title="The code cannot be read" />;
   return (
     <>
       <SecretValue label="Current code" value={String(answer.data['code'])} startShown />
-      <p className="muted">The next one comes in {period - passed} s.</p>
+      <p className="muted">The next one comes in {period - elapsed} s.</p>
     </>
   );
 }

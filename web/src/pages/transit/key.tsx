@@ -59,7 +59,7 @@ export default function KeyPage() {
       {loading && <Loading what="Loading the key" />}
       {answer !== undefined && <Versions mount={mount} name={name} data={answer.data} onChange={again} />}
       {answer !== undefined && <Settings mount={mount} name={name} data={answer.data} onChange={again} />}
-      {answer !== undefined && <Whole mount={mount} name={name} data={answer.data} onChange={again} />}
+      {answer !== undefined && <KeyActions mount={mount} name={name} data={answer.data} onChange={again} />}
     </>
   );
 }
@@ -160,7 +160,7 @@ function Settings({ mount, name, data, onChange }: KeyProps) {
   );
 }
 
-function Whole({ mount, name, data, onChange }: KeyProps) {
+function KeyActions({ mount, name, data, onChange }: KeyProps) {
   const go = useGo();
   const [oldest, setOldest] = useState('');
   const paths = {

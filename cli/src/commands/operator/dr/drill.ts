@@ -74,13 +74,13 @@ Usage: {program} operator dr drill [options]
     const client = await withOperationToken(own, call);
     if (call.flags.cancel) return cancel(call, client);
     const { token } = own.settings;
-    const order = {
+    const fields = {
       ...(checks.length > 0 && { checks, token }),
       ...(commands.length > 0 && { hold: `${timeout + REPORT_MS_MAX}ms` }),
     };
     const { id } = await withTokenHint(
       client,
-      requestDrData<{ id: string }>(client, 'Error starting the drill', 'drill/start', order),
+      requestDrData<{ id: string }>(client, 'Error starting the drill', 'drill/start', fields),
     );
     await superviseDrill(call, client, { id, commands, token }, timeout);
     const signed = await requestDrData<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`);

@@ -100,10 +100,10 @@ async function collectShares(
       if (answer.get('complete') === true) return textOf(answer.get('encoded_token'));
       progress = numberOf(answer.get('progress'));
     } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 400) throw posting(error, name);
+      if (!(error instanceof ApiError) || error.status !== 400) throw submitFailure(error, name);
       // Another key may be valid: the server keeps the valid ones, and reports the progress.
       const now = await client.json('GET', ATTEMPT);
-      if (textOf(now.get('nonce')) !== nonce) throw posting(error, name);
+      if (textOf(now.get('nonce')) !== nonce) throw submitFailure(error, name);
       // Piped input that ends cancels the attempt, so the message must not promise that valid shares are kept.
       const cause = call.host.stdin.isTerminal
         ? error.message
@@ -115,7 +115,7 @@ async function collectShares(
   }
 }
 
-function posting(error: unknown, name: KeyName): unknown {
+function submitFailure(error: unknown, name: KeyName): unknown {
   return error instanceof RequestError
     ? new Failure(2, `Error posting ${name.words}: ${error.message}`)
     : error;

@@ -142,7 +142,7 @@ async function list(
       }),
       others > 0 && `Other changes, which cannot be put back: ${others}.`,
       ...rowsOf(data.get('left')).map((row) =>
-        leftText(row, `"${call.program} operator dr stranded ${id}" on ${keeper}`),
+        unrecoverableChangesText(row, `"${call.program} operator dr stranded ${id}" on ${keeper}`),
       ),
       incompleteText(data),
       writes.some((write) => write.get('state') === 'conflict' && canOverwrite(write)) && OVERWRITE,
@@ -162,7 +162,7 @@ function incompleteText(data: TreeMap): string | false {
   return data.get('complete') === false && `Warning: ${textOf(data.get('reason'))}`;
 }
 
-function leftText(row: TreeMap, lister: string): string {
+function unrecoverableChangesText(row: TreeMap, lister: string): string {
   const changes = numberOf(row.get('changes'));
   const paths = rowsOf(row.get('paths'));
   const unnamed = paths.reduce((rest, one) => rest - numberOf(one.get('changes')), changes);

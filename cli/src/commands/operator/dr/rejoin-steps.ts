@@ -6,9 +6,9 @@ import type { TlsNames } from '../../../client/tls-files.ts';
  * same for the API of the new primary.
  */
 export function rejoinSteps(program: string, tls: TlsNames): string {
-  const ownAuthority = [tls.caCert, tls.caCertBytes, tls.caPath].some((name) => name !== '');
-  const authority = ownAuthority ? ` \\\n           ca_file="${tls.caCert || '/path/ca.pem'}"` : '';
-  const note = ownAuthority
+  const hasCustomCa = [tls.caCert, tls.caCertBytes, tls.caPath].some((name) => name !== '');
+  const caArgument = hasCustomCa ? ` \\\n           ca_file="${tls.caCert || '/path/ca.pem'}"` : '';
+  const note = hasCustomCa
     ? '\n\n     ca_file is a path on this server: the CA certificate for the API of the new primary.'
     : '';
   return `To rejoin this cluster as a DR secondary of the new primary:
@@ -24,5 +24,5 @@ Or step by step:
        ${program} write sys/replication/dr/primary/secondary-token id="..."
   3. Here, with the wrapping token of step 2:
        ${program} write sys/replication/dr/secondary/update-primary \\
-           dr_operation_token="$token" token="..."${authority}${note}`;
+           dr_operation_token="$token" token="..."${caArgument}${note}`;
 }

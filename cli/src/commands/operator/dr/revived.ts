@@ -68,7 +68,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
             (row) =>
               `${textOf(row.get('path'))}: ${textOf(row.get('reason')) || 'this cluster has changed it since the failover'}. It is skipped unless you pass its ID to -revoke.`,
           ),
-        doubt(data),
+        incompleteWarning(data),
       ];
     });
     return 0;
@@ -80,7 +80,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
     `Credentials revoked: ${numberOf(data.get('revoked'))}.`,
     rowsOf(data.get('results')).some((row) => row.get('kind') === 'paths-filter') &&
       'For a restriction such as a paths filter, "revoked" means that it is in effect again.',
-    doubt(data),
+    incompleteWarning(data),
   ]);
   return rowsOf(done.get('results')).length === numberOf(done.get('revoked')) ? 0 : 2;
 }
@@ -89,6 +89,6 @@ function needsId(row: TreeMap): boolean {
   return (row.get('needs_id') ?? row.get('changed_since')) === true;
 }
 
-function doubt(data: TreeMap): string | false {
+function incompleteWarning(data: TreeMap): string | false {
   return data.get('complete') !== true && `The list may be incomplete. ${textOf(data.get('reason'))}`;
 }

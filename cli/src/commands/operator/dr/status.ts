@@ -328,7 +328,7 @@ function secondaryRows(data: ReportedStatus): Rows {
     // Among several DR secondaries, the one with the highest number has the most data.
     ...optionalRow('Last WAL', data.last_wal),
     ['Last Remote WAL', String(data.last_remote_wal ?? 0)],
-    ...inboxRows(data),
+    ...unappliedWalRows(data),
     ...lagRows(data),
     ...optionalTimeRow('Last Contact', data.last_contact),
     ...synchronized,
@@ -354,7 +354,7 @@ function initialCopyRows({ initial_copy: own, secondaries = [] }: ReportedStatus
   return states.map((state) => ['Initial Copy', state]);
 }
 
-function inboxRows({ last_durable_wal: durable, unapplied_records: unapplied }: ReportedStatus): Rows {
+function unappliedWalRows({ last_durable_wal: durable, unapplied_records: unapplied }: ReportedStatus): Rows {
   return unapplied ? [['Last Durable WAL', `${String(durable)} (${unapplied} not yet applied)`]] : [];
 }
 

@@ -2,7 +2,7 @@
  * The common driver of the four DR workflows: show the server's plan, get confirmation and tokens, and repeat the request until
  * it completes. The server holds the logic and the journal, so this command can be interrupted at any time.
  */
-import { isObstacle } from '@holdfast/api/conditions/released';
+import { isServingObstacle } from '@holdfast/api/conditions/released';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { ObservedCluster, Plan, Report, WhoServes, Workflow } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
@@ -109,8 +109,10 @@ async function planAndRun(
     plan.possible === 'no' || (plan.possible === 'force' && !call.flags.force) || lacksOverride(call, plan);
   if (call.flags['dry-run']) {
     if (call.terminal.format === 'table') {
-      const isAlone = !refused && (await findsNoPrimary(call, quiet, plan));
-      call.terminal.output(`${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused, isAlone)}`);
+      const lacksPrimary = !refused && (await findsNoPrimary(call, quiet, plan));
+      call.terminal.output(
+        `${await planText(call, quiet, plan)}\n\n${dryRunText(plan, refused, lacksPrimary)}`,
+      );
     } else printData(call.terminal, plan);
     return refused ? 2 : 0;
   }
@@ -136,7 +138,7 @@ function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
 /** Adds the active primaries that only this machine can reach. */
 function withWriters(plan: Plan, writers: readonly ObservedCluster[]): Plan {
   if (plan.possible === 'no' || plan.possible === 'done') return plan;
-  const more = writers.filter((writer) => !isObstacle(plan, writer)).map(splitBrainText);
+  const more = writers.filter((writer) => !isServingObstacle(plan, writer)).map(splitBrainText);
   return more.length === 0 ? plan : { ...plan, possible: 'force', obstacles: [...more, ...plan.obstacles] };
 }
 
@@ -191,7 +193,7 @@ async function findsNoPrimary(call: WorkflowCall, client: Client, { needs }: Pla
  * Returns the last line of a dry run, which says whether the operation would start. A cluster can be ready to take over while the
  * plan has blockers.
  */
-function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean): string {
+function dryRunText({ verb, possible }: Plan, refused: boolean, lacksPrimary: boolean): string {
   const outcome = {
     yes: refused ? 'would be refused, because of the blocker above' : 'would start',
     force: refused ? 'would be refused, because of the blockers above' : 'would start, because of -force',
@@ -200,7 +202,7 @@ function dryRunText({ verb, possible }: Plan, refused: boolean, isAlone: boolean
   }[possible];
   const unreached =
     'would stop at step 1 unless it reaches the current primary, and no primary responds at a known API address';
-  return wrap(`This was a dry run. Nothing was changed. The ${verb} ${isAlone ? unreached : outcome}.`);
+  return wrap(`This was a dry run. Nothing was changed. The ${verb} ${lacksPrimary ? unreached : outcome}.`);
 }
 
 /**
@@ -212,7 +214,7 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
   return clusters
     .filter(({ this_cluster }) => !this_cluster)
     .flatMap((other) => {
-      if (isObstacle(plan, other)) return [];
+      if (isServingObstacle(plan, other)) return [];
       if (other.serves || other.state === 'serving')
         return `${clusterWithAddress(other)} is running and serving clients.`;
       if (other.state === 'standby' && other.last_index === null)

@@ -169,17 +169,21 @@ async function holdForEnforcement(run: Run, path: string): Promise<void> {
   const { source, report, holds } = run;
   const enforcement = mapOf(await source.read(path));
   const named = (name: string) => textsOf(enforcement.get(name));
-  const people = new Set([
+  const subjects = new Set([
     ...named('identity_entity_ids').map((id) => ENTITIES + id),
     ...named('identity_group_ids').map((id) => GROUPS + id),
   ]);
-  const ofPeople = await accessorsOf(run, people);
-  const cause = [path, ...people].find((one) => report.isMissing(one));
+  const subjectAccessors = await accessorsOf(run, subjects);
+  const cause = [path, ...subjects].find((one) => report.isMissing(one));
   if (cause === undefined) return;
   const mounts =
     cause === path
-      ? await mountsWith(run, [...named('auth_method_accessors'), ...ofPeople], named('auth_method_types'))
-      : await mountsWith(run, ofPeople, []);
+      ? await mountsWith(
+          run,
+          [...named('auth_method_accessors'), ...subjectAccessors],
+          named('auth_method_types'),
+        )
+      : await mountsWith(run, subjectAccessors, []);
   for (const mount of mounts) holds.hold(mount, cause);
 }
 

@@ -84,7 +84,7 @@ const TABLES: readonly Table[] = [
   },
 ];
 
-const EVERYWHERE: readonly string[] = ['system', 'identity', 'cubbyhole', 'agent_registry'];
+const BUILT_IN_TYPES: readonly string[] = ['system', 'identity', 'cubbyhole', 'agent_registry'];
 const SETTINGS = [
   'type',
   'accessor',
@@ -107,7 +107,7 @@ type Rows = Map<string, TreeMap>;
 /** The source's system lease TTLs in seconds, where they are shorter than the target's. */
 type SystemTtls = { readonly default_lease_ttl?: number; readonly max_lease_ttl?: number };
 /** One mount table on both servers: `old` has the source's mounts, and `here` the target's. */
-type Both = {
+type TableOnBothServers = {
   readonly sys: ImportContext;
   readonly table: Table;
   readonly old: Rows;
@@ -168,7 +168,7 @@ async function rowsOf(server: Server, { folder }: Table): Promise<Rows> {
   return new Map(
     [...all]
       .map(([path, row]) => [path, mapOf(row)] as const)
-      .filter(([, row]) => !EVERYWHERE.includes(typeOf(row))),
+      .filter(([, row]) => !BUILT_IN_TYPES.includes(typeOf(row))),
   );
 }
 
@@ -180,7 +180,12 @@ function typeOf(row: TreeMap): string {
 }
 
 /** Repeats the source's mount moves on the target, and returns the new paths. */
-async function followMoves({ sys, table: { prefix }, old, here }: Both): Promise<readonly string[]> {
+async function followMoves({
+  sys,
+  table: { prefix },
+  old,
+  here,
+}: TableOnBothServers): Promise<readonly string[]> {
   const paths = new Map([...old].map(([path, row]) => [row.get('accessor'), path]));
   const moved: string[] = [];
   for (const [from, row] of [...here]) {
@@ -195,7 +200,7 @@ async function followMoves({ sys, table: { prefix }, old, here }: Both): Promise
   return moved;
 }
 
-function sectionOf(both: Both): Section {
+function sectionOf(both: TableOnBothServers): Section {
   const { sys, table, old, here } = both;
   return {
     folder: table.folder,
@@ -221,7 +226,7 @@ function canMergeInto(own: TreeMap, row: TreeMap): boolean {
   return own.get('accessor') === row.get('accessor') || ['kv', 'kv-v2', 'token'].includes(typeOf(row));
 }
 
-function itemOf({ sys, table, old, here, ttls }: Both, path: string): Item | undefined {
+function itemOf({ sys, table, old, here, ttls }: TableOnBothServers, path: string): Item | undefined {
   const row = mapOf(old.get(path));
   const type = typeOf(row);
   const mount = table.prefix + path;
@@ -307,7 +312,11 @@ function tuningOf(row: TreeMap, ttls: SystemTtls, hasTokenType: boolean): TreeMa
   });
 }
 
-function mountedAt({ sys, table, here }: Both, path: string, row: TreeMap): Mounted | undefined {
+function mountedAt(
+  { sys, table, here }: TableOnBothServers,
+  path: string,
+  row: TreeMap,
+): Mounted | undefined {
   const mount = table.prefix + path;
   const sections = table.types[typeOf(row)];
   if (sections === undefined || isExcluded(sys, mount)) return undefined;

@@ -23,8 +23,8 @@ const FOLDER = 'sys/namespaces/';
 export async function importNamespaces(sys: ImportContext): Promise<readonly string[]> {
   const { source, target, report } = sys;
   const found: string[] = [];
-  const place = { ...sys, excluded: excludedHere(sys).flatMap((path) => [path, FOLDER + path]) };
-  const refused = await reconcile(place, {
+  const context = { ...sys, excluded: excludedHere(sys).flatMap((path) => [path, FOLDER + path]) };
+  const refused = await reconcile(context, {
     folder: 'namespaces/',
     async names() {
       for (const name of await source.list(FOLDER)) found.push(name);
@@ -45,7 +45,7 @@ export async function importNamespaces(sys: ImportContext): Promise<readonly str
   });
   await retryRefused(refused);
   return found.filter((name) => {
-    if (isExcluded(place, FOLDER + name)) return false;
+    if (isExcluded(context, FOLDER + name)) return false;
     if (!report.isMissing(FOLDER + name) && !report.isConflict(FOLDER + name)) return true;
     return report.fail(
       name,
@@ -75,8 +75,8 @@ export async function runBelow(parent: Run, name: string): Promise<Run> {
     origin: await originOf(source),
     storage: parent.readsRaw ? await storageOf(source) : undefined,
   };
-  await mustContinue(run, parent.origin);
-  await mustKeepRaw(run);
+  await requireSameOrigin(run, parent.origin);
+  await requireRawIfUsedBefore(run);
   return run;
 }
 
@@ -92,7 +92,7 @@ export async function originOf(server: Server): Promise<string> {
 }
 
 /** Throws ItemFailure when an earlier run read sys/raw and this one does not. */
-export async function mustKeepRaw({ target, origin, readsRaw, isDry }: Run): Promise<void> {
+export async function requireRawIfUsedBefore({ target, origin, readsRaw, isDry }: Run): Promise<void> {
   const journal = await new Journal(target, [origin]).load();
   if (journal.entries.has('raw') && !readsRaw)
     throw new ItemFailure(
@@ -105,7 +105,7 @@ export async function mustKeepRaw({ target, origin, readsRaw, isDry }: Run): Pro
  * Throws ItemFailure if the namespace was deleted and created again on the source. It would get new journals, so the copies of
  * its former items would never be deleted.
  */
-async function mustContinue({ target, origin, isDry }: Run, parentOrigin: string): Promise<void> {
+async function requireSameOrigin({ target, origin, isDry }: Run, parentOrigin: string): Promise<void> {
   const journal = await new Journal(target, [parentOrigin, 'child']).load();
   const known = journal.entries.get('origin')?.source;
   if (known !== undefined && known !== origin)

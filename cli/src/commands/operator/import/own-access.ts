@@ -7,7 +7,7 @@
 import { mapOf, type Tree, type TreeMap, textOf, textsOf } from '../../../output/tree.ts';
 import { isSame, pick, plus, without } from './fields.ts';
 import { BEGUN, fingerprint, Journal } from './journal.ts';
-import { aliasesOf, dependsOn, isSparedBy, type Login, loginsOf } from './own-logins.ts';
+import { aliasesOf, dependsOn, isAbsentFromCrl, type Login, loginsOf } from './own-logins.ts';
 import { inParallel } from './parallel.ts';
 import { ACL, HeldPolicies } from './policy-rules.ts';
 import type { Guard, Planned, Servers } from './section.ts';
@@ -158,7 +158,7 @@ export class OwnAccess implements Guard {
       .split('/');
     if (folder === 'crls') {
       const trusted = role === '' ? undefined : await target.read(`${mount}certs/${role}`);
-      return content === undefined || isSparedBy(login, content, textOf(trusted?.get('certificate')));
+      return content === undefined || isAbsentFromCrl(login, content, textOf(trusted?.get('certificate')));
     }
     // The secret IDs of a role bring their own HMAC key.
     if (type === 'approle' && rest.length > 1) return !report.isMissing(`${mount}role/${rest[0]}`);

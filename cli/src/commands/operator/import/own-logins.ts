@@ -100,7 +100,7 @@ export function dependsOn(
  * Whether a CRL is known to list no certificate of the caller's chain. `list` is its URL or its serial numbers, and `trusted` the PEM
  * of the caller's role. Only the client has an intermediate CA that the role lacks.
  */
-export function isSparedBy({ meta }: Login, list: Tree, trusted: string): boolean {
+export function isAbsentFromCrl({ meta }: Login, list: Tree, trusted: string): boolean {
   if (!Array.isArray(list)) return false;
   if (list.length === 0) return true;
   const serial = textOf(meta.get('serial_number'));

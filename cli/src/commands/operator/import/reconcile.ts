@@ -44,15 +44,15 @@ export async function reconcile(context: ImportContext, section: Section): Promi
     section.kind ?? '',
   ]);
   const work = { place: context, section, journal: await journal.load() };
-  const there = new Set(names);
-  const gone = [...journal.entries.keys()].filter((name) => !there.has(name));
+  const sourceNames = new Set(names);
+  const gone = [...journal.entries.keys()].filter((name) => !sourceNames.has(name));
   const refused: Refused[] = [];
   for (const all of [gone, names]) {
     for (let at = 0; at < all.length; at += BATCH_MAX) {
       context.report.progress(`${path}: ${at} of ${all.length}`);
       const batch = all.slice(at, at + BATCH_MAX).filter((name) => !isExcluded(context, path + name));
       const steps = await inParallel(batch, (name) =>
-        context.report.attempt(path + name, () => plan(work, name, there.has(name))),
+        context.report.attempt(path + name, () => plan(work, name, sourceNames.has(name))),
       );
       refused.push(
         ...(await runSteps(
@@ -73,11 +73,11 @@ export async function retryRefused(refused: readonly Refused[]): Promise<void> {
   for (const { work, name, reason } of still) work.place.report.fail(pathOf(work, name), reason);
 }
 
-async function plan(work: Work, name: string, isThere: boolean): Promise<Step | undefined> {
+async function plan(work: Work, name: string, isOnSource: boolean): Promise<Step | undefined> {
   const { place: context, section, journal } = work;
-  if (isThere) context.holds.check(pathOf(work, name));
-  const item = isThere ? await section.load(name) : undefined;
-  if (isThere && item === undefined) return undefined;
+  if (isOnSource) context.holds.check(pathOf(work, name));
+  const item = isOnSource ? await section.load(name) : undefined;
+  if (isOnSource && item === undefined) return undefined;
   const known = journal.entries.get(name);
   const salt = known?.salt ?? '';
   const source = fingerprint(salt, item?.content);
@@ -91,8 +91,8 @@ async function plan(work: Work, name: string, isThere: boolean): Promise<Step | 
   const isUntouched = known
     ? [target, BEGUN.target].includes(known.target)
     : present === undefined || section.isBuiltIn?.(name);
-  const oldWins = context.overwrites || (item === undefined && section.holdsCredentials);
-  const isConflict = !isUntouched && source !== target && !oldWins;
+  const sourceWins = context.overwrites || (item === undefined && section.holdsCredentials);
+  const isConflict = !isUntouched && source !== target && !sourceWins;
   const planned = { content: item?.content, present, wasImported: known !== undefined, isConflict };
   for (const guard of context.guards)
     if (await guard.keeps(path, planned)) return void context.report.count(context.mount, path, 'unchanged');

@@ -103,10 +103,10 @@ export class Report {
   }
 
   #remark(path: string, reason: string, omitted: boolean): void {
-    const told = this.#options.fromHoldfast
+    const shownReason = this.#options.fromHoldfast
       ? reason.replace(RAW_ADVICE, '; a snapshot or DR replication copies everything')
       : reason;
-    this.#all.left.push({ path: this.fullPath(path), reason: told, omitted });
+    this.#all.left.push({ path: this.fullPath(path), reason: shownReason, omitted });
   }
 
   fail(path: string, reason: string): undefined {

@@ -17,7 +17,7 @@ import {
   holdForSentinel,
 } from './holds.ts';
 import { importMounts } from './mounts.ts';
-import { importNamespaces, mustKeepRaw, originOf, runBelow } from './namespaces.ts';
+import { importNamespaces, originOf, requireRawIfUsedBefore, runBelow } from './namespaces.ts';
 import { identity } from './parts/identity.ts';
 import { policies } from './parts/policies.ts';
 import { quotas, reportCredentials, reportUnsupported, settingsOf } from './parts/system.ts';
@@ -42,9 +42,9 @@ export async function runImport(
   to: Client,
   options: Options,
 ): Promise<ExitCode> {
-  const tell = (line: string) => void call.host.stderr.write(`${line}\n`);
-  const source = Server.of(from, 'the source server', tell, options.sourceRate);
-  const target = Server.of(to, 'this server', tell);
+  const notify = (line: string) => void call.host.stderr.write(`${line}\n`);
+  const source = Server.of(from, 'the source server', notify, options.sourceRate);
+  const target = Server.of(to, 'this server', notify);
   const { origin, cluster } = await orFail('Error reading the source server', identify(source)).catch(
     hinting(/x509:/, SOURCE_TLS),
   );
@@ -62,7 +62,7 @@ export async function runImport(
     : undefined;
   const { guards, operators } = await orFail('Error checking the servers', guardsOf(begun, setup));
   const run: Run = { ...begun, storage, guards, holds: new Holds(report, operators) };
-  await mustKeepRaw(run).catch((error: unknown) => {
+  await requireRawIfUsedBefore(run).catch((error: unknown) => {
     throw error instanceof ItemFailure ? new Failure(1, error.message) : error;
   });
   try {

@@ -61,7 +61,7 @@ export function nameOf(
   displayName: string,
 ): string {
   const entropy = derivedEntropy(crypto, hash, roleName);
-  const letters = [...charactersOf(hash)];
+  const markCharacters = [...charactersOf(hash)];
   const uuids = [uuidText(hash.subarray(16))];
   let drawn = 0;
   try {
@@ -73,7 +73,7 @@ export function nameOf(
         drawn += length;
         if (drawn > RANDOM_LENGTH_MAX)
           throw new TemplateError(`it uses more than ${RANDOM_LENGTH_MAX} random characters`);
-        const first = letters.splice(0, length).join('');
+        const first = markCharacters.splice(0, length).join('');
         return first + base62(entropy, length - first.length);
       },
       uuid: () => uuids.pop() ?? uuid(entropy),
@@ -93,15 +93,21 @@ export function matchScore(env: Env, naming: Naming, name: string): number {
   // A database may have lowercased the name.
   const fold = (text: string) => (name === name.toLowerCase() ? text.toLowerCase() : text);
   const expected = fold(nameOf(env, naming, ''));
-  const [ofRandom, ofUuid] = markPrefixes(naming.hash);
-  const beginning = name.toLowerCase().includes(ofRandom) ? ofRandom : ofUuid;
-  const here = name.toLowerCase().indexOf(beginning);
-  const there = expected.toLowerCase().indexOf(beginning);
-  if (here < 0 || there < 0) return 0;
-  const kept = agreeing(expected.toLowerCase(), there, charactersOf(naming.hash).toLowerCase(), 0, 1);
-  const needed = beginning === ofUuid ? UUID_MARK_LENGTH : Math.min(kept, name.length - here);
-  const ahead = agreeing(name, here, expected, there, 1);
-  return ahead < needed ? 0 : ahead + agreeing(name, here - 1, expected, there - 1, -1);
+  const [randomPrefix, uuidPrefix] = markPrefixes(naming.hash);
+  const beginning = name.toLowerCase().includes(randomPrefix) ? randomPrefix : uuidPrefix;
+  const atInName = name.toLowerCase().indexOf(beginning);
+  const atInExpected = expected.toLowerCase().indexOf(beginning);
+  if (atInName < 0 || atInExpected < 0) return 0;
+  const kept = matchingLength(
+    expected.toLowerCase(),
+    atInExpected,
+    charactersOf(naming.hash).toLowerCase(),
+    0,
+    1,
+  );
+  const needed = beginning === uuidPrefix ? UUID_MARK_LENGTH : Math.min(kept, name.length - atInName);
+  const ahead = matchingLength(name, atInName, expected, atInExpected, 1);
+  return ahead < needed ? 0 : ahead + matchingLength(name, atInName - 1, expected, atInExpected - 1, -1);
 }
 
 /** Test-renders a template. Throws Refusal 400 if it fails; returns a warning if its names carry no mark. */
@@ -122,7 +128,7 @@ function charactersOf(hash: Bytes): string {
   return base62({ bytes: () => hash }, MARK_LENGTH);
 }
 
-function agreeing(a: string, inA: number, b: string, inB: number, step: 1 | -1): number {
+function matchingLength(a: string, inA: number, b: string, inB: number, step: 1 | -1): number {
   let count = 0;
   while (a[inA + count * step] !== undefined && a[inA + count * step] === b[inB + count * step]) count += 1;
   return count;

@@ -34,7 +34,7 @@ export function render(source: string, input: TemplateInput): string {
     if (operand.kind === 'constant') return operand.value;
     const { name } = operand;
     if (operand.kind === 'variable')
-      return variables.get(name) ?? wrong(`${name} is unknown; there are ${known}`);
+      return variables.get(name) ?? fail(`${name} is unknown; there are ${known}`);
     const called = functionOf(functions, name, operand.operands.length);
     return bounded(called(...operand.operands.map(evaluate)), lengthMax);
   }
@@ -52,7 +52,7 @@ export function render(source: string, input: TemplateInput): string {
 
 /** Throws TemplateError for any error, in any branch, that can be detected without variables. */
 export function checkTemplate(source: string, lengthMax: number): void {
-  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => wrong('a check calls no function')) };
+  const functions = { ...GO_FUNCTIONS, ...vaultFunctions(() => fail('a check calls no function')) };
   function checkOperand(operand: Operand): void {
     if (operand.kind !== 'call') return;
     functionOf(functions, operand.name, operand.operands.length);
@@ -66,10 +66,10 @@ export function checkTemplate(source: string, lengthMax: number): void {
 }
 
 function functionOf(functions: Functions, name: string, operands: number): Functions[string] {
-  if (name === 'index') wrong('index takes a field and constant keys, as in index .a "b" 0');
+  if (name === 'index') fail('index takes a field and constant keys, as in index .a "b" 0');
   const called =
-    (Object.hasOwn(functions, name) && functions[name]) || wrong(`function "${name}" not defined`);
-  return operands < called.length ? wrong(`wrong number of args for ${name}: want ${called.length}`) : called;
+    (Object.hasOwn(functions, name) && functions[name]) || fail(`function "${name}" not defined`);
+  return operands < called.length ? fail(`wrong number of args for ${name}: want ${called.length}`) : called;
 }
 
 const GO_FUNCTIONS: Functions = {
@@ -118,7 +118,7 @@ function printf(format: Value, ...values: Value[]): string {
     /%([-0]?)(\d{0,3})(?:\.(\d+))?(.?)/g,
     (_all, flag: string, width: string, precision: string | undefined, verb: string) => {
       if (verb === '%') return verb;
-      if (!/[sdvq]/.test(verb)) wrong(`printf supports %s, %d, %v and %q, but not %${verb}`);
+      if (!/[sdvq]/.test(verb)) fail(`printf supports %s, %d, %v and %q, but not %${verb}`);
       // %q is used for Active Directory's unicodePwd, where Go's backslash escapes would change the password.
       if (verb === 'q') return `"${values.shift() ?? ''}"`;
       const text = String(values.shift() ?? `%!${verb}(MISSING)`).slice(
@@ -132,13 +132,13 @@ function printf(format: Value, ...values: Value[]): string {
 
 function lengthOf(value: Value, least = 1): number {
   const fits = typeof value === 'number' && value >= least && value <= TEXT_LENGTH_MAX;
-  return fits ? value : wrong(`a length must be a number from ${least} to ${TEXT_LENGTH_MAX}`);
+  return fits ? value : fail(`a length must be a number from ${least} to ${TEXT_LENGTH_MAX}`);
 }
 
 function bounded<T extends Value>(value: T, lengthMax: number): T {
-  return String(value).length <= lengthMax ? value : wrong(`it produces more than ${lengthMax} characters`);
+  return String(value).length <= lengthMax ? value : fail(`it produces more than ${lengthMax} characters`);
 }
 
-function wrong(why: string): never {
+function fail(why: string): never {
   throw new TemplateError(why);
 }

@@ -56,7 +56,7 @@ type Search = { readonly given: string; readonly mounts: readonly MountEntry[] }
 
 const ROLES_PER_PAGE = 100;
 
-const OF_OTHER_ROLE = 'the secret ID belongs to another role or auth method, and was not destroyed';
+const OTHER_ROLE_MESSAGE = 'the secret ID belongs to another role or auth method, and was not destroyed';
 
 export const BY_SECRET_ID: Selector = {
   find: findSecretId,
@@ -69,7 +69,7 @@ export const BY_SECRET_ID: Selector = {
       await call.markEnded(endedName(mount, 'role', fields.role_name));
       return warned([lostWarning('role')]);
     }
-    if (!isUnused) throw badRequest(OF_OTHER_ROLE);
+    if (!isUnused) throw badRequest(OTHER_ROLE_MESSAGE);
     for (const one of new Set([text, lowerUuid(text)]))
       await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
     // Vault and every release return 204.
@@ -140,7 +140,7 @@ async function isInAnyRole(
     const searchPage = async (whole: ReadTx, after: string | undefined) => {
       const tx = withoutWrites(inNamespace(whole, mount.namespace));
       const view = viewOf(tx, mountPrefix(mount));
-      const hasIt = async (key: string) => {
+      const roleHasSecretId = async (key: string) => {
         const role = await getJson<Role>(view, key);
         return (
           role !== undefined &&
@@ -148,7 +148,7 @@ async function isInAnyRole(
         );
       };
       const keys = await view.scan(ROLES, ROLES_PER_PAGE, after);
-      return { keys, isFound: (await Promise.all(keys.map(hasIt))).includes(true) };
+      return { keys, isFound: (await Promise.all(keys.map(roleHasSecretId))).includes(true) };
     };
     for (let after: string | undefined; ; ) {
       await pace();

@@ -72,9 +72,9 @@ export function checkRanges(what: string, ranges: readonly string[]): void {
 }
 
 /** Throws Refusal 400 unless a secret ID's CIDR ranges lie within its role's. */
-export function checkWithin(ranges: readonly string[], ofRole: readonly string[]): void {
-  if (ofRole.length === 0 || ranges.every((range) => isWithin(range, ofRole))) return;
-  const [outer, inner] = [ofRole, ranges].map((list) => JSON.stringify(list));
+export function checkWithin(ranges: readonly string[], roleRanges: readonly string[]): void {
+  if (roleRanges.length === 0 || ranges.every((range) => isWithin(range, roleRanges))) return;
+  const [outer, inner] = [roleRanges, ranges].map((list) => JSON.stringify(list));
   throw badRequest(
     `failed to verify subset relationship between CIDR blocks on the role ${outer} and CIDR blocks on the secret ID ${inner}`,
   );

@@ -64,7 +64,7 @@ export async function accountIn(view: ReadTx, id: string): Promise<Account> {
 }
 
 /** Awaits `work`, and converts an AWS failure to a Refusal prefixed with `what`. */
-export function explained<T>(what: string, work: Promise<T>): Promise<T> {
+export function withAwsErrorContext<T>(what: string, work: Promise<T>): Promise<T> {
   return work.catch((failure: unknown) => {
     if (!(failure instanceof AwsFailure || failure instanceof Fault)) throw failure;
     throw new Refusal(

@@ -13,7 +13,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 export type DocumentType = 'pkcs7' | 'identity';
 
-export type Registered = {
+export type RegisteredCertificate = {
   readonly pem: string;
   readonly type: DocumentType;
   /** SubjectPublicKeyInfo in base64. */
@@ -50,7 +50,7 @@ export const certificateRoute = route(
       if (!given) throw badRequest('missing aws_public_cert');
       if (given.length > CERTIFICATE_LENGTH_MAX) throw badRequest('aws_public_cert is too large');
       const pem = given.includes('-----') ? given : latin(fromBase64(given.replace(/\s/g, '')) ?? EMPTY);
-      const certificate: Registered = { pem, type, key: keyOf(pem) };
+      const certificate: RegisteredCertificate = { pem, type, key: keyOf(pem) };
       putJson(view, CERTIFICATES + fields.cert_name, certificate);
       return NO_CONTENT;
     },
@@ -62,8 +62,8 @@ export const certificateRoute = route(
   async ({ view, fields }) => (await getCertificate(view, fields.cert_name)) !== undefined,
 );
 
-function getCertificate(view: ReadTx, name: string): Promise<Registered | undefined> {
-  return getJson<Registered>(view, CERTIFICATES + name);
+function getCertificate(view: ReadTx, name: string): Promise<RegisteredCertificate | undefined> {
+  return getJson<RegisteredCertificate>(view, CERTIFICATES + name);
 }
 
 function keyOf(pem: string): string {

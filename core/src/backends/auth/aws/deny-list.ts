@@ -35,12 +35,12 @@ export const denyListRoutes: readonly Route[] = [
         DENY_LIST,
         pageOf({ ...fields, after: fields.after && nameOf(fields.after) }),
       );
-      return { data: { keys: names.map(tagIn) } };
+      return { data: { keys: names.map(decodeTag) } };
     },
   })),
   ...routes(awsAuthDeniedTag, () => ({
     async read({ view, fields }) {
-      const entry = await getDeniedTag(view, tagIn(fields.role_tag));
+      const entry = await getDeniedTag(view, decodeTag(fields.role_tag));
       if (entry === undefined) return {};
       return {
         data: {
@@ -50,7 +50,7 @@ export const denyListRoutes: readonly Route[] = [
       };
     },
     async update({ view, env, fields, maxLeaseTtlMs }) {
-      const tag = tagIn(fields.role_tag);
+      const tag = decodeTag(fields.role_tag);
       const { role, maxTtlMs } = await verifiedTag(view, env, tag);
       const now = env.clock.now();
       const lifeMs = Math.min(...[maxTtlMs, role.token.maxTtlMs, maxLeaseTtlMs].filter((ms) => ms > 0));
@@ -59,7 +59,7 @@ export const denyListRoutes: readonly Route[] = [
       return NO_CONTENT;
     },
     async delete({ view, fields }) {
-      view.delete(DENY_LIST + nameOf(tagIn(fields.role_tag)));
+      view.delete(DENY_LIST + nameOf(decodeTag(fields.role_tag)));
       return NO_CONTENT;
     },
   })),
@@ -71,7 +71,7 @@ function nameOf(tag: string): string {
 }
 
 /** Accepts a tag verbatim or in base64. `echo TAG | base64` adds a newline. */
-export function tagIn(given: string): string {
+export function decodeTag(given: string): string {
   const bytes = fromBase64Lines(given);
   return bytes === undefined ? given : latin(bytes).trim();
 }

@@ -10,7 +10,7 @@ import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
 import type { FetchContext } from '../jose/fetch.ts';
 import { checkReauthentication, getAccessEntry, putAccessEntry } from './access-list.ts';
-import { type Account, accountIn, explained, type Instance, runningInstance } from './account.ts';
+import { type Account, accountIn, type Instance, runningInstance, withAwsErrorContext } from './account.ts';
 import { getDeniedTag } from './deny-list.ts';
 import { aliasOf } from './identity-config.ts';
 import { type IdentityDocument, type SignedDocument, verifiedDocument } from './identity-document.ts';
@@ -68,11 +68,14 @@ export async function admittedInstance(
   { roleName, document: { region, instanceId, pendingTime } }: Pick<Ec2Login, 'roleName' | 'document'>,
   role: Role,
 ): Promise<Instance> {
-  const instance = await explained(
+  const instance = await withAwsErrorContext(
     'failed to verify instance ID',
     runningInstance(external, account, region, instanceId, Date.parse(pendingTime)),
   );
-  await explained('Error validating instance', checkInstance(external, account, instance, roleName, role));
+  await withAwsErrorContext(
+    'Error validating instance',
+    checkInstance(external, account, instance, roleName, role),
+  );
   return instance;
 }
 

@@ -3,7 +3,7 @@ import type { OutboundRequest } from '../../../base/outside.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
-import { type Account, accountIn, explained } from './account.ts';
+import { type Account, accountIn, withAwsErrorContext } from './account.ts';
 import { canonicalArn } from './arn.ts';
 import { callerIdentity, type Principal } from './caller-identity.ts';
 import { type ClientConfig, getClientConfig } from './client-config.ts';
@@ -43,7 +43,7 @@ export async function prepareIam(
 
 /** Sends the request to STS, and checks its signer against the role. It runs before the login's transaction. */
 export async function verifyIam(input: IamLoginInput, external: ExternalContext): Promise<IamLoginResult> {
-  const principal = await explained(
+  const principal = await withAwsErrorContext(
     'error making upstream request',
     callerIdentity(external, input.request, input.config.retriesMax),
   );

@@ -10,13 +10,13 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { AuthType } from './role.ts';
 
-export type Naming = { readonly alias: string; readonly metadata: readonly string[] };
-export type IdentityConfig = { readonly [type in AuthType]: Naming };
-type Facts = Readonly<Record<string, string>>;
+export type AliasSettings = { readonly alias: string; readonly metadata: readonly string[] };
+export type IdentityConfig = { readonly [type in AuthType]: AliasSettings };
+type LoginAttributes = Readonly<Record<string, string>>;
 
 export const IDENTITY_CONFIG = 'config/identity';
 
-const DEFAULT: Naming = { alias: 'role_id', metadata: ['account_id', 'auth_type'] };
+const DEFAULT: AliasSettings = { alias: 'role_id', metadata: ['account_id', 'auth_type'] };
 
 /** The metadata fields that can be selected. Vault accepts `inferred_hostname`, and never fills it. */
 const AVAILABLE: { readonly [type in AuthType]: readonly string[] } = {
@@ -32,8 +32,8 @@ const AVAILABLE: { readonly [type in AuthType]: readonly string[] } = {
 export async function aliasOf(
   view: ReadTx,
   type: AuthType,
-  names: Facts,
-  facts: Facts,
+  names: LoginAttributes,
+  facts: LoginAttributes,
 ): Promise<Required<NonNullable<Grant['alias']>>> {
   const { alias, metadata } = (await getConfig(view))[type];
   const chosen = Object.entries({ ...facts, auth_type: type }).filter(([name]) => metadata.includes(name));
@@ -54,7 +54,7 @@ export const identityRoute = route(awsAuthIdentity, {
   },
   async update({ view, fields }) {
     const before = await getConfig(view);
-    const after = (type: AuthType): Naming => ({
+    const after = (type: AuthType): AliasSettings => ({
       alias: checkedAlias(type, fields[`${type}_alias`] ?? before[type].alias),
       metadata: checkedMetadata(type, fields[`${type}_metadata`] ?? before[type].metadata),
     });

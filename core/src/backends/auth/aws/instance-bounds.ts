@@ -23,9 +23,9 @@ export async function checkInstance(
   name: string,
   role: InstanceBounds,
 ): Promise<void> {
-  for (const [bound, fact, what, verdict] of EXACT) {
+  for (const [bound, fact, what, complaint] of EXACT) {
     if (role[bound].length > 0 && !role[bound].includes(instance[fact]))
-      throw new Fault(`${what} "${instance[fact]}" ${verdict} "${name}"`);
+      throw new Fault(`${what} "${instance[fact]}" ${complaint} "${name}"`);
   }
   const { bound_iam_instance_profile_arn: profiles, bound_iam_role_arn: iamRoles } = role;
   if (profiles.length === 0 && iamRoles.length === 0) return;

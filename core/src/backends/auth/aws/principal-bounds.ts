@@ -2,7 +2,7 @@
 import { badRequest, Fault } from '../../../base/refusal.ts';
 import { pooledCache } from '../../../model/logical/instance.ts';
 import type { FetchContext } from '../jose/fetch.ts';
-import { type Account, describePrincipal, explained, runningInstance } from './account.ts';
+import { type Account, describePrincipal, runningInstance, withAwsErrorContext } from './account.ts';
 import { accountPrefix, canonicalArn, isWildcard, matchesArn } from './arn.ts';
 import type { Principal } from './caller-identity.ts';
 import { checkInstance } from './instance-bounds.ts';
@@ -13,7 +13,7 @@ const roleArnsOf = pooledCache<string>(10_000);
 
 /** Whether the role admits the principal without a call to AWS. */
 export function isAdmittedLocally(role: Role, principal: Principal): boolean {
-  return role.inferredRegion === '' && isNamed(role, principal);
+  return role.inferredRegion === '' && matchesWithoutLookup(role, principal);
 }
 
 /** Throws Refusal 400 unless the role admits the principal. */
@@ -28,7 +28,7 @@ export async function checkPrincipal(
   const admitsAll = role.boundPrincipalArns.length === 0 && role.inferredRegion !== '';
   if (
     !admitsAll &&
-    !isNamed(role, principal) &&
+    !matchesWithoutLookup(role, principal) &&
     !(await matchesAfterLookup(external, account, principal, role))
   )
     throw badRequest(`IAM Principal "${principal.arn}" does not belong to the role "${name}"`);
@@ -37,8 +37,11 @@ export async function checkPrincipal(
   const { session } = principal;
   const failed = `failed to verify ${session || principal.arn} as a valid EC2 instance in region ${region}`;
   if (!session.startsWith('i-')) throw badRequest(`${failed}: the session name is not an instance ID`);
-  const instance = await explained(failed, runningInstance(external, account, region, session));
-  await explained('error validating instance', checkInstance(external, account, instance, name, role));
+  const instance = await withAwsErrorContext(failed, runningInstance(external, account, region, session));
+  await withAwsErrorContext(
+    'error validating instance',
+    checkInstance(external, account, instance, name, role),
+  );
 }
 
 /** Whether the principal's ARN includes its IAM path. STS returns a user's ARN with the path, and a role's without. */
@@ -53,7 +56,7 @@ function knownPrefix(principal: Principal): string {
 }
 
 /** Whether the role's bound ARNs or unique IDs match the principal, as far as that can be decided without an IAM lookup. */
-function isNamed(
+function matchesWithoutLookup(
   { boundPrincipalArns: arns, boundPrincipalIds, resolvesIds }: Role,
   principal: Principal,
 ): boolean {
@@ -84,7 +87,7 @@ async function matchesAfterLookup(
   const key = `${known}${principal.uniqueId}`;
   const arn =
     (isOfAccount ? arns.get(key) : undefined) ??
-    (await explained(
+    (await withAwsErrorContext(
       `error looking up full ARN of "${principal.arn}"`,
       fullArn(external, account, principal),
     ));

@@ -16,7 +16,7 @@ import {
   unlessDeleted,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { rootKeyRows } from '../../accounts/aws-root-key.ts';
+import { rootKeyPutBack } from '../../accounts/aws-root-key.ts';
 import { ACCESS_LIST, type AccessEntry, getAccessEntry } from './access-list.ts';
 import { CLIENT_CONFIG } from './client-config.ts';
 
@@ -27,7 +27,7 @@ const OTHER_NONCE =
  * The rule for config/client and its access key. Even a first configuration counts as a restriction, because it may set the
  * server ID that logins must send.
  */
-export const clientPutBack: PutBack = rootKeyRows(CLIENT_CONFIG, alwaysRestricts);
+export const clientPutBack: PutBack = rootKeyPutBack(CLIENT_CONFIG, alwaysRestricts);
 
 /** The rule for entries of the identity access list. Every lost write but a deletion is a restriction. */
 export const accessListPutBack: PutBack = {

@@ -9,7 +9,7 @@ import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownOldNames } from '../old-token-fields.ts';
 import { shownTokenFields } from '../token-parameters.ts';
-import { accountIn, describePrincipal, explained } from './account.ts';
+import { accountIn, describePrincipal, withAwsErrorContext } from './account.ts';
 import { isWildcard, parseArn } from './arn.ts';
 import { getRole, INSTANCE_BOUNDS, putRole, ROLES, type Role } from './role.ts';
 import { INFERRED_TYPE, roleAfter } from './role-fields.ts';
@@ -85,7 +85,7 @@ async function resolve(arns: readonly string[], external: ExternalContext): Prom
     if (typeof arn === 'string') throw badRequest(`${failed}: ${arn}`);
     if (arn.type === 'assumed-role') throw badRequest(`${failed}: use the ARN of the role, not of a session`);
     const account = await external.read((view) => accountIn(view, arn.accountId));
-    ids.push((await explained(failed, describePrincipal(external, account, arn))).id);
+    ids.push((await withAwsErrorContext(failed, describePrincipal(external, account, arn))).id);
   }
   return { arns, ids };
 }

@@ -71,5 +71,5 @@ function idOf(element: BerElement | undefined): string {
 }
 
 function bytesOf(latin1: string): Bytes {
-  return Uint8Array.from(latin1, (letter) => letter.charCodeAt(0));
+  return Uint8Array.from(latin1, (character) => character.charCodeAt(0));
 }

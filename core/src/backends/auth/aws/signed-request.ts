@@ -117,7 +117,7 @@ function bytesOf(name: string, base64: string) {
 function postedParameters(query: string, body: string): Pairs {
   if (query !== '') throw badRequest('invalid request: the URL of a POST has no query');
   const parameters = /^[\w&=-]*$/.test(body) ? pairsOf(body) : undefined;
-  if (parameters?.get('Action') === 'GetCallerIdentity' && [...parameters.keys()].every(isOfAction))
+  if (parameters?.get('Action') === 'GetCallerIdentity' && [...parameters.keys()].every(isActionParameter))
     return parameters;
   throw badRequest('iam request body is invalid');
 }
@@ -130,7 +130,7 @@ function presignedParameters(query: string): Pairs {
   if (action !== 'GetCallerIdentity') throw badRequest(`unexpected action parameter, ${action}`);
   for (const name of parameters.keys()) {
     if (
-      !isOfAction(name) &&
+      !isActionParameter(name) &&
       !PRESIGNED_PARAMETER.test(name) &&
       name.toLowerCase() !== SERVER_ID.toLowerCase()
     )
@@ -139,7 +139,7 @@ function presignedParameters(query: string): Pairs {
   return parameters;
 }
 
-function isOfAction(name: string): boolean {
+function isActionParameter(name: string): boolean {
   return name === 'Action' || name === 'Version';
 }
 

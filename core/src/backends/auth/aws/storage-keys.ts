@@ -7,7 +7,7 @@ import { agendaRows, rootKeyRow } from '../../accounts/storage-keys.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { CERTIFICATES } from './certificates.ts';
 import { CLIENT_CONFIG } from './client-config.ts';
-import { DENY_LIST, tagIn } from './deny-list.ts';
+import { DENY_LIST, decodeTag } from './deny-list.ts';
 import { IDENTITY_CONFIG } from './identity-config.ts';
 import { accessListPutBack, clientPutBack } from './put-back.ts';
 import { recoverClient, recoverRole, recoverStsRole } from './recovery.ts';
@@ -24,7 +24,12 @@ export const awsAuthKeys: KeyTable = keyTable([
   { keys: DENY_TIDY.settings, class: 'setting', path: DENY_TIDY.settings, restrictions: 'none' },
   { keys: CERTIFICATES, class: 'grant', kind: 'certificate', path: CERTIFICATES, recover: asLastConfigured },
   { keys: STS_ROLES, class: 'grant', kind: 'sts-role', path: STS_ROLES, recover: recoverStsRole },
-  { keys: DENY_LIST, class: 'revocation', kind: 'denied-role-tag', path: (name) => DENY_LIST + tagIn(name) },
+  {
+    keys: DENY_LIST,
+    class: 'revocation',
+    kind: 'denied-role-tag',
+    path: (name) => DENY_LIST + decodeTag(name),
+  },
   {
     keys: ACCESS_LIST,
     class: 'revocation',

@@ -46,8 +46,8 @@ export const DENY_TIDY: List = {
 export const tidyRoutes: readonly Route[] = [
   ...routes(awsAuthAccessListSettings, () => settingsHandlers(ACCESS_TIDY)).map(withExistence(ACCESS_TIDY)),
   ...routes(awsAuthDenyListSettings, () => settingsHandlers(DENY_TIDY)).map(withExistence(DENY_TIDY)),
-  ...routes(awsAuthTidyAccessList, () => ({ update: tidying(ACCESS_TIDY) })),
-  ...routes(awsAuthTidyDenyList, () => ({ update: tidying(DENY_TIDY) })),
+  ...routes(awsAuthTidyAccessList, () => ({ update: tidyHandler(ACCESS_TIDY) })),
+  ...routes(awsAuthTidyDenyList, () => ({ update: tidyHandler(DENY_TIDY) })),
 ];
 
 export const tidyJob: BackendJob = {
@@ -103,7 +103,7 @@ function checkedBuffer(ms: number): number {
   return ms;
 }
 
-function tidying(list: List) {
+function tidyHandler(list: List) {
   return withExternalCall({
     prepare: async ({ fields }: TidyCall) => checkedBuffer(fields.safety_buffer),
     call: (bufferMs, external) => sweep(external, list, bufferMs),

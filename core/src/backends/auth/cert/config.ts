@@ -38,8 +38,8 @@ export const configRoute = route(certConfig, {
   },
   update: async ({ view, fields }) => {
     const before = await getConfig(view);
-    const { ocsp_cache_size: verdicts, role_cache_size: roles } = fields;
-    if (verdicts !== undefined && (verdicts < 2 || verdicts > OCSP_CACHE_SIZE_MAX)) {
+    const { ocsp_cache_size: ocspEntries, role_cache_size: roles } = fields;
+    if (ocspEntries !== undefined && (ocspEntries < 2 || ocspEntries > OCSP_CACHE_SIZE_MAX)) {
       throw badRequest(`invalid ocsp cache size, must be >= 2 and <= ${OCSP_CACHE_SIZE_MAX}`);
     }
     if (roles !== undefined && (roles < -1 || roles > ROLES_MAX)) {
@@ -48,7 +48,7 @@ export const configRoute = route(certConfig, {
     putJson(view, CONFIG, {
       disableBinding: fields.disable_binding ?? before.disableBinding,
       aliasMetadata: fields.enable_identity_alias_metadata ?? before.aliasMetadata,
-      verdicts: verdicts ?? before.verdicts,
+      verdicts: ocspEntries ?? before.verdicts,
       roles: roles ?? before.roles,
     } satisfies Config);
     return NO_CONTENT;

@@ -108,10 +108,10 @@ export async function putList(
     putJson(view, LISTS + name, { ...from, groups: [...new Set([...before, ...groups])] } satisfies Origin);
   });
   for (const part of partsOf(serials)) {
-    const isThere = await change((view) => {
+    const isStillStored = await change((view) => {
       for (const [group, bytes] of part) view.put(serialsKey(group, name), bytes);
     });
-    if (!isThere) return;
+    if (!isStillStored) return;
   }
   await change((view, now) => {
     for (const group of now.groups) if (!serials.has(group)) view.delete(serialsKey(group, name));
@@ -126,12 +126,12 @@ export async function putList(
 /** Splits the groups into batches of about STORED_BYTES_MAX, one for each transaction. */
 function partsOf(serials: Serials): readonly (readonly (readonly [string, Bytes])[])[] {
   const parts: (readonly [string, Bytes])[][] = [];
-  let room = 0;
+  let freeBytes = 0;
   for (const entry of serials) {
-    room -= entry[1].length;
-    if (room < 0) {
+    freeBytes -= entry[1].length;
+    if (freeBytes < 0) {
       parts.push([]);
-      room = STORED_BYTES_MAX - entry[1].length;
+      freeBytes = STORED_BYTES_MAX - entry[1].length;
     }
     parts.at(-1)?.push(entry);
   }
@@ -147,7 +147,7 @@ export function deleteList(view: Tx, name: string, { groups }: Origin): void {
  * A cache of the low 32 bits of each serial number of a group, across all CRLs. They rule out a certificate without reading each
  * CRL.
  */
-const ENDINGS: DerivedKind<Int32Array> = {
+const SERIAL_LOW_BITS: DerivedKind<Int32Array> = {
   name: 'cert-serials',
   bytesOf: ({ byteLength }) => ARRAY_BYTES + byteLength,
   replacesEntries: true,
@@ -164,8 +164,8 @@ export async function isListed(
 ): Promise<boolean> {
   for (const one of wanted) {
     const group = groupOf(one);
-    const endings = await derive(tx, ENDINGS, instance.prefix + group, async (from) =>
-      endingsIn(await instance.view(from), group),
+    const endings = await derive(tx, SERIAL_LOW_BITS, instance.prefix + group, async (from) =>
+      lowBitsIn(await instance.view(from), group),
     );
     if (!endings.includes(Number(BigInt.asIntN(32, one)))) continue;
     for await (const serials of serialsOfGroup(await instance.view(tx), group)) {
@@ -183,7 +183,7 @@ async function* serialsOfGroup(view: ReadTx, group: string): AsyncGenerator<Byte
     yield (await view.get(serialsKey(group, name))) ?? new Uint8Array(0);
 }
 
-async function endingsIn(view: ReadTx, group: string): Promise<Int32Array> {
+async function lowBitsIn(view: ReadTx, group: string): Promise<Int32Array> {
   const endings: number[] = [];
   for await (const serials of serialsOfGroup(view, group)) {
     for (const serial of eachSerial(serials)) {
@@ -197,7 +197,7 @@ async function endingsIn(view: ReadTx, group: string): Promise<Int32Array> {
 }
 
 /** Parses all CRLs in DER, PEM, PKCS#7 or base64 into one list. Returns undefined if there is none, or if one is malformed. */
-export async function listIn(given: Bytes, pace: Pace): Promise<RevocationList | undefined> {
+export async function parseCrls(given: Bytes, pace: Pace): Promise<RevocationList | undefined> {
   const lists: RevocationList[] = [];
   for await (const der of documentsIn(given, pace)) {
     const list = der && (await readRevocationList(der, pace));
@@ -258,7 +258,7 @@ export async function fetchedList(external: FetchContext, url: string): Promise<
   const { status, body } = await fetchWithRetries(external, request, LIST_MS_MAX);
   if (status !== 200)
     throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
-  const list = await listIn(body, paceOf(external.env));
+  const list = await parseCrls(body, paceOf(external.env));
   if (list === undefined) throw new Fault(`the CRL at ${redactedUrl(url)} is missing or damaged`);
   return list;
 }

@@ -47,8 +47,8 @@ async function roleOf(call: RoleCall<typeof certLogin>): Promise<string> {
   const { fields, instance, env } = call;
   if (fields.name) return fields.name;
   const { shown, roles, config } = await prepareLogin(call);
-  const judge = { reasonOf, isRevoked: async () => false };
-  return (await matchingRole(env, shown, roles, judge, loginCacheOf(instance), config)).name;
+  const checker = { reasonOf, isRevoked: async () => false };
+  return (await matchingRole(env, shown, roles, checker, loginCacheOf(instance), config)).name;
 }
 
 async function prepareLogin(call: RoleCall<typeof certLogin>): Promise<LoginInput> {
@@ -67,7 +67,7 @@ async function verifyCertificate(
   external: ExternalContext,
 ): Promise<Match> {
   const memory = loginCacheOf(external.instance);
-  const judge = {
+  const checker = {
     reasonOf,
     isRevoked: async (chain: Match['chain'], { ocsp }: Match['role']) => {
       const serials = chain.map(({ serial }) => serial);
@@ -75,7 +75,7 @@ async function verifyCertificate(
       return ocsp.enabled && isRevoked(external, chain, ocsp, memory, ocspCacheSize(config));
     },
   };
-  return matchingRole(external.env, shown, roles, judge, memory, config);
+  return matchingRole(external.env, shown, roles, checker, memory, config);
 }
 
 async function handle(

@@ -73,9 +73,9 @@ export async function matchingRole(
     ...one,
     certificates: rememberedCertificates(memory, one.role.certificate, config),
   }));
-  const isOfAuthority = ({ certificates: [first] }: (typeof read)[number]) => first?.isAuthority === true;
-  const authorities = read.filter(isOfAuthority);
-  const trusted = authorities.flatMap(({ certificates }) => certificates);
+  const trustsCa = ({ certificates: [first] }: (typeof read)[number]) => first?.isAuthority === true;
+  const caRoles = read.filter(trustsCa);
+  const trusted = caRoles.flatMap(({ certificates }) => certificates);
   const validated = async (pool: CertificatePool) => {
     const { chains, wrong } = await clientChains(env, certificate, pool, memory.paths);
     if (wrong !== undefined) throw badRequest(`failed to verify client's certificate: x509: ${wrong}`);
@@ -83,18 +83,19 @@ export async function matchingRole(
   };
   const chains = await validated({ others, trusted });
   // On its own, a certificate must still be in its validity period and have no unknown critical extension.
-  const isSound = chains.length > 0 || (await validated({ others: [], trusted: [certificate] })).length > 0;
+  const isValidAlone =
+    chains.length > 0 || (await validated({ others: [], trusted: [certificate] })).length > 0;
 
   const reasons = new Set<string>();
   let status = 400;
-  async function lets(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
+  async function accepts(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
     if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
     // Check the appended certificates only against the part of the chain that this role trusts. Trust by another role does not
     // count, because the self-signed certificate of that role's client is often a CA too.
     const end = chain.findLastIndex((one) => named.some((trust) => isSameCertificate(trust, one)));
-    const stranger = await findUnrelatedCertificate(env, appended, chain.slice(0, end + 1), named);
-    if (stranger !== undefined) {
-      reasons.add(ofAnotherClient(stranger));
+    const unrelated = await findUnrelatedCertificate(env, appended, chain.slice(0, end + 1), named);
+    if (unrelated !== undefined) {
+      reasons.add(anotherClientMessage(unrelated));
       return false;
     }
     try {
@@ -108,18 +109,18 @@ export async function matchingRole(
     }
   }
 
-  for (const { name, role, certificates } of isSound ? read : []) {
+  for (const { name, role, certificates } of isValidAlone ? read : []) {
     const [pinned, ...rest] = certificates;
     if (pinned === undefined || pinned.isAuthority || !isSameCertificate(pinned, certificate)) continue;
     // The issuer of a pinned certificate, which signs OCSP responses, is known only if the role includes it.
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
-    if (await lets(role, chain, certificates)) return { name, role, chain };
+    if (await accepts(role, chain, certificates)) return { name, role, chain };
   }
-  for (const { name, role, certificates } of authorities) {
+  for (const { name, role, certificates } of caRoles) {
     for (const chain of chains) {
       if (!chain.some((one) => certificates.some((trust) => isSameCertificate(trust, one)))) continue;
-      if (await lets(role, chain, certificates)) return { name, role, chain };
+      if (await accepts(role, chain, certificates)) return { name, role, chain };
     }
   }
   const refused =
@@ -134,7 +135,7 @@ export async function matchingRole(
   );
 }
 
-function ofAnotherClient({ subjectNames: { commonName } }: Certificate): string {
+function anotherClientMessage({ subjectNames: { commonName } }: Certificate): string {
   return `${JSON.stringify(commonName)} in the client certificate header may be another client, for it is no CA of the role: the proxy must replace this header, and the client must omit other CAs`;
 }
 

@@ -26,11 +26,11 @@ export const certRenewalCheck: NonNullable<Backend['renewalCheck']> = async (
   if (!role?.ocsp.enabled || config.disableBinding) return undefined;
   return async (external) => {
     const memory = loginCacheOf(instance);
-    const judge: RevocationChecker = {
+    const checker: RevocationChecker = {
       reasonOf,
       isRevoked: (chain) => isRevoked(external, chain, role.ocsp, memory, ocspCacheSize(config)),
     };
-    await matchingRole(env, presented(request), [{ name, role }], judge, memory, config);
+    await matchingRole(env, presented(request), [{ name, role }], checker, memory, config);
   };
 };
 
@@ -48,7 +48,7 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   const config = await getConfig(view);
   if (!config.disableBinding) {
     const memory = loginCacheOf(instance);
-    const judge: RevocationChecker = {
+    const checker: RevocationChecker = {
       reasonOf,
       isRevoked: (chain) =>
         isListed(
@@ -58,7 +58,7 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
         ),
     };
     const shown = presented(request);
-    await matchingRole(env, shown, [{ name, role }], judge, memory, config);
+    await matchingRole(env, shown, [{ name, role }], checker, memory, config);
     const now = metadataOf(name, role, shown.certificate);
     if (IDENTITY.some((part) => now[part] !== token.metadata[part])) {
       throw badRequest(

@@ -181,7 +181,7 @@ async function queryOnce(
   const request = await external.env.libraries.encodeOcspRequest(certificateId(external.env, subject));
   const accept = 'application/ocsp-response';
   const caPem = certificatesPem(unwrapped(authorities));
-  const ways = [
+  const requests = [
     {
       method: 'GET',
       url: `${url.replace(/\/$/, '')}/${encodeURIComponent(toBase64(request))}`,
@@ -190,9 +190,9 @@ async function queryOnce(
     { method: 'POST', url, headers: { accept, 'content-type': 'application/ocsp-request' }, bytes: request },
   ] as const;
   let last: QueryResult = '';
-  for (const way of ways) {
+  for (const variant of requests) {
     try {
-      const { status, body } = await fetchOnce(external, { ...way, caPem }, ms);
+      const { status, body } = await fetchOnce(external, { ...variant, caPem }, ms);
       const now = external.env.clock.now();
       last = await readOcspStatus(external.env, body, subject, now);
       const mayBeRevoked = isFinal(last) && last.status !== 'good';

@@ -12,7 +12,7 @@ import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { deleteUnknownItem } from '../../../replication/lost-items.ts';
 import { roleName } from '../role-name.ts';
-import { deleteList, fetchedList, getOrigin, LISTS, listIn, putList, serialsOf } from './lists.ts';
+import { deleteList, fetchedList, getOrigin, LISTS, parseCrls, putList, serialsOf } from './lists.ts';
 
 type Call = Context<typeof certRevocationList>;
 
@@ -51,9 +51,9 @@ function shownTime(ms: number | undefined): string {
 }
 
 /** The source of a CRL: its text, or a URL. */
-type Given = { readonly name: string } & ({ readonly text: string } | { readonly url: string });
+type CrlSource = { readonly name: string } & ({ readonly text: string } | { readonly url: string });
 
-async function prepareWrite({ fields }: Call): Promise<Given> {
+async function prepareWrite({ fields }: Call): Promise<CrlSource> {
   const name = roleName(fields.name);
   const { crl, url } = fields;
   if (crl !== undefined) return { name, text: crl };
@@ -62,19 +62,19 @@ async function prepareWrite({ fields }: Call): Promise<Given> {
   return { name, url: url.trim() };
 }
 
-async function loadAndStore(given: Given, external: ExternalContext): Promise<void> {
+async function loadAndStore(given: CrlSource, external: ExternalContext): Promise<void> {
   if ('url' in given) {
-    await putList(external.write, given.name, await published(external, given.url), given.url);
+    await putList(external.write, given.name, await fetchOrRefuse(external, given.url), given.url);
     return;
   }
-  const list = await listIn(utf8(given.text.trim()), paceOf(external.env));
+  const list = await parseCrls(utf8(given.text.trim()), paceOf(external.env));
   if (list === undefined)
     throw badRequest('failed to parse CRL: the text is not a PEM CRL, or one of its blocks is damaged');
   await putList(external.write, given.name, list, undefined);
 }
 
 /** Fetches a CRL. Throws Refusal 400 if the URL has none. */
-async function published(external: ExternalContext, url: string): Promise<RevocationList> {
+async function fetchOrRefuse(external: ExternalContext, url: string): Promise<RevocationList> {
   try {
     return await fetchedList(external, url);
   } catch (failure) {

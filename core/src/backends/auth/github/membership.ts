@@ -18,7 +18,7 @@ export type Membership = Pick<Config, 'baseUrl' | 'organizationId'> & {
 };
 
 /** GitHub responded, and rejected the user. The status is Vault's, which clients expect. */
-export class NoMember extends Refusal {
+export class MembershipDenied extends Refusal {
   constructor(reason: string) {
     super(500, reason);
   }
@@ -43,7 +43,7 @@ export async function membershipOf(
   } catch (failure) {
     const reason = reasonOf(failure);
     if (reason === undefined) throw failure;
-    if (failure instanceof BadCredentials) throw new NoMember(reason);
+    if (failure instanceof BadCredentials) throw new MembershipDenied(reason);
     external.env.log.named('auth.github').write('warn', 'could not check a membership', { reason });
     throw new Refusal(500, reason);
   }
@@ -74,7 +74,7 @@ async function queryGitHub(client: Client, config: Config): Promise<Membership> 
   const organization = (await listOrganizations(client)).find(({ id, login }) =>
     isConfigured(config, id, login),
   );
-  if (organization === undefined) throw new NoMember('user is not part of required org');
+  if (organization === undefined) throw new MembershipDenied('user is not part of required org');
   const organizationId = organization.id;
   const teams = (await listTeams(client)).filter((team) => team.organizationId === organizationId);
   return {

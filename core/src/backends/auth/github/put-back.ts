@@ -11,7 +11,7 @@ import { type Mapping, policiesIn } from './mappings.ts';
  */
 export const restrictions: Restrictions = async ({ tx, view }, rows) => {
   const [key, lost] = onlyRow(rows);
-  const here = policiesIn(await getJson<Mapping>(view, key));
-  const there = policiesIn(lost && parseJsonEntry<Mapping>(lost));
-  return (await roleOnlyWidens(tx, { policies: here }, { policies: there })) ? [] : [{}];
+  const currentPolicies = policiesIn(await getJson<Mapping>(view, key));
+  const lostPolicies = policiesIn(lost && parseJsonEntry<Mapping>(lost));
+  return (await roleOnlyWidens(tx, { policies: currentPolicies }, { policies: lostPolicies })) ? [] : [{}];
 };

@@ -2,7 +2,7 @@
 import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { checkPolicies } from '../role-renewal.ts';
-import { configFor, type Membership, membershipOf, NoMember, rightsOf } from './membership.ts';
+import { configFor, type Membership, MembershipDenied, membershipOf, rightsOf } from './membership.ts';
 
 /** A token's `internal` data: the login's GitHub token, and the server that it is for. */
 export type Credential = { readonly token: string; readonly baseUrl: string };
@@ -17,7 +17,9 @@ export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (v
     throw badRequest('failed to renew entry: base_url has changed since the login, not renewing');
   return (external) =>
     membershipOf(external, config, credential.token).catch((failure: unknown) => {
-      throw failure instanceof NoMember ? badRequest(`failed to renew entry: ${failure.message}`) : failure;
+      throw failure instanceof MembershipDenied
+        ? badRequest(`failed to renew entry: ${failure.message}`)
+        : failure;
     });
 };
 

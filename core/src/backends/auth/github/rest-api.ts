@@ -63,8 +63,9 @@ async function get({ external, baseUrl, token }: Client, path: string) {
   if (reply.status === 200)
     return { document, hasNext: /;\s*rel="?next\b/.test(reply.headers['link'] ?? '') };
   const { message } = objectFields(document);
-  const told = typeof message === 'string' && (token === '' || !message.includes(token)) ? message : '';
-  const reason = `GET ${url}: ${reply.status} ${told.slice(0, MESSAGE_LENGTH_MAX)}`.trim();
+  const safeMessage =
+    typeof message === 'string' && (token === '' || !message.includes(token)) ? message : '';
+  const reason = `GET ${url}: ${reply.status} ${safeMessage.slice(0, MESSAGE_LENGTH_MAX)}`.trim();
   throw reply.status === 401 ? new BadCredentials(reason) : new Fault(reason);
 }
 

@@ -31,7 +31,7 @@ export function fetchWithRetries(
   isTransient = ({ status }: HttpReply): boolean => isTransientStatus(status),
 ): Promise<HttpReply> {
   const attempt: Attempt = (signal) => sendRequest(external, { ...request, isRepeatable: true }, signal);
-  return despiteStatus(external, ms, isTransient, (signal) =>
+  return retryOnStatus(external, ms, isTransient, (signal) =>
     attempt(signal).catch((failure: unknown) =>
       failure instanceof Unreachable ? attempt(signal) : Promise.reject(failure),
     ),
@@ -40,7 +40,7 @@ export function fetchWithRetries(
 
 /** Like `fetchWithRetries`, for a request that works only once. It is retried only if the server turned it away. */
 export function fetchSingleUse(external: FetchContext, request: OutboundRequest): Promise<HttpReply> {
-  return despiteStatus(
+  return retryOnStatus(
     external,
     FETCH_MS_MAX,
     ({ status }) => status === 429 || status === 503,
@@ -54,11 +54,13 @@ export function fetchOnce(
   request: OutboundRequest,
   ms = FETCH_MS_MAX,
 ): Promise<HttpReply> {
-  return within(external, ms, (signal) => sendRequest(external, { ...request, isRepeatable: true }, signal));
+  return withTimeout(external, ms, (signal) =>
+    sendRequest(external, { ...request, isRepeatable: true }, signal),
+  );
 }
 
 /** Repeats `attempt` with backoff while `isRetried` accepts its response, within `ms` in total. */
-function despiteStatus(
+function retryOnStatus(
   external: FetchContext,
   ms: number,
   isRetried: (reply: HttpReply) => boolean,
@@ -66,7 +68,7 @@ function despiteStatus(
 ): Promise<HttpReply> {
   const { clock, timers } = external.env;
   const end = clock.monotonic() + ms;
-  return within(external, ms, async (signal) => {
+  return withTimeout(external, ms, async (signal) => {
     for (let retry = 0; ; retry++) {
       const reply = await attempt(signal);
       if (retry === RETRIES_MAX || !isRetried(reply)) return reply;
@@ -80,7 +82,7 @@ function despiteStatus(
   });
 }
 
-async function within(external: FetchContext, ms: number, work: Attempt): Promise<HttpReply> {
+async function withTimeout(external: FetchContext, ms: number, work: Attempt): Promise<HttpReply> {
   const scope = createScope(external.signal);
   const never = new Promise<never>(() => undefined);
   const late = external.env.timers.sleep(ms, scope.signal).then(

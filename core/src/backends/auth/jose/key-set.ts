@@ -4,16 +4,16 @@ import { Outage } from '../../../base/outage.ts';
 import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { type FetchContext, objectFields, reasonOf } from './fetch.ts';
-import { type Page, published } from './published.ts';
+import { type DocumentSource, documentCache } from './published.ts';
 import { isSignedBy, type PublicKey, type SignedToken } from './signed-token.ts';
 
 /** The maximum number of keys tried for one token. A set may have more, if its keys and tokens have IDs. */
 const KEYS_MAX = 100;
 
 /** A key in a set. `key` parses it on first use. */
-type Listed = { readonly keyId: string | undefined; key(): readonly PublicKey[] };
+type KeySetEntry = { readonly keyId: string | undefined; key(): readonly PublicKey[] };
 
-const keySets = published((document, { url }, env): readonly Listed[] => {
+const keySets = documentCache((document, { url }, env): readonly KeySetEntry[] => {
   const { keys } = objectFields(document);
   if (!Array.isArray(keys)) throw new Fault(`${redactedUrl(url)} has no JSON Web Key Set`);
   const signing = keys.map(objectFields).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
@@ -28,7 +28,7 @@ const keySets = published((document, { url }, env): readonly Listed[] => {
   });
 });
 
-function keysFor({ keyId }: SignedToken, listed: readonly Listed[]): readonly PublicKey[] {
+function keysFor({ keyId }: SignedToken, listed: readonly KeySetEntry[]): readonly PublicKey[] {
   return listed
     .filter((one) => keyId === undefined || (one.keyId ?? keyId) === keyId)
     .slice(0, KEYS_MAX)
@@ -36,7 +36,7 @@ function keysFor({ keyId }: SignedToken, listed: readonly Listed[]): readonly Pu
 }
 
 /** Fetches the key set now. Throws Fault with the reason on failure. */
-export async function checkKeySet(external: FetchContext, page: Page): Promise<void> {
+export async function checkKeySet(external: FetchContext, page: DocumentSource): Promise<void> {
   await keySets.fetched(external, page);
 }
 
@@ -47,7 +47,7 @@ export async function checkKeySet(external: FetchContext, page: Page): Promise<v
 export async function signatureError(
   external: FetchContext,
   token: SignedToken,
-  page: Page,
+  page: DocumentSource,
 ): Promise<string | undefined> {
   try {
     if (await isSignedBy(external.env, token, keysFor(token, await keySets.current(external, page))))

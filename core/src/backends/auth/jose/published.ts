@@ -15,7 +15,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { documentAt, type FetchContext } from './fetch.ts';
 
 /** The URL of a published document, and the CAs to trust when fetching it. */
-export type Page = {
+export type DocumentSource = {
   readonly url: string /** '' trusts the system's CAs. */;
   readonly caPem: string;
 };
@@ -27,12 +27,12 @@ const USABLE_MS = 24 * 60 * 60_000;
 /** After a failure, callers that can do without the server skip it for this long, ms. */
 const FAILURE_MS = 60_000;
 /** The timeout for refreshing a document of which a usable copy is cached, ms. */
-const RENEWAL_MS_MAX = 2000;
+const REFRESH_MS_MAX = 2000;
 /** The maximum number of early refreshes in one window. */
-const RENEWALS_MAX = 3;
-const RENEWAL_WINDOW_MS = 10_000;
+const EARLY_REFRESHES_MAX = 3;
+const EARLY_REFRESH_WINDOW_MS = 10_000;
 /** The maximum number of documents that one mount caches: more than a configuration names. */
-const PAGES_MAX = 256;
+const DOCUMENTS_MAX = 256;
 
 type Outcome<T> = { readonly value: T } | { readonly failure: unknown };
 
@@ -45,20 +45,22 @@ type Entry<T> = {
   renewals: readonly number[];
 };
 
-export type Published<T> = {
+export type DocumentCache<T> = {
   /** Returns the cached document, or fetches it. Throws Fault with the reason on failure. */
-  current(external: FetchContext, page: Page): Promise<T>;
+  current(external: FetchContext, page: DocumentSource): Promise<T>;
   /** Fetches the document early because it lacks something. Returns undefined if that is rate limited. */
-  renewed(external: FetchContext, page: Page): Promise<T | undefined>;
+  renewed(external: FetchContext, page: DocumentSource): Promise<T | undefined>;
   /** Fetches the document now. Throws Fault with the reason on failure. */
-  fetched(external: FetchContext, page: Page): Promise<T>;
+  fetched(external: FetchContext, page: DocumentSource): Promise<T>;
 };
 
 /** Creates a cache for one kind of document. `read` parses it, and throws Fault if it is invalid. */
-export function published<T>(read: (document: unknown, page: Page, env: Env) => T): Published<T> {
-  const slot: Slot<RecentlyUsed<Entry<T>>> = { create: () => new RecentlyUsed(PAGES_MAX) };
+export function documentCache<T>(
+  read: (document: unknown, page: DocumentSource, env: Env) => T,
+): DocumentCache<T> {
+  const slot: Slot<RecentlyUsed<Entry<T>>> = { create: () => new RecentlyUsed(DOCUMENTS_MAX) };
 
-  function entryOf({ instance }: FetchContext, { url, caPem }: Page): Entry<T> {
+  function entryOf({ instance }: FetchContext, { url, caPem }: DocumentSource): Entry<T> {
     const entries = instance.memory(slot);
     const key = JSON.stringify([url, caPem]);
     const found: Entry<T> = entries.get(key) ?? {
@@ -71,9 +73,9 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     return found;
   }
 
-  async function askNow(
+  async function fetchNow(
     external: FetchContext,
-    page: Page,
+    page: DocumentSource,
     entry: Entry<T>,
     ms?: number,
   ): Promise<Outcome<T>> {
@@ -88,10 +90,15 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     }
   }
 
-  async function refresh(external: FetchContext, page: Page, entry: Entry<T>, ms?: number): Promise<T> {
+  async function refresh(
+    external: FetchContext,
+    page: DocumentSource,
+    entry: Entry<T>,
+    ms?: number,
+  ): Promise<T> {
     for (;;) {
       const joined = entry.asking !== undefined;
-      entry.asking ??= askNow(external, page, entry, ms).finally(() => {
+      entry.asking ??= fetchNow(external, page, entry, ms).finally(() => {
         entry.asking = undefined;
       });
       const outcome = await entry.asking;
@@ -110,7 +117,7 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
       if (value === undefined || now - value.readAt >= USABLE_MS) return refresh(external, page, entry);
       if (now - value.readAt < FRESH_MS || now - entry.failedAt < FAILURE_MS) return value.content;
       try {
-        return await refresh(external, page, entry, RENEWAL_MS_MAX);
+        return await refresh(external, page, entry, REFRESH_MS_MAX);
       } catch (failure) {
         if (failure instanceof Fault) return value.content;
         throw failure;
@@ -119,15 +126,15 @@ export function published<T>(read: (document: unknown, page: Page, env: Env) => 
     async renewed(external, page) {
       const entry = entryOf(external, page);
       const now = external.env.clock.monotonic();
-      const recent = entry.renewals.filter((at) => now - at < RENEWAL_WINDOW_MS);
+      const recent = entry.renewals.filter((at) => now - at < EARLY_REFRESH_WINDOW_MS);
       if (entry.asking === undefined) {
-        if (recent.length >= RENEWALS_MAX) return undefined;
+        if (recent.length >= EARLY_REFRESHES_MAX) return undefined;
         entry.renewals = [...recent, now];
       }
       return refresh(external, page, entry).catch((failure: unknown) => {
         // An attempt that failed in an outage must not use up the rate limit: a token with a new key would then be reported as
         // invalid.
-        if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, RENEWALS_MAX - 1);
+        if (failure instanceof Outage) entry.renewals = entry.renewals.slice(0, EARLY_REFRESHES_MAX - 1);
         throw failure;
       });
     },

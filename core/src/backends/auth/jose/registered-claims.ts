@@ -30,7 +30,7 @@ const WINDOW_MS = 150_000;
 const CLOCK_SKEW_MS = 60_000;
 
 /** Validates the claims at the time `now`. Returns Vault's error message, or undefined if they are valid. */
-export function wrongClaim(claims: Claims, expected: Expected, now: number): string | undefined {
+export function registeredClaimsError(claims: Claims, expected: Expected, now: number): string | undefined {
   const malformed = malformedClaim(claims);
   if (malformed !== undefined) return malformed;
   const { issuer, subject, audiences } = expected;
@@ -39,7 +39,7 @@ export function wrongClaim(claims: Claims, expected: Expected, now: number): str
   if (audiences.length > 0 && !audiencesOf(claims).some((audience) => audiences.includes(audience))) {
     return 'invalid audience (aud) claim: audience claim does not match any expected audience';
   }
-  return wrongTime(claims, expected, now);
+  return timeClaimsError(claims, expected, now);
 }
 
 /** Returns the token's audiences, which may be none. */
@@ -61,7 +61,7 @@ function malformedClaim(claims: Claims): string | undefined {
   return time === undefined ? undefined : `the ${time} claim is not a number`;
 }
 
-function wrongTime(claims: Claims, { leeways, timeless }: Expected, now: number): string | undefined {
+function timeClaimsError(claims: Claims, { leeways, timeless }: Expected, now: number): string | undefined {
   const ms = (name: string) => Math.trunc(Number(claims[name] ?? 0)) * 1000;
   const [issued, expires, notBefore] = [ms('iat'), ms('exp'), ms('nbf')];
   if (issued === 0 && expires === 0 && notBefore === 0) {

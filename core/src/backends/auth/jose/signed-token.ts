@@ -77,13 +77,16 @@ export async function isSignedBy(
   token: SignedToken,
   keys: readonly PublicKey[],
 ): Promise<boolean> {
-  const way = JWS_ALGORITHMS.get(token.algorithm);
-  if (way === undefined) return false;
+  const algorithmSpec = JWS_ALGORITHMS.get(token.algorithm);
+  if (algorithmSpec === undefined) return false;
   const pace = paceOf(env);
   for (const { keyId, kind, der } of keys) {
-    if (kind !== way.kind || (token.keyId !== undefined && keyId !== undefined && keyId !== token.keyId))
+    if (
+      kind !== algorithmSpec.kind ||
+      (token.keyId !== undefined && keyId !== undefined && keyId !== token.keyId)
+    )
       continue;
-    if (await env.crypto.keys.verify(der, way.scheme, token.message, token.signature)) return true;
+    if (await env.crypto.keys.verify(der, algorithmSpec.scheme, token.message, token.signature)) return true;
     await pace();
   }
   return false;

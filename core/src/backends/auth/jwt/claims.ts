@@ -44,8 +44,8 @@ export function overageOf(claims: Claims, name: string): string {
 export function withClaim(claims: Claims, name: string, value: unknown): Claims {
   const replace = (inside: unknown, [first, ...rest]: readonly string[]): unknown => {
     if (first === undefined) return value;
-    const members: Claims = typeof inside === 'object' ? { ...inside } : {};
-    return { ...members, [first]: replace(members[first], rest) };
+    const fields: Claims = typeof inside === 'object' ? { ...inside } : {};
+    return { ...fields, [first]: replace(fields[first], rest) };
   };
   return replace(claims, pathOf(name)) as Claims;
 }

@@ -6,7 +6,7 @@ import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { baseUrl } from '../jose/base-url.ts';
 import { certificatesIn } from '../jose/pem.ts';
-import type { Page } from '../jose/published.ts';
+import type { DocumentSource } from '../jose/published.ts';
 
 export type Config = {
   readonly discoveryUrl: string;
@@ -35,8 +35,8 @@ export type JwksPair = { readonly jwks_url: string; readonly jwks_ca_pem: string
 /** Where the keys of the issuer come from. */
 export type KeySource =
   | { readonly kind: 'static'; readonly pems: readonly string[] }
-  | { readonly kind: 'published'; readonly pages: readonly Page[] }
-  | { readonly kind: 'discovered'; readonly issuer: Page };
+  | { readonly kind: 'published'; readonly pages: readonly DocumentSource[] }
+  | { readonly kind: 'discovered'; readonly issuer: DocumentSource };
 
 export const CONFIG = 'config';
 /** The path of the discovery document under an issuer's URL (OpenID Connect Discovery 1.0, section 4). */
@@ -62,13 +62,13 @@ export function keySourceOf(instance: MountInstance, config: Config): KeySource 
 }
 
 /** Returns the issuer's URL. It may have been pasted with a trailing slash, or with the path of the discovery document. */
-export function issuerOf(instance: MountInstance, { discoveryUrl, discoveryCaPem }: Config): Page {
+export function issuerOf(instance: MountInstance, { discoveryUrl, discoveryCaPem }: Config): DocumentSource {
   const url = baseUrl(discoveryUrl);
   const issuer = url.endsWith(DISCOVERY_PATH) ? baseUrl(url.slice(0, -DISCOVERY_PATH.length)) : url;
   return pageAt(instance, issuer, discoveryCaPem);
 }
 
-function pageAt(instance: MountInstance, url: string, caPem: string): Page {
+function pageAt(instance: MountInstance, url: string, caPem: string): DocumentSource {
   return { url: url.trim(), caPem: certificatesIn(instance, caPem) ?? '' };
 }
 

@@ -111,8 +111,8 @@ function pairsOf(given: unknown): readonly JwksPair[] {
 /** Throws Refusal 400 with Vault's message for incompatible settings. */
 function check(config: Config, call: Call): void {
   const { discoveryUrl, publicKeys, jwksUrl, jwksPairs, clientId, clientSecret } = config;
-  const ways = [discoveryUrl !== '', publicKeys.length > 0, jwksUrl !== '', jwksPairs.length > 0];
-  if (ways.filter((given) => given).length !== 1) {
+  const keySources = [discoveryUrl !== '', publicKeys.length > 0, jwksUrl !== '', jwksPairs.length > 0];
+  if (keySources.filter((given) => given).length !== 1) {
     throw badRequest(
       "exactly one of 'jwt_validation_pubkeys', 'jwks_url', 'jwks_pairs' or 'oidc_discovery_url' must be set",
     );

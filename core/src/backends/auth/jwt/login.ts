@@ -15,7 +15,7 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { signatureError } from '../jose/key-set.ts';
-import { audiencesOf, wrongClaim } from '../jose/registered-claims.ts';
+import { audiencesOf, registeredClaimsError } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
@@ -155,7 +155,7 @@ function checkToken(config: Config, role: Role, token: SignedToken, now: number)
   const audiences = role.boundAudiences ?? [];
   const { boundSubject: subject, leeways } = role;
   const expected = { issuer: config.boundIssuer, subject, audiences, leeways };
-  const wrong = wrongClaim(token.claims, expected, now);
+  const wrong = registeredClaimsError(token.claims, expected, now);
   if (wrong !== undefined) throw badRequest(`error validating token: ${wrong}`);
   if (audiences.length === 0 && audiencesOf(token.claims).length > 0) {
     throw badRequest('audience claim found in JWT but no audiences bound to the role');

@@ -16,7 +16,7 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import type { Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/fetch.ts';
-import { audiencesOf, NO_LEEWAYS, wrongClaim } from '../jose/registered-claims.ts';
+import { audiencesOf, NO_LEEWAYS, registeredClaimsError } from '../jose/registered-claims.ts';
 import { ALGORITHMS, isSignedBy, readToken, type SignedToken } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
@@ -72,7 +72,7 @@ async function reviewToken({ jwt, ...rules }: LoginInput, external: ExternalCont
   const issuer = config.disableIssuerValidation ? '' : config.issuer;
   const audiences = role.audience === '' ? [] : [role.audience];
   const expected = { issuer, subject: '', audiences, leeways: NO_LEEWAYS, timeless: true } as const;
-  const wrong = wrongClaim(token.claims, expected, external.env.clock.now());
+  const wrong = registeredClaimsError(token.claims, expected, external.env.clock.now());
   if (wrong !== undefined) throw new Refusal(403, wrong);
   const account = serviceAccountOf(token.claims);
   if (account === undefined) throw denied(external, 'the token names no service account');

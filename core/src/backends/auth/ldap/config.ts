@@ -54,7 +54,7 @@ export async function nameAliasesByBind(view: Tx): Promise<void> {
 }
 
 /** Returns the stored configuration updated with the request's fields. Throws Refusal 400 for invalid settings. */
-async function changed(call: Call): Promise<Config> {
+async function updatedConfig(call: Call): Promise<Config> {
   const { fields, env } = call;
   const before = await getConnection<Config>(call.view);
   const connection = await changedConnection(call, before);
@@ -80,7 +80,7 @@ async function changed(call: Call): Promise<Config> {
 }
 
 async function store(call: Call): Promise<Response> {
-  const config = await changed(call);
+  const config = await updatedConfig(call);
   const warnings = [...(await connectionWarnings(call, config)), ...(await loginWarnings(call, config))];
   await storeConnection(call, config);
   const { userfilter, userattr } = config.settings;
@@ -123,7 +123,7 @@ async function accountToRotate({ view }: Context<typeof ldapAuthRotateRoot>) {
 export const configRoutes = [
   route(ldapAuthConfig, {
     read,
-    update: withExternalCall({ prepare: changed, call: checkKeyPair, handle: store }),
+    update: withExternalCall({ prepare: updatedConfig, call: checkKeyPair, handle: store }),
   }),
   route(ldapAuthRotateRoot, {
     update: withExternalCall({

@@ -6,7 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { render } from '../../accounts/names/template.ts';
 import { TemplateError } from '../../accounts/names/template-syntax.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../directory/connection.ts';
-import { inFilter } from '../../directory/names.ts';
+import { escapeFilterValue } from '../../directory/names.ts';
 
 /** Long enough for a filter that lists hundreds of groups. */
 const FILTER_LENGTH_MAX = 65_536;
@@ -61,7 +61,7 @@ function rendered(
   values: Readonly<Record<string, string>>,
 ) {
   const variables = Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, inFilter(value)]),
+    Object.entries(values).map(([name, value]) => [name, escapeFilterValue(value)]),
   );
   const random = () => {
     throw new TemplateError('a filter has no random values');

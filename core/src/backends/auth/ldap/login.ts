@@ -17,12 +17,12 @@ import { checkBoundCidrs } from '../token-parameters.ts';
 import type { Config } from './config.ts';
 import { groupWarnings } from './groups.ts';
 import { rightsOf, storedName } from './mappings.ts';
-import { authenticate, type Credentials, type Denied, type Person, userBindName } from './person.ts';
+import { authenticate, type Credentials, type Denied, type DirectoryUser, userBindName } from './person.ts';
 
 type Call = Context<typeof ldapAuthLogin>;
 
 /** The result of authenticating the caller against the directory with these settings. */
-export type AuthResult = { readonly settings: Config['settings']; readonly person: Person | Denied };
+export type AuthResult = { readonly settings: Config['settings']; readonly person: DirectoryUser | Denied };
 
 /** It is stored with the token, for renewals. Active Directory allows 256 characters. */
 const PASSWORD_LENGTH_MAX = 4096;
@@ -71,7 +71,7 @@ export function urlsOf({ settings }: Config): readonly string[] {
 }
 
 /** Returns the name of the user's entity alias. Throws Refusal 400 if the entry has no usable one. */
-export function aliasOf(config: Config, person: Person): string {
+export function aliasOf(config: Config, person: DirectoryUser): string {
   const { settings, aliasIsBindName } = config;
   const ofEntry = aliasIsBindName
     ? userBindName(settings, storedName(config, person.name))

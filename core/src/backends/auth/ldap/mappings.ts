@@ -17,7 +17,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { getConnection } from '../../directory/connection.ts';
 import { isUsableName, NAME_LENGTH_MAX } from '../../directory/names.ts';
 import type { Config } from './config.ts';
-import type { Person } from './person.ts';
+import type { DirectoryUser } from './person.ts';
 
 export type Group = { readonly policies: readonly string[] };
 export type User = Group & { readonly groups: readonly string[] };
@@ -33,7 +33,7 @@ export function storedName(config: Config | undefined, name: string): string {
 }
 
 /** The policies that a login of `person` gets now, and the groups for its entity. */
-export async function rightsOf(view: ReadTx, config: Config, person: Person): Promise<User> {
+export async function rightsOf(view: ReadTx, config: Config, person: DirectoryUser): Promise<User> {
   const user = await getJson<User>(view, USERS + storedName(config, person.name));
   const groups = [...new Set([...(user?.groups ?? []), ...person.groups])];
   const policies = [config.token.policies, user?.policies ?? []];
@@ -46,7 +46,7 @@ export async function rightsOf(view: ReadTx, config: Config, person: Person): Pr
  * Returns a function that normalizes names. A migrated entry may have a name that a new one cannot; `held` are such names in the
  * entry being changed.
  */
-async function namer(view: ReadTx, prefix: string, held: readonly string[] = []) {
+async function nameNormalizer(view: ReadTx, prefix: string, held: readonly string[] = []) {
   const config = await getConnection<Config>(view);
   const exists = async (name: string) =>
     held.includes(name) ||
@@ -59,7 +59,7 @@ async function namer(view: ReadTx, prefix: string, held: readonly string[] = [])
 }
 
 async function keyOf({ view, fields }: Call, prefix: string): Promise<string> {
-  const nameOf = await namer(view, prefix);
+  const nameOf = await nameNormalizer(view, prefix);
   return prefix + (await nameOf(fields.name));
 }
 
@@ -100,7 +100,7 @@ export const mappingRoutes = [
     async update(call) {
       const { policies = [], groups = [] } = call.fields;
       const key = await keyOf(call, USERS);
-      const nameOf = await namer(call.view, GROUPS, (await getJson<User>(call.view, key))?.groups);
+      const nameOf = await nameNormalizer(call.view, GROUPS, (await getJson<User>(call.view, key))?.groups);
       const names: string[] = [];
       for (const name of groups) if (name !== '') names.push(await nameOf(name));
       const user: User = { policies: sanitizePolicies(policies, false), groups: [...new Set(names)].sort() };

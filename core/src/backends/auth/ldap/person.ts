@@ -17,7 +17,14 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Root, Settings } from '../../directory/connection.ts';
 import { DEFAULT_SETTINGS } from '../../directory/connection.ts';
-import { folded, inDn, inFilter, isSameDn, isUsableName, normalized } from '../../directory/names.ts';
+import {
+  escapeDnValue,
+  escapeFilterValue,
+  folded,
+  isSameDn,
+  isUsableName,
+  normalized,
+} from '../../directory/names.ts';
 import { bindAsRoot } from '../../directory/root.ts';
 import { hasRootAccount } from '../../directory/rotation.ts';
 import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
@@ -32,7 +39,7 @@ export type Credentials = {
 };
 
 /** A user whose password the directory accepted. */
-export type Person = {
+export type DirectoryUser = {
   readonly kind: 'accepted';
   /** The name of the login, as the directory spells it. */
   readonly name: string;
@@ -51,10 +58,10 @@ export async function authenticate(
   external: ExternalContext,
   root: Root,
   given: Credentials,
-): Promise<Person | Denied> {
+): Promise<DirectoryUser | Denied> {
   const { settings } = root.connection;
   if (!isUsableName(given.name)) return { kind: 'denied', isKnown: false };
-  const check = async (session: DirectorySession): Promise<Person | Denied> => {
+  const check = async (session: DirectorySession): Promise<DirectoryUser | Denied> => {
     const searches = settings.discoverdn || hasRootAccount(root);
     const found = await (searches
       ? searchAndBind(external, session, root, given)
@@ -75,7 +82,9 @@ export async function authenticate(
 /** The DN or UPN that a user binds as when there is no search. */
 export function userBindName(settings: Settings, name: string): string {
   const { upndomain, userdn } = settings;
-  return upndomain === '' ? `${userAttribute(settings)}=${inDn(name)},${userdn}` : `${name}@${upndomain}`;
+  return upndomain === ''
+    ? `${userAttribute(settings)}=${escapeDnValue(name)},${userdn}`
+    : `${name}@${upndomain}`;
 }
 
 async function searchAndBind(
@@ -112,22 +121,24 @@ async function bindAndRead(
   if ((await denialOf(session, principal, password)) !== undefined) return { kind: 'denied', isKnown: false };
   // Vault skips userfilter when it does not search for the user. Here the filter still applies.
   const isRestricted = !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter);
-  const ways = new Set(
+  const userFilters = new Set(
     [settings, { ...settings, upndomain: '' }].map((one) => enclosed(userFilter(env, one, name))),
   );
-  const restriction = isRestricted ? `(|${[...ways].join('')})` : '(objectClass=*)';
+  const restriction = isRestricted ? `(|${[...userFilters].join('')})` : '(objectClass=*)';
   const attributes = namingAttributes(settings, isRestricted ? restriction : '');
-  const byAccountName = settings.enable_samaccountname_login ? `(sAMAccountName=${inFilter(name)})` : '';
-  const byName = `(|(userPrincipalName=${inFilter(principal)})${byAccountName})`;
+  const byAccountName = settings.enable_samaccountname_login
+    ? `(sAMAccountName=${escapeFilterValue(name)})`
+    : '';
+  const byName = `(|(userPrincipalName=${escapeFilterValue(principal)})${byAccountName})`;
   const query =
     upndomain === '' ? { base: principal } : ({ base: userdn, scope: 'sub', filter: byName } as const);
   // A specific error reveals that the password was right. It is given only for plain names, whose failed attempts all count
   // towards one lockout.
-  const mayTell = upndomain !== '' && PLAIN_NAME.test(name);
+  const mayExplain = upndomain !== '' && PLAIN_NAME.test(name);
   const entry = theOnly(
-    await find(session, settings, { ...query, attributes }, mayTell ? missingUserDn : undefined),
+    await find(session, settings, { ...query, attributes }, mayExplain ? missingUserDn : undefined),
   );
-  if (entry === undefined && mayTell)
+  if (entry === undefined && mayExplain)
     throw badRequest('ldap operation failed: userdn has no entry for this user, or several');
   if (entry === undefined) return { kind: 'denied', isKnown: true };
   // The accepted password may belong to an entry outside of userdn that has this principal name, so confirm that it is this

@@ -60,7 +60,7 @@ export async function lockedUsers(
  */
 export async function endLocks(store: Store, env: Env): Promise<number> {
   const now = env.clock.now();
-  const { locked, over } = await store.read((tx) => sortedLocks(tx, now));
+  const { locked, over } = await store.read((tx) => classifyLocks(tx, now));
   env.metrics.gauge('vault.core.locked_users', locked);
   if (over.length === 0) return 0;
   await store.transact(async (tx) => {
@@ -77,7 +77,7 @@ export async function endLocks(store: Store, env: Env): Promise<number> {
   return over.length;
 }
 
-async function sortedLocks(
+async function classifyLocks(
   tx: ReadTx,
   now: number,
 ): Promise<{ readonly locked: number; readonly over: readonly string[] }> {

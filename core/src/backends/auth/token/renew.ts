@@ -62,14 +62,14 @@ async function renewalInputOf(
 }
 
 /** Builds a renewal handler. A renewal is one transaction, unless the auth method first calls an external server. */
-function renewing<E extends Endpoint>(find: (call: Context<E>) => Promise<RenewalInput>): Handler<E> {
+function renewalHandler<E extends Endpoint>(find: (call: Context<E>) => Promise<RenewalInput>): Handler<E> {
   return withExternalCall({
     prepare: async (call: Context<E>) => externalCheck(await find(call)),
     call: async (check, external) => ({ checked: await check?.(external) }),
-    handle: async (call, { checked }) => renewed(await find(call), checked),
+    handle: async (call, { checked }) => renewAndRespond(await find(call), checked),
     async tryLocal(call) {
       const input = await find(call);
-      return (await externalCheck(input)) === undefined ? renewed(input) : undefined;
+      return (await externalCheck(input)) === undefined ? renewAndRespond(input) : undefined;
     },
   });
 }
@@ -99,7 +99,7 @@ function methodOf({ backends }: Context, mount: MountEntry): Backend | undefined
   return backends.find(({ kind, name }) => kind === 'auth' && name === mount.type);
 }
 
-async function renewed(
+async function renewAndRespond(
   { call, entry, text, increment, mount }: RenewalInput,
   checked?: unknown,
 ): Promise<Response> {
@@ -165,7 +165,7 @@ function lesser(a: number, b: number): number {
 }
 
 export const renewRoutes: readonly Route[] = [
-  route(tokenRenew, { update: renewing(byText) }),
-  route(tokenRenewSelf, { update: renewing(byCaller) }),
-  route(tokenRenewAccessor, { update: renewing(byAccessor) }),
+  route(tokenRenew, { update: renewalHandler(byText) }),
+  route(tokenRenewSelf, { update: renewalHandler(byCaller) }),
+  route(tokenRenewAccessor, { update: renewalHandler(byAccessor) }),
 ];

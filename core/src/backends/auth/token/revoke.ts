@@ -27,11 +27,11 @@ async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   const entry = await byText(call, text);
-  return entry === undefined ? warned([nothingEndedWarning('token')]) : revoked(call, entry);
+  return entry === undefined ? warned([nothingEndedWarning('token')]) : revokeAndRespond(call, entry);
 }
 
 function revokeSelf(call: Context<typeof tokenRevokeSelf>): Promise<Response> {
-  return revoked(call, callerOf(call).token);
+  return revokeAndRespond(call, callerOf(call).token);
 }
 
 async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promise<Response> {
@@ -42,10 +42,10 @@ async function revokeAccessor(call: Context<typeof tokenRevokeAccessor>): Promis
     (await hiddenToken(call, await tokenIdOfAccessor(call.tx, accessor)));
   return entry === undefined
     ? { status: 200, warnings: ['No token found with this accessor'] }
-    : revoked(call, entry);
+    : revokeAndRespond(call, entry);
 }
 
-async function revokeAlone(call: Context<typeof tokenRevokeOrphan>): Promise<Response> {
+async function revokeKeepingChildren(call: Context<typeof tokenRevokeOrphan>): Promise<Response> {
   const text = call.fields.token ?? '';
   if (text === '') throw badRequest('missing token ID');
   if (!hasSudo(call)) throw badRequest('root or sudo privileges required to revoke and orphan');
@@ -85,7 +85,7 @@ async function hiddenToken(call: Context, id: string | undefined): Promise<Token
   throw permissionDenied();
 }
 
-async function revoked(call: Context, entry: TokenEntry): Promise<Response> {
+async function revokeAndRespond(call: Context, entry: TokenEntry): Promise<Response> {
   refuseBatch(entry);
   await revokeTree(call.tx, depsOf(call), entry.id);
   return NO_CONTENT;
@@ -99,5 +99,5 @@ export const revokeRoutes: readonly Route[] = [
   route(tokenRevoke, { update: revoke }),
   route(tokenRevokeSelf, { update: revokeSelf }),
   route(tokenRevokeAccessor, { update: revokeAccessor }),
-  route(tokenRevokeOrphan, { update: revokeAlone }),
+  route(tokenRevokeOrphan, { update: revokeKeepingChildren }),
 ];

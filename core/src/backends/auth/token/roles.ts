@@ -59,7 +59,7 @@ async function write(call: Call): Promise<Response> {
   if (pathSuffix.includes('..')) {
     throw badRequest('error registering path suffix: path cannot contain parent references');
   }
-  const times = renamed(call, before);
+  const times = fieldsWithOldNames(call, before);
   const after: TokenRole = {
     ...before,
     ...times.values,
@@ -87,7 +87,7 @@ async function remove(call: Call): Promise<Response> {
 }
 
 /** Reads the durations and CIDR ranges, each under its current or deprecated name; the current name wins. */
-function renamed(
+function fieldsWithOldNames(
   { fields }: Call,
   before: TokenRole,
 ): {

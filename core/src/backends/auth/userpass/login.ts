@@ -43,8 +43,11 @@ async function handle({ view, fields, request }: Call, { hash, matches }: Passwo
   const user = await getUser(view, name);
   // The password may have been changed since it was compared.
   if (!matches || user?.passwordHash !== hash) {
-    const around = passwordWhitespaceWarning(fields.password ?? '');
-    const errors = ['invalid username or password', ...(around === undefined ? [] : [around])];
+    const whitespaceWarning = passwordWhitespaceWarning(fields.password ?? '');
+    const errors = [
+      'invalid username or password',
+      ...(whitespaceWarning === undefined ? [] : [whitespaceWarning]),
+    ];
     throw new WrongCredentials(errors, user !== undefined);
   }
   const { token } = user;

@@ -13,17 +13,17 @@ export const userpassPutBack: PutBack = {
   ...namedRows('user', USERS, 'users/'),
   async restrictions({ tx, view, untouched }, rows) {
     const [key, stored] = onlyRow(rows);
-    const here = await getJson<User>(view, key);
-    if (here === undefined) return [];
+    const currentUser = await getJson<User>(view, key);
+    if (currentUser === undefined) return [];
     if (stored === undefined) return [{}];
     const lost = parseJsonEntry<User>(stored);
-    const withPassword = { ...here, passwordHash: lost.passwordHash };
+    const withPassword = { ...currentUser, passwordHash: lost.passwordHash };
     const password: Restriction = {
       kind: 'password',
       ...(!untouched && { apply: () => putUser(view, key.slice(USERS.length), withPassword) }),
     };
     return [
-      ...(here.passwordHash === lost.passwordHash ? [] : [password]),
+      ...(currentUser.passwordHash === lost.passwordHash ? [] : [password]),
       ...((await roleOnlyWidens(tx, withPassword, lost)) ? [] : [{}]),
     ];
   },

@@ -60,8 +60,8 @@ export function passwordWhitespaceWarning(password: string): string | undefined 
 
 /** The response to a request that set a password. */
 export function passwordSetResponse(password: string | undefined): Response {
-  const around = passwordWhitespaceWarning(password ?? '');
-  return around === undefined ? NO_CONTENT : { status: 200, warnings: [around] };
+  const whitespaceWarning = passwordWhitespaceWarning(password ?? '');
+  return whitespaceWarning === undefined ? NO_CONTENT : { status: 200, warnings: [whitespaceWarning] };
 }
 
 const BCRYPT = /^\$2[aby]?\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;

@@ -18,11 +18,11 @@ export function iamAs(external: ExternalContext, { settings }: Account, keys: Aw
 /** Returns an STS client. Only the last endpoint gets retries, so that an unresponsive one leaves time for the next. */
 export function stsOf(external: ExternalContext, account: Account): AwsClient {
   const { stsEndpoint, stsRegion, region, stsFallbacks, retriesMax } = account.settings;
-  const places = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];
-  const clients = places.map((place, at) =>
+  const endpoints = [{ endpoint: stsEndpoint, region: stsRegion || region }, ...stsFallbacks];
+  const clients = endpoints.map((target, at) =>
     asRoot(external, account, {
       service: 'sts',
-      ...place,
+      ...target,
       retriesMax: at < stsFallbacks.length ? 0 : retriesMax,
     }),
   );

@@ -15,7 +15,7 @@ type Call = Context<typeof awsCreds>;
 type CredentialRequest = UserRequest | TokenRequest;
 
 /** Builds the handler. `ofLegacyRole` is the credential type that this path generates for a role with two types. */
-function generating(ofLegacyRole: string) {
+function credentialHandlers(ofLegacyRole: string) {
   const handler = withExternalCall({
     async prepare(call: Call): Promise<CredentialRequest> {
       const { view, fields } = call;
@@ -36,14 +36,16 @@ function generating(ofLegacyRole: string) {
       const account = await getAccount(view);
       return type === 'iam_user' ? prepareUser(call, account, role) : prepareToken(call, account, role, type);
     },
-    leaseData: (order): Json =>
-      order.kind === 'user' ? { ...order.user, intendedEnd: order.life.expireTime } : {},
-    call: async (order, external) => ({
-      order,
-      response: await (order.kind === 'user' ? createUser(order, external) : createToken(order, external)),
+    leaseData: (prepared): Json =>
+      prepared.kind === 'user' ? { ...prepared.user, intendedEnd: prepared.life.expireTime } : {},
+    call: async (prepared, external) => ({
+      order: prepared,
+      response: await (prepared.kind === 'user'
+        ? createUser(prepared, external)
+        : createToken(prepared, external)),
     }),
-    async handle({ view }, { order, response }): Promise<Response> {
-      if (order.kind === 'user') setUserState(view, order.user, 'leased');
+    async handle({ view }, { order: prepared, response }): Promise<Response> {
+      if (prepared.kind === 'user') setUserState(view, prepared.user, 'leased');
       return response;
     },
   });
@@ -51,6 +53,6 @@ function generating(ofLegacyRole: string) {
 }
 
 export const credsRoutes = [
-  route(awsCreds, generating('iam_user')),
-  route(awsSts, generating('federation_token')),
+  route(awsCreds, credentialHandlers('iam_user')),
+  route(awsSts, credentialHandlers('federation_token')),
 ];

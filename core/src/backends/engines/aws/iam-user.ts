@@ -110,28 +110,28 @@ export async function prepareUser(
 }
 
 /** Creates the user and its access key. After a refusal other than NothingCreated, the write-ahead lease cleans up the user. */
-export async function createUser(order: UserRequest, external: ExternalContext): Promise<Response> {
-  const { account, user, life, maxTtlMs } = order;
+export async function createUser(prepared: UserRequest, external: ExternalContext): Promise<Response> {
+  const { account, user, life, maxTtlMs } = prepared;
   const iam = iamOf(external, account);
-  const nothingMade = async (error: AwsFailure) => {
+  const nothingCreated = async (error: AwsFailure) => {
     await external.write(async (view) => setUserState(view, user, undefined));
     return new NothingCreated(awsStatus(error), error.message);
   };
-  await addUser(iam, order)
+  await addUser(iam, prepared)
     .catch(explained('Error creating IAM user'))
     .catch(async (error: unknown) => {
       if (!(error instanceof AwsFailure)) throw error;
-      throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingMade(error);
+      throw error.kind === 'lost' ? new Refusal(OUTAGE_STATUS, error.message) : await nothingCreated(error);
     });
   // A name without a mark may belong to someone else until AWS has created it.
   if (!user.isUnique) await external.write(async (view) => setUserState(view, user, 'intended'));
   const isLag = (error: unknown) => isUnknown(user, error);
-  const patient: AwsClient = (...call) => despiteLag(external, isLag, () => iam(...call));
-  const keys = await attachPoliciesAndKey(patient, order).catch(async (error: unknown) => {
+  const iamWithRetries: AwsClient = (...call) => despiteLag(external, isLag, () => iam(...call));
+  const keys = await attachPoliciesAndKey(iamWithRetries, prepared).catch(async (error: unknown) => {
     if (!(error instanceof AwsFailure)) throw error;
     if (error.kind !== 'refused' || isLag(error)) throw new Refusal(OUTAGE_STATUS, error.message);
     await deleteUser(iam, user.name).catch(refusedAs(() => badRequest(error.message)));
-    throw await nothingMade(error);
+    throw await nothingCreated(error);
   });
   return {
     data: { access_key: keys.accessKeyId, secret_key: keys.secretAccessKey, session_token: null },

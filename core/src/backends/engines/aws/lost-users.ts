@@ -22,7 +22,7 @@ import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
 import { iamOf } from './clients.ts';
 import type { User } from './iam-user.ts';
 import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
-import { markOf, type Namer } from './names.ts';
+import { markScore, type Namer } from './names.ts';
 import { ROLES } from './role.ts';
 
 /**
@@ -94,7 +94,7 @@ async function likeliestRole(
 ): Promise<string | undefined> {
   let best: { readonly score: number; readonly roleName?: string } = { score: 0 };
   for (const roleName of [UNKNOWN_ROLE, ...roles]) {
-    const mark = markOf(env, { ...namer, roleName }, name);
+    const mark = markScore(env, { ...namer, roleName }, name);
     // If the template truncated the mark, only the role name within the user name distinguishes the roles.
     const score = mark + (name.includes(roleName) ? roleName.length : 0);
     if (mark > 0 && score > best.score) best = { score, roleName };

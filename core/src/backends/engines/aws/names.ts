@@ -50,7 +50,7 @@ export function sessionName(env: Env, namer: Namer, type: 'IAM' | 'STS', display
 export function userName(env: Env, namer: Namer, displayName: string): { name: string; isUnique: boolean } {
   const cutAt = (length: number) =>
     nameOf(env, namingOf(namer, 'IAM', length), allowedInNames(displayName).slice(0, length));
-  const isMarked = (name: string) => markOf(env, namer, name) > 0;
+  const isMarked = (name: string) => markScore(env, namer, name) > 0;
   const whole = cutAt(Number.POSITIVE_INFINITY);
   if (isMarked(whole)) return { name: checked(whole, 'IAM'), isUnique: true };
   if (!isMarked(cutAt(PART_LENGTH_MIN))) return { name: checked(whole, 'IAM'), isUnique: false };
@@ -60,7 +60,7 @@ export function userName(env: Env, namer: Namer, displayName: string): { name: s
 }
 
 /** Scores a name: 0 unless it carries the mark, and highest for the role that created it. */
-export function markOf(env: Env, namer: Namer, name: string): number {
+export function markScore(env: Env, namer: Namer, name: string): number {
   return matchScore(env, namingOf(namer, 'IAM', PART_LENGTH_MIN), name);
 }
 

@@ -15,7 +15,7 @@ import {
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
-import { rootKeyRows } from '../../accounts/aws-root-key.ts';
+import { rootKeyPutBack } from '../../accounts/aws-root-key.ts';
 import { ensureSeed, SEED } from '../../accounts/seed.ts';
 import { SETTINGS } from './account.ts';
 import { SEARCH } from './lost-users.ts';
@@ -32,7 +32,7 @@ import {
 } from './static-role.ts';
 
 /** The rule for config/root and its access key. */
-export const rootPutBack: PutBack = rootKeyRows(SETTINGS, ifPresent);
+export const rootPutBack: PutBack = rootKeyPutBack(SETTINGS, ifPresent);
 
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'roles/'),

@@ -38,7 +38,10 @@ const PERIOD_MS_MIN = 60_000;
 const UNFINISHED_MS = 35_000;
 
 /** Applies a request's fields to a role. Throws Refusal 400 for invalid values. */
-function changed(fields: Fields, old: StaticRole | undefined): ManagedUser & { readonly periodMs: number } {
+function updatedRole(
+  fields: Fields,
+  old: StaticRole | undefined,
+): ManagedUser & { readonly periodMs: number } {
   const role = {
     username: fields.username ?? old?.username ?? '',
     periodMs: fields.rotation_period ?? old?.periodMs,
@@ -66,9 +69,9 @@ async function write(fields: Fields, external: ExternalContext): Promise<StaticR
   const [old, key] = await external.read((view) =>
     Promise.all([getStaticRole(view, name), getStaticKey(view, name)]),
   );
-  const wanted = changed(fields, old);
+  const wanted = updatedRole(fields, old);
   if (fields.access_key || fields.secret_key)
-    return adopt(fields, { priorKeyIds: [], userId: '', ...old, ...wanted }, external);
+    return importKey(fields, { priorKeyIds: [], userId: '', ...old, ...wanted }, external);
   const inspected = () =>
     inspect(external, wanted, old?.userId).catch(
       explained(`unable to validate username "${wanted.username}"`),
@@ -104,7 +107,7 @@ async function write(fields: Fields, external: ExternalContext): Promise<StaticR
 }
 
 /** Imports a key that another server created. The first rotation checks the user, and spares a newer key of that server. */
-function adopt(fields: Fields, known: StaticRole, external: ExternalContext): Promise<StaticRole> {
+function importKey(fields: Fields, known: StaticRole, external: ExternalContext): Promise<StaticRole> {
   const { name, access_key: accessKeyId, secret_key: secretAccessKey, id: userId = known.userId } = fields;
   if (!accessKeyId || !secretAccessKey || !userId)
     throw badRequest('access_key, secret_key and id must be set together');

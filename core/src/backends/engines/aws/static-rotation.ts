@@ -33,7 +33,7 @@ import {
 } from './static-role.ts';
 
 /** The user as AWS has it now. */
-export type Inspected = {
+export type InspectedUser = {
   readonly iam: AwsClient;
   readonly userId: string;
   readonly keys: readonly ListedKey[];
@@ -50,7 +50,7 @@ export async function inspect(
   external: ExternalContext,
   user: ManagedUser,
   userId?: string,
-): Promise<Inspected> {
+): Promise<InspectedUser> {
   const iam = await iamFor(external, user);
   const found = textAt(await iam('GetUser', { UserName: user.username }), 'User', 'UserId');
   if (userId !== undefined && found !== userId) {
@@ -123,17 +123,17 @@ export async function rotateStatic(
   external: ExternalContext,
   name: string,
   role: StaticRole,
-  { iam, keys }: Inspected,
+  { iam, keys }: InspectedUser,
   storedId?: string,
 ): Promise<number> {
   const others = keys.filter(({ id }) => id !== storedId);
   // Prefer deleting a key left by an interrupted attempt over the user's own key.
-  const spare = others.find(({ id }) => !role.priorKeyIds.includes(id)) ?? others[0];
-  const needsRoom = keys.length >= KEYS_OF_USER_MAX && spare !== undefined;
-  if (needsRoom) await deleteKey(iam, role.username, spare.id);
+  const keyToDelete = others.find(({ id }) => !role.priorKeyIds.includes(id)) ?? others[0];
+  const needsFreeSlot = keys.length >= KEYS_OF_USER_MAX && keyToDelete !== undefined;
+  if (needsFreeSlot) await deleteKey(iam, role.username, keyToDelete.id);
   const priorIds = [...role.priorKeyIds, ...keys.map(({ id }) => id)];
   const isLag = (error: unknown) =>
-    needsRoom && hasAwsCode(error, 'LimitExceeded') && awsFailedAs(error, 'refused');
+    needsFreeSlot && hasAwsCode(error, 'LimitExceeded') && awsFailedAs(error, 'refused');
   const created = await despiteLag(external, isLag, () => createKey(iam, role.username, priorIds));
   const time = external.env.clock.now();
   const expireTime = time + role.periodMs;

@@ -50,15 +50,15 @@ export function prepareToken(call: Call, account: Account, role: Role, type: str
     : {};
   const namer = { settings: account.settings, hash: env.entropy.bytes(32), roleName: fields.name };
   const named = (kind: 'IAM' | 'STS') => sessionName(env, namer, kind, call.caller?.token.displayName ?? '');
-  const order = { kind: 'token', account, role, ttlMs, maxTtlMs } as const;
-  if (type === 'session_token') return { ...order, action: 'GetSessionToken', parameters: mfa };
+  const prepared = { kind: 'token', account, role, ttlMs, maxTtlMs } as const;
+  if (type === 'session_token') return { ...prepared, action: 'GetSessionToken', parameters: mfa };
   if (type === 'federation_token') {
     if (!(role.policy_document || role.policy_arns?.length || role.iam_groups?.length)) {
       throw badRequest(
         'must specify at least one of policy_arns or policy_document with federation_token credential_type',
       );
     }
-    return { ...order, action: 'GetFederationToken', parameters: { Name: named('STS') } };
+    return { ...prepared, action: 'GetFederationToken', parameters: { Name: named('STS') } };
   }
   const parameters = {
     RoleArn: roleArnOf(fields, role),
@@ -68,7 +68,7 @@ export function prepareToken(call: Call, account: Account, role: Role, type: str
     Tags: tagsOf(role.session_tags),
     ...mfa,
   };
-  return { ...order, action: 'AssumeRole', parameters };
+  return { ...prepared, action: 'AssumeRole', parameters };
 }
 
 function roleArnOf({ role_arn: requested, name }: Call['fields'], { role_arns: allowed = [] }: Role): string {
@@ -78,14 +78,14 @@ function roleArnOf({ role_arn: requested, name }: Call['fields'], { role_arns: a
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);
 }
 
-export function createToken(order: TokenRequest, external: ExternalContext): Promise<Response> {
-  return requestToken(order, external)
-    .catch(explained(order.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
+export function createToken(prepared: TokenRequest, external: ExternalContext): Promise<Response> {
+  return requestToken(prepared, external)
+    .catch(explained(prepared.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))
     .catch(refusedAs((reason, status) => new NothingCreated(status, reason)));
 }
 
-async function requestToken(order: TokenRequest, external: ExternalContext): Promise<Response> {
-  const { action, account, role, parameters, ttlMs, maxTtlMs } = order;
+async function requestToken(prepared: TokenRequest, external: ExternalContext): Promise<Response> {
+  const { action, account, role, parameters, ttlMs, maxTtlMs } = prepared;
   const response = await stsOf(external, account)(action, {
     ...parameters,
     ...(await sessionPolicies(iamOf(external, account), role)),
@@ -96,8 +96,8 @@ async function requestToken(order: TokenRequest, external: ExternalContext): Pro
   // AWS may grant less than was requested. Its clock may differ from ours, so a time in the past still gets a lease.
   const untilEnd = Date.parse(textAt(response, 'Credentials', 'Expiration')) - now;
   const leftMs = Math.max(1000, Math.min(ttlMs, Number.isNaN(untilEnd) ? ttlMs : untilEnd));
-  const wish = { ttlMs: Math.round(leftMs / 1000) * 1000, maxTtlMs: 0 };
-  const life = lifetimeOf(wish, { defaultTtlMs: 0, maxTtlMs }, now);
+  const leaseTimes = { ttlMs: Math.round(leftMs / 1000) * 1000, maxTtlMs: 0 };
+  const life = lifetimeOf(leaseTimes, { defaultTtlMs: 0, maxTtlMs }, now);
   return {
     data: {
       access_key: accessKeyId,

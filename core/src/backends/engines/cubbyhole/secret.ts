@@ -15,7 +15,7 @@ import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '.
 type Call = Context<typeof cubbyholeSecret>;
 
 /** Returns the caller's private storage. Throws Refusal 400 for batch tokens, which are not stored. */
-function own({ tx, caller }: Call): Tx {
+function callerStorage({ tx, caller }: Call): Tx {
   if (caller === undefined) throw permissionDenied();
   if (caller.token.type === 'batch' || caller.token.id === '') {
     throw badRequest("cubbyhole operations are only supported by 'service' type tokens");
@@ -24,7 +24,7 @@ function own({ tx, caller }: Call): Tx {
 }
 
 async function read(call: Call): Promise<Response> {
-  const space = own(call);
+  const space = callerStorage(call);
   if (call.fields.path === '') throw badRequest('missing path');
   const document = await getDocument(call.env, space, call.fields.path);
   if (document === undefined) throw notFound();
@@ -32,7 +32,7 @@ async function read(call: Call): Promise<Response> {
 }
 
 async function write(call: Call): Promise<Response> {
-  const space = own(call);
+  const space = callerStorage(call);
   if (Object.keys(call.request.body).length === 0) throw badRequest('missing data fields');
   if (call.fields.path === '') throw badRequest('missing path');
   refuseFolder(call.fields.path);
@@ -41,16 +41,16 @@ async function write(call: Call): Promise<Response> {
 }
 
 async function remove(call: Call): Promise<Response> {
-  own(call).delete(call.fields.path);
+  callerStorage(call).delete(call.fields.path);
   return NO_CONTENT;
 }
 
 async function list(call: Call): Promise<Response> {
-  return listResponse(await own(call).list(listPrefix(call.fields.path), pageOf(call.fields)));
+  return listResponse(await callerStorage(call).list(listPrefix(call.fields.path), pageOf(call.fields)));
 }
 
 export const cubbyholeSecretRoute = route(
   cubbyholeSecret,
   { read, update: write, delete: remove, list },
-  async (call) => (await own(call).get(call.fields.path)) !== undefined,
+  async (call) => (await callerStorage(call).get(call.fields.path)) !== undefined,
 );

@@ -134,10 +134,10 @@ export async function recoverAccess(
 ): Promise<Password> {
   const found = await guessUnlessPausing(external, account, stored, guessesFor(external, stored));
   if (found === undefined) throw denial;
-  return adopt(external, account, stored, found);
+  return storeRecoveredPassword(external, account, stored, found);
 }
 
-/** Like `guess`, but for a while after a failed search it tries only the pending password. */
+/** Like `guessPassword`, but for a while after a failed search it tries only the pending password. */
 async function guessUnlessPausing(
   external: ExternalContext,
   account: Account,
@@ -148,7 +148,7 @@ async function guessUnlessPausing(
   const now = external.env.clock.now();
   const key = `${account.owner}/${stored.time}/${currentEpoch(external)}`;
   const isPausing = now < (nextGuesses.get(key) ?? 0);
-  const found = await guess(external, account, stored, isPausing ? 0 : count);
+  const found = await guessPassword(external, account, stored, isPausing ? 0 : count);
   if (found === undefined && !isPausing) nextGuesses.set(key, now + GUESS_PAUSE_MS);
   return found !== undefined && (await isConfirmed(external, account, stored)) ? found : undefined;
 }
@@ -166,7 +166,7 @@ export async function isConfirmed(
 }
 
 /** Returns the first password that logs in, among the pending one and `count` successors. */
-export async function guess(
+export async function guessPassword(
   external: ExternalContext,
   account: Account,
   stored: Password,
@@ -184,7 +184,7 @@ export async function guess(
 }
 
 /** Stores a password that was found by guessing as the current one, and logs the recovery. */
-export function adopt(
+export function storeRecoveredPassword(
   external: ExternalContext,
   account: Account,
   stored: Password,
@@ -239,6 +239,8 @@ function deleted(): DatabaseFailure {
 
 function guessesFor(external: ExternalContext, stored: Password): number {
   const [, ...later] = external.epochs();
-  const isAftermath = later.some(({ time }) => external.env.clock.now() < time + AFTERMATH_MS);
-  return isAftermath || stored.epoch !== currentEpoch(external) ? GUESSES_AFTER_FAILOVER_MAX : GUESSES_MAX;
+  const isSoonAfterFailover = later.some(({ time }) => external.env.clock.now() < time + AFTERMATH_MS);
+  return isSoonAfterFailover || stored.epoch !== currentEpoch(external)
+    ? GUESSES_AFTER_FAILOVER_MAX
+    : GUESSES_MAX;
 }

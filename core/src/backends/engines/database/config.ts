@@ -65,7 +65,7 @@ const PASSWORD_IN_URL =
  * Returns the connection updated by the request. `ofPlugin` are the fields that its plugin has set. Throws Refusal 400 for
  * invalid values.
  */
-async function changed(call: Call, ofPlugin: Json = {}) {
+async function updatedConnection(call: Call, ofPlugin: Json = {}) {
   const { view, fields, env } = call;
   const { name } = fields;
   const old = await getConnection(view, name);
@@ -226,12 +226,12 @@ function unusable(reason: string, status = 400): Refusal {
   return new Refusal(status, `error creating database object: ${reason}`);
 }
 
-function isTried({ verifies, details }: Connection): boolean {
+function testsLogin({ verifies, details }: Connection): boolean {
   return verifies && !details.self_managed;
 }
 
 async function verify(
-  { connection, password, move, path }: Awaited<ReturnType<typeof changed>>,
+  { connection, password, move, path }: Awaited<ReturnType<typeof updatedConnection>>,
   external: ExternalContext,
 ): Promise<Json> {
   const plugin = pluginOfConnection(connection);
@@ -242,10 +242,10 @@ async function verify(
       return tryInitialize(external, { plugin, connection, login }, connection.verifies).catch(
         hidingSecrets(connection, password),
       );
-    if (isTried(connection)) await logIn(external, connection, login);
+    if (testsLogin(connection)) await logIn(external, connection, login);
     return {};
   };
-  const warnings = isTried(connection) ? newAddressWarnings(move) : [];
+  const warnings = testsLogin(connection) ? newAddressWarnings(move) : [];
   return tryAddress(external.env, path, warnings, () => attempt().catch(unverified(connection, password)));
 }
 
@@ -265,10 +265,8 @@ function unverified({ external }: Connection, password: string): (error: unknown
 
 async function store(call: Call, ofPlugin: Json): Promise<Response> {
   const { view, env } = call;
-  const { connection, password, isNewPassword, warnings, pluginWarnings, isOtherUser, move } = await changed(
-    call,
-    ofPlugin,
-  );
+  const { connection, password, isNewPassword, warnings, pluginWarnings, isOtherUser, move } =
+    await updatedConnection(call, ofPlugin);
   const { name } = connection;
   if (connection.external) await call.useFeature('plugins');
   await ensureSeed(view, env.entropy);
@@ -287,7 +285,7 @@ async function store(call: Call, ofPlugin: Json): Promise<Response> {
   return warnedWith200(warnings, [
     ...pluginWarnings,
     ...(isOtherUser ? ['username has changed, but password is still that of the previous user.'] : []),
-    ...(isTried(connection) ? newAddressWarnings(move) : announceAddress(call, move)),
+    ...(testsLogin(connection) ? newAddressWarnings(move) : announceAddress(call, move)),
   ]);
 }
 
@@ -332,7 +330,11 @@ export const configRoutes = [
     databaseConnection,
     {
       read,
-      update: withExternalCall({ prepare: (call: Call) => changed(call), call: verify, handle: store }),
+      update: withExternalCall({
+        prepare: (call: Call) => updatedConnection(call),
+        call: verify,
+        handle: store,
+      }),
       delete: remove,
     },
     async ({ view, fields }) => (await getConnection(view, fields.name)) !== undefined,

@@ -42,7 +42,7 @@ async function prepareUser(call: Call) {
   const role = await getRole(view, fields.name);
   if (role === undefined) throw badRequest(`unknown role: ${fields.name}`);
   const connection = await connectionFor(view, role);
-  checkFit(role, connection);
+  checkRoleSupported(role, connection);
   const life = lifetimeFor(call, role);
   const password = generatePassword(
     env.entropy,
@@ -83,7 +83,7 @@ async function prepareUser(call: Call) {
   };
 }
 
-function checkFit({ credential, creation }: Role, connection: Connection): void {
+function checkRoleSupported({ credential, creation }: Role, connection: Connection): void {
   const isSql = !connection.external && dialectOf(connection)?.kind !== 'redis';
   if (connection.details.self_managed)
     throw badRequest('a self-managed connection has no root user, and serves static roles only');
@@ -108,18 +108,23 @@ async function issue(
   };
 }
 
-async function createUser(order: UserRequest, external: ExternalContext): Promise<CreatedUser> {
-  const { role, connection, user, password } = order;
-  const { secret, forDatabase: told } = await issue(order, external);
+async function createUser(prepared: UserRequest, external: ExternalContext): Promise<CreatedUser> {
+  const { role, connection, user, password } = prepared;
+  const { secret, forDatabase: credentialFields } = await issue(prepared, external);
   try {
-    const name = await asRoot(external, connection, (users) => create(order, told, users, external), {
-      secret: password,
-    });
+    const name = await asRoot(
+      external,
+      connection,
+      (users) => create(prepared, credentialFields, users, external),
+      {
+        secret: password,
+      },
+    );
     // The request may still fail, and the write-ahead lease must then find the user.
     if (connection.external)
       await external.write(async (view) => setUserState(view, user, { createdAs: name }));
     return {
-      ...order,
+      ...prepared,
       secret,
       user: name === user.name ? user : { ...user, name, isUnique: false, isNamedByPlugin: true },
     };
@@ -136,7 +141,7 @@ async function createUser(order: UserRequest, external: ExternalContext): Promis
 /** Creates the user. Fails as `lost` whenever a user may have been left behind. */
 async function create(
   { role, connection, life, user, password, displayName }: UserRequest,
-  told: Issued['forDatabase'],
+  credentialFields: Issued['forDatabase'],
   users: Users,
   external: ExternalContext,
 ): Promise<string> {
@@ -152,7 +157,7 @@ async function create(
       displayName,
       roleName: role.name,
       credentialType: role.credential.type,
-      ...told,
+      ...credentialFields,
       statements: role.creation,
       rollbackStatements: role.rollback,
       expiresAt: expirationFor(external.env.clock.now() + life.ttlMs),

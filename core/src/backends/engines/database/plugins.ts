@@ -12,7 +12,7 @@ type PluginName = (typeof DATABASE_PLUGINS)[number];
 
 type DatabasePlugin = { readonly dialect: Dialect; readonly usernameTemplate: string };
 
-function names(format: string, partLength: number, length: number, more = ''): string {
+function nameTemplate(format: string, partLength: number, length: number, more = ''): string {
   const parts = `(truncate ${partLength} .DisplayName) (truncate ${partLength} .RoleName) (random 20) unix_time`;
   return `{{printf "${format}" ${parts} | truncate ${length}${more}}}`;
 }
@@ -21,11 +21,14 @@ const SHORT_MYSQL = {
   dialect: mysql,
   usernameTemplate: '{{print "v-" (truncate 4 .RoleName) "-" (random 20) | truncate 16}}',
 };
-const REDIS = { dialect: redis, usernameTemplate: names('v_%s_%s_%s_%s', 32, 100, ' | uppercase') };
+const REDIS = { dialect: redis, usernameTemplate: nameTemplate('v_%s_%s_%s_%s', 32, 100, ' | uppercase') };
 
 export const PLUGINS: Readonly<Record<PluginName, DatabasePlugin>> = {
-  'postgresql-database-plugin': { dialect: postgresql, usernameTemplate: names('v-%s-%s-%s-%s', 8, 63) },
-  'mysql-database-plugin': { dialect: mysql, usernameTemplate: names('v-%s-%s-%s-%s', 10, 32) },
+  'postgresql-database-plugin': {
+    dialect: postgresql,
+    usernameTemplate: nameTemplate('v-%s-%s-%s-%s', 8, 63),
+  },
+  'mysql-database-plugin': { dialect: mysql, usernameTemplate: nameTemplate('v-%s-%s-%s-%s', 10, 32) },
   'mysql-aurora-database-plugin': SHORT_MYSQL,
   'mysql-rds-database-plugin': SHORT_MYSQL,
   'mysql-legacy-database-plugin': SHORT_MYSQL,

@@ -15,7 +15,7 @@ import {
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { deletePassword } from '../../accounts/password.ts';
-import { adoptSeed, withPassword } from '../../accounts/put-back.ts';
+import { adoptSeed, passwordPutBack } from '../../accounts/put-back.ts';
 import {
   CONNECTIONS,
   type Connection,
@@ -41,7 +41,7 @@ export const rolePutBack: PutBack = {
   },
 };
 
-export const connectionPutBack: PutBack = withPassword({
+export const connectionPutBack: PutBack = passwordPutBack({
   kind: 'connection',
   task: 'root',
   stored: CONNECTIONS,
@@ -50,7 +50,7 @@ export const connectionPutBack: PutBack = withPassword({
   replace: replaceConnection,
 });
 
-export const staticRolePutBack: PutBack = withPassword({
+export const staticRolePutBack: PutBack = passwordPutBack({
   kind: 'static-role',
   task: 'static',
   stored: STATIC_ROLES,

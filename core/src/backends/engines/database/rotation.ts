@@ -22,14 +22,14 @@ import { nextRotation, type Schedule } from '../../accounts/schedule.ts';
 import { currentEpoch, isLosslessSince } from '../../accounts/seed.ts';
 import {
   type Account,
-  adopt,
   asRoot,
   denialOf,
   GUESSES_MAX,
-  guess,
+  guessPassword,
   isConfirmed,
   recoverAccess,
   storedPassword,
+  storeRecoveredPassword,
   successor,
 } from './account.ts';
 import { dialectOf } from './connection.ts';
@@ -157,7 +157,7 @@ async function reconcileAsRoot(
 ): Promise<Password> {
   const known = { ...stored, epoch: currentEpoch(external) };
   const logins = await tryLogins(external, account, stored);
-  if (typeof logins === 'object') return adopt(external, account, stored, logins.successor);
+  if (typeof logins === 'object') return storeRecoveredPassword(external, account, stored, logins.successor);
   // A switchover must not invalidate the password that clients hold, even if someone has set it manually.
   if (stored.pending === undefined && isLosslessSince(external, stored.epoch)) {
     const text =
@@ -184,9 +184,9 @@ async function tryLogins(
   if (account.keyBits !== undefined || isPrivateKey(stored.current)) return 'unknown';
   try {
     if ((await denialOf(external, account, stored.current)) === undefined) {
-      return (await guess(external, account, stored, 1)) === undefined ? 'stored' : 'unknown';
+      return (await guessPassword(external, account, stored, 1)) === undefined ? 'stored' : 'unknown';
     }
-    const found = await guess(external, account, stored, GUESSES_MAX);
+    const found = await guessPassword(external, account, stored, GUESSES_MAX);
     if (found !== undefined && (await isConfirmed(external, account, stored))) return { successor: found };
     // MySQL rejects a wrong host with the same message as a wrong password, and a plugin's test may need root privileges.
     return account.connection.external || dialectOf(account.connection)?.kind === 'mysql'

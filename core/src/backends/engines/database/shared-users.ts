@@ -54,10 +54,10 @@ export async function refuseUserOfOtherMount(
     if (mount.uuid === own.uuid) continue;
     const view = viewOf(tx, mountPrefix(mount));
     const neighbours = await connectionsTo(view, serversOf(connection));
-    const isKept =
+    const isManaged =
       (!isRootOf(connection, role.username) && neighbours.some((other) => isRootOf(other, role.username))) ||
       (await ownerOf(view, neighbours, role.username, (found) => isSameAccount(connection, role, found)));
-    if (isKept) {
+    if (isManaged) {
       throw badRequest(
         `the database user ${JSON.stringify(role.username)} already belongs to a static role or connection of another mount: a rotation would invalidate its password`,
       );
@@ -150,6 +150,6 @@ export function serversOf(connection: Connection): readonly string[] {
   return (setting('host') ?? written?.[1] ?? written?.[2] ?? '')
     .toLowerCase()
     .split(',')
-    .map((place) => (/:\d+$/.test(place) ? place : `${place}:${setting('port') ?? PORTS[kind]}`))
-    .map((place) => place.replace(/^localhost:/, '127.0.0.1:'));
+    .map((server) => (/:\d+$/.test(server) ? server : `${server}:${setting('port') ?? PORTS[kind]}`))
+    .map((server) => server.replace(/^localhost:/, '127.0.0.1:'));
 }

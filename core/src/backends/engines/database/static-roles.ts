@@ -51,7 +51,7 @@ const FOLLOW_UP_MS = 5000;
 const SETS_NO_PASSWORD =
   'rotation_statements have no {{password}}, so the database never gets the password that this role hands out.';
 
-async function changed(call: Call, old: StaticRole | undefined): Promise<StaticRole> {
+async function updatedRole(call: Call, old: StaticRole | undefined): Promise<StaticRole> {
   const { view, fields, env, instance } = call;
   const { name, db_name: connection = old?.connection ?? '' } = fields;
   const username = fields.username || old?.username;
@@ -103,7 +103,7 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   const { view, fields } = call;
   const old = await getStaticRole(view, fields.name);
   if (old === undefined) return undefined;
-  const role = await changed(call, old);
+  const role = await updatedRole(call, old);
   const task = `static/${role.name}` as const;
   const stored = await getPassword(view, task);
   const given = givenPassword(call);
@@ -132,7 +132,7 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   await setPlan(view, task, AT_ONCE);
   const former = await getConnection(view, old.connection);
   const isKept = ((await getPassword(view, task))?.current ?? '') !== given;
-  return written(
+  return writeResponse(
     call,
     announceAddress(call, {
       secrets: [isKept && 'the stored password of this role'],
@@ -142,7 +142,7 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   );
 }
 
-async function written({ view, fields }: Call, warnings: readonly string[] = []): Promise<Response> {
+async function writeResponse({ view, fields }: Call, warnings: readonly string[] = []): Promise<Response> {
   const role = await getStaticRole(view, fields.name);
   const isExternal = role && (await getConnection(view, role.connection))?.external;
   const statements = isExternal ? [] : unpacked(fields.rotation_statements ?? []);
@@ -154,7 +154,7 @@ async function written({ view, fields }: Call, warnings: readonly string[] = [])
 
 async function prepareCreate(call: Call) {
   const { env } = call;
-  const role = await changed(call, undefined);
+  const role = await updatedRole(call, undefined);
   const current = givenPassword(call);
   const connection = await usableConnection(call, role, current);
   await refuseUserOfOtherMount(call, role, connection);
@@ -235,7 +235,7 @@ export const staticRoleRoutes = [
         tryLocal: updateExisting,
         prepare: prepareCreate,
         call: create,
-        handle: (call) => written(call),
+        handle: (call) => writeResponse(call),
       }),
       delete: ({ view, fields }) => remove(view, fields.name),
     },

@@ -38,7 +38,7 @@ import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { subjectOfAliases } from './alias-mounts.ts';
-import { listed } from './listed.ts';
+import { pagedListHandler } from './listed.ts';
 import { aliasInfo, mountsOf, shownAlias } from './shown.ts';
 
 type Found = { readonly entity: Entity; readonly alias: Alias };
@@ -75,7 +75,7 @@ const onAlias = {
 };
 
 const onAliasIds = {
-  list: listed<typeof identityEntityAliasIds>([ALIASES, localKey(ALIASES)], async (tx, id) => {
+  list: pagedListHandler<typeof identityEntityAliasIds>([ALIASES, localKey(ALIASES)], async (tx, id) => {
     const found = await findAlias(tx, id);
     return found === undefined
       ? []

@@ -73,7 +73,7 @@ async function merge(
     others.push(from);
   }
   const aliases = await aliasesAfter(tx, to, others, kept);
-  const ended = others.flatMap((from) => [...(from.mergedEntityIds ?? []), from.id]);
+  const mergedIds = others.flatMap((from) => [...(from.mergedEntityIds ?? []), from.id]);
   const pace = paceOf(env);
   for (const from of others) {
     const [clash] = await inheritSecrets(tx, from.id, to.id);
@@ -84,7 +84,7 @@ async function merge(
     await inheritMemberships(tx, from.id, to.id, pace);
     await deleteEntity(tx, from);
   }
-  const mergedEntityIds = [...(to.mergedEntityIds ?? []), ...ended];
+  const mergedEntityIds = [...(to.mergedEntityIds ?? []), ...mergedIds];
   const elsewhere = (await isInSet(tx)) ? kept.filter((id) => !aliases.some((alias) => alias.id === id)) : [];
   const keptAliasIds = [...[...others, to].flatMap((one) => one.keptAliasIds ?? []), ...elsewhere];
   const merged = { aliases, mergedEntityIds, ...(keptAliasIds.length > 0 && { keptAliasIds }) };
@@ -121,16 +121,19 @@ async function aliasesAfter(
 function mergedAliases(aliases: readonly Alias[], from: Entity, kept: readonly string[]): readonly Alias[] {
   let merged = aliases;
   for (const alias of from.aliases) {
-    const rival = merged.find((candidate) => candidate.mountAccessor === alias.mountAccessor);
-    if (rival !== undefined && kept.includes(rival.id)) continue;
-    if (rival !== undefined && !kept.includes(alias.id)) {
+    const conflicting = merged.find((candidate) => candidate.mountAccessor === alias.mountAccessor);
+    if (conflicting !== undefined && kept.includes(conflicting.id)) continue;
+    if (conflicting !== undefined && !kept.includes(alias.id)) {
       throw badRequest(
         'conflicting mount accessors in following alias IDs and neither were present in ' +
-          `conflicting_alias_ids_to_keep: ${alias.id}, ${rival.id}`,
+          `conflicting_alias_ids_to_keep: ${alias.id}, ${conflicting.id}`,
       );
     }
     const mergedFromCanonicalIds = [...(alias.mergedFromCanonicalIds ?? []), from.id];
-    merged = [...merged.filter((candidate) => candidate !== rival), { ...alias, mergedFromCanonicalIds }];
+    merged = [
+      ...merged.filter((candidate) => candidate !== conflicting),
+      { ...alias, mergedFromCanonicalIds },
+    ];
   }
   return merged;
 }
@@ -157,13 +160,13 @@ function refuseClashes(to: Entity, others: readonly Entity[], mounts: Mounts): v
         );
       }
       owners.set(mountAccessor, from.id);
-      const rival = to.aliases.find((candidate) => candidate.mountAccessor === mountAccessor);
-      if (rival === undefined) continue;
+      const conflicting = to.aliases.find((candidate) => candidate.mountAccessor === mountAccessor);
+      if (conflicting === undefined) continue;
       clashes.push(
         `mountAccessor: ${mountAccessor}, toEntity ID: ${to.id}, fromEntity ID: ${from.id}, ` +
-          `conflicting toEntity alias ID: ${rival.id}, conflicting fromEntity alias ID: ${alias.id}`,
+          `conflicting toEntity alias ID: ${conflicting.id}, conflicting fromEntity alias ID: ${alias.id}`,
       );
-      involved.push(row(to, rival), row(from, alias));
+      involved.push(row(to, conflicting), row(from, alias));
     }
   }
   if (clashes.length === 0) return;

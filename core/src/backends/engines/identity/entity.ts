@@ -26,7 +26,7 @@ import { endedItem, nothingEndedWarning } from '../../../model/logical/ended.ts'
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { listed } from './listed.ts';
+import { pagedListHandler } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
 import { checkedId, checkedName } from './name.ts';
 import { entityInfo, mountsOf, shownEntity } from './shown.ts';
@@ -40,7 +40,7 @@ export const entityRoute = route(identityEntity, {
 });
 
 export const entityIdsRoute = route(identityEntityIds, {
-  list: listed(ENTITIES, async (tx, id) => {
+  list: pagedListHandler(ENTITIES, async (tx, id) => {
     const entity = await getEntity(tx, id);
     return entity === undefined
       ? []
@@ -49,7 +49,7 @@ export const entityIdsRoute = route(identityEntityIds, {
 });
 
 export const entityNamesRoute = route(identityEntityNames, {
-  list: listed(ENTITIES, async (tx, id) => {
+  list: pagedListHandler(ENTITIES, async (tx, id) => {
     const entity = await getEntity(tx, id);
     return entity === undefined ? [] : [{ key: entity.name }];
   }),

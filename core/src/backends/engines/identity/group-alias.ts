@@ -25,7 +25,7 @@ import { SHARED_SUBJECT, type Subject, unknownMount } from '../../../model/logic
 import { mountByAccessor } from '../../../model/mounts/table.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { subjectOfAliases } from './alias-mounts.ts';
-import { listed } from './listed.ts';
+import { pagedListHandler } from './listed.ts';
 import { groupAliasInfo, mountsOf, shownGroupAlias } from './shown.ts';
 
 type Call = Context<typeof identityGroupAlias>;
@@ -38,7 +38,7 @@ export const groupAliasRoute = withSubject(
 );
 
 export const groupAliasIdsRoute = route(identityGroupAliasIds, {
-  list: listed(GROUP_ALIASES, async (tx, id) => {
+  list: pagedListHandler(GROUP_ALIASES, async (tx, id) => {
     const group = await groupByAliasId(tx, id);
     return group?.alias === undefined
       ? []
@@ -167,8 +167,8 @@ async function checkFactors(
   name: string,
   known: GroupAlias | undefined,
 ): Promise<void> {
-  const taken = (await groupByFactors(tx, mountAccessor, name))?.alias;
-  if (taken !== undefined && taken.id !== known?.id) {
+  const existing = (await groupByFactors(tx, mountAccessor, name))?.alias;
+  if (existing !== undefined && existing.id !== known?.id) {
     throw badRequest('combination of mount and group alias name is already in use');
   }
 }

@@ -27,7 +27,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { listed } from './listed.ts';
+import { pagedListHandler } from './listed.ts';
 import { checkedMetadata } from './metadata.ts';
 import { checkedId, checkedName } from './name.ts';
 import { groupInfo, shownGroup } from './shown.ts';
@@ -47,14 +47,14 @@ export const groupRoute = route(identityGroup, {
 });
 
 export const groupIdsRoute = route(identityGroupIds, {
-  list: listed(GROUPS, async (tx, id, pace) => {
+  list: pagedListHandler(GROUPS, async (tx, id, pace) => {
     const group = await getGroup(tx, id, pace);
     return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
   }),
 });
 
 export const groupNamesRoute = route(identityGroupNames, {
-  list: listed(GROUPS, async (tx, id) => {
+  list: pagedListHandler(GROUPS, async (tx, id) => {
     const group = await groupHead(tx, id);
     return group === undefined ? [] : [{ key: group.name }];
   }),
@@ -106,14 +106,14 @@ async function save(
     }
     if (given.member_group_ids?.length) throw badRequest("member groups can't be set for external groups");
   }
-  const members = { entity: given.member_entity_ids, group: given.member_group_ids };
+  const memberIds = { entity: given.member_entity_ids, group: given.member_group_ids };
   const group: Group = {
     ...base,
     type,
     name: checkedName(given.name, base.name),
     metadata: checkedMetadata('group', given.metadata, base.metadata),
     policies: given.policies ?? base.policies,
-    ...(await resolveMembers(tx, members, before, caller?.token, paceOf(env))),
+    ...(await resolveMembers(tx, memberIds, before, caller?.token, paceOf(env))),
     lastUpdateTime: env.clock.now(),
   };
   await saveGroup(tx, group, before, paceOf(env), { useFeature });

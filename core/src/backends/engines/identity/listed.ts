@@ -15,13 +15,13 @@ export type Row = { readonly key: string; readonly info?: Json };
 const PAGE_ENTRIES = 100;
 
 /** Builds a handler that lists the entries under `prefixes`, sorted by name. */
-export function listed<E extends Endpoint>(
+export function pagedListHandler<E extends Endpoint>(
   prefixes: string | readonly string[],
   rowsOf: (tx: ReadTx, name: string, pace: Pace) => Promise<readonly Row[]>,
 ): Handler<E> {
   return withExternalCall<E, undefined, Json>({
     prepare: async () => undefined,
-    call: async (_question, { env, readAll }) => {
+    call: async (_input, { env, readAll }) => {
       const pace = paceOf(env);
       const names = (await Promise.all([prefixes].flat().map((prefix) => readAll((tx) => tx.list(prefix)))))
         .flat()

@@ -9,7 +9,7 @@ import { shownEntity, shownGroup } from './shown.ts';
 
 export const lookupEntityRoute = route(identityLookupEntity, {
   update: async ({ tx, env, fields }) => {
-    const entity = await found(criterion(fields), {
+    const entity = await findBy(criterion(fields), {
       id: (id) => getEntity(tx, id),
       name: (name) => entityByName(tx, name),
       aliasId: (id) => entityByAliasId(tx, id),
@@ -21,7 +21,7 @@ export const lookupEntityRoute = route(identityLookupEntity, {
 
 export const lookupGroupRoute = route(identityLookupGroup, {
   update: async ({ tx, env, fields }) => {
-    const group = await found(criterion(fields), {
+    const group = await findBy(criterion(fields), {
       id: (id) => getGroup(tx, id, paceOf(env)),
       name: (name) => groupByName(tx, name, paceOf(env)),
       aliasId: (id) => groupByAliasId(tx, id),
@@ -57,13 +57,13 @@ function criterion(fields: Context<typeof identityLookupEntity>['fields']): Crit
   return { by: 'factors', accessor, name };
 }
 
-function found<T>(
+function findBy<T>(
   criterion: Criterion,
-  ways: {
+  finders: {
     readonly [way in 'id' | 'name' | 'aliasId']: (value: string) => Promise<T | undefined>;
   } & { readonly factors: (accessor: string, name: string) => Promise<T | undefined> },
 ): Promise<T | undefined> {
   return criterion.by === 'factors'
-    ? ways.factors(criterion.accessor, criterion.name)
-    : ways[criterion.by](criterion.value);
+    ? finders.factors(criterion.accessor, criterion.name)
+    : finders[criterion.by](criterion.value);
 }

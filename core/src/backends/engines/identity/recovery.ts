@@ -54,8 +54,8 @@ export const recoverMfaSecret: RecoverKey = async (at, key, value) => {
   const owner = ownerOf(key);
   if ((await at.past.view.get(entityKey(owner))) === undefined) return;
   const own = lastMfaSecret(at.later, key, value);
-  const heir = own && lastStored(at.later, mergedKey(owner), undefined);
-  const inherited = heir && key.replace(owner, parseJsonEntry<string>(heir));
+  const mergeTarget = own && lastStored(at.later, mergedKey(owner), undefined);
+  const inherited = mergeTarget && key.replace(owner, parseJsonEntry<string>(mergeTarget));
   await asInSnapshot(at, key, inherited ? lastMfaSecret(at.later, inherited, own) : own);
 };
 

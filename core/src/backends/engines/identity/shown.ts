@@ -68,11 +68,16 @@ export function shownAlias(mounts: Mounts, alias: Alias, canonicalId: string): J
 
 export async function shownEntity(tx: ReadTx, entity: Entity, pace: Pace): Promise<Response> {
   const { direct, inherited } = await groupsOfEntity(tx, entity.id);
-  const person = { ...(await identityOf(tx, entity)), namespace: tx.namespace };
-  const survey = await surveyMemberships(tx, person, pace);
-  const directIds = [...direct.map(({ id }) => id), ...survey.memberships.flatMap((one) => one.directIds)];
+  const identity = { ...(await identityOf(tx, entity)), namespace: tx.namespace };
+  const membershipSearch = await surveyMemberships(tx, identity, pace);
+  const directIds = [
+    ...direct.map(({ id }) => id),
+    ...membershipSearch.memberships.flatMap((one) => one.directIds),
+  ];
   const isDirect = new Set(directIds);
-  const others = [...inherited, ...survey.memberships.flatMap(({ groups }) => groups)].map(({ id }) => id);
+  const others = [...inherited, ...membershipSearch.memberships.flatMap(({ groups }) => groups)].map(
+    ({ id }) => id,
+  );
   const inheritedIds = [...new Set(others)].filter((id) => !isDirect.has(id));
   const mounts = await mountsOf(tx, entity.aliases);
   const data = {
@@ -90,11 +95,11 @@ export async function shownEntity(tx: ReadTx, entity: Entity, pace: Pace): Promi
     namespace_id: namespaceId(tx.namespace),
     policies: entity.policies,
   };
-  return withSurvey(data, survey);
+  return withCompletenessWarning(data, membershipSearch);
 }
 
 /** Builds the response, with a warning if the search for groups in other namespaces was incomplete. */
-function withSurvey(data: Json, { isComplete }: Pick<Survey, 'isComplete'>): Response {
+function withCompletenessWarning(data: Json, { isComplete }: Pick<Survey, 'isComplete'>): Response {
   return isComplete ? { data } : { data, warnings: [INCOMPLETE] };
 }
 
@@ -134,7 +139,7 @@ export async function shownGroup(tx: ReadTx, group: Group, pace: Pace): Promise<
     policies: orNull(group.policies),
     type: group.type,
   };
-  return withSurvey(data, foreign);
+  return withCompletenessWarning(data, foreign);
 }
 
 async function allEntityIds(tx: ReadTx, group: Group): Promise<readonly string[]> {

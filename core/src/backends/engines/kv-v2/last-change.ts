@@ -14,25 +14,30 @@ export type LastChange =
   | { readonly operation: 'data-patch' | 'data-delete' | 'metadata-write' | 'metadata-patch' }
   | { readonly operation: VersionOperation; readonly versions: readonly number[] };
 
-export type Noted = History & { readonly lastChange?: (LastChange & { readonly crc: number }) | undefined };
+export type HistoryWithLastChange = History & {
+  readonly lastChange?: (LastChange & { readonly crc: number }) | undefined;
+};
 
 const crc32 = crcOf(0xedb88320);
 
-export function withLastChange(history: Noted, change: LastChange | undefined): Noted {
+export function withLastChange(
+  history: HistoryWithLastChange,
+  change: LastChange | undefined,
+): HistoryWithLastChange {
   if (change === undefined && history.lastChange === undefined) return history;
   return { ...history, lastChange: change && { ...change, crc: checksumOf(history) } };
 }
 
-export function lastChangeOf(history: Noted): LastChange | undefined {
+export function lastChangeOf(history: HistoryWithLastChange): LastChange | undefined {
   const { lastChange } = history;
   return lastChange && lastChange.crc === checksumOf(history) ? lastChange : undefined;
 }
 
 /** Removes the note from a stored history that is being copied, and so may represent several changes. */
 export function withoutLastChange(stored: Bytes): Bytes {
-  return jsonEntry(withLastChange(parseJsonEntry<Noted>(stored), undefined));
+  return jsonEntry(withLastChange(parseJsonEntry<HistoryWithLastChange>(stored), undefined));
 }
 
-function checksumOf(history: Noted): number {
+function checksumOf(history: HistoryWithLastChange): number {
   return crc32(utf8(JSON.stringify({ ...history, lastChange: undefined })));
 }

@@ -16,17 +16,20 @@ type Change = (call: Call, history: History, numbers: readonly number[]) => Prom
 
 export const kvV2VersionRoutes: readonly Route[] = [
   route(kvV2Delete, {
-    update: changing('delete', 'No version number provided', async ({ env }, history, numbers) =>
+    update: versionsHandler('delete', 'No version number provided', async ({ env }, history, numbers) =>
       withDeleted(history, numbers, env.clock.now()),
     ),
   }),
   route(kvV2Undelete, {
-    update: changing('undelete', 'No version number provided', async ({ view, env }, history, numbers) =>
-      withUndeleted(history, await loadSettings(view), numbers, env.clock.now()),
+    update: versionsHandler(
+      'undelete',
+      'No version number provided',
+      async ({ view, env }, history, numbers) =>
+        withUndeleted(history, await loadSettings(view), numbers, env.clock.now()),
     ),
   }),
   route(kvV2Destroy, {
-    update: changing('destroy', 'no version number provided', async (call, history, numbers) => {
+    update: versionsHandler('destroy', 'no version number provided', async (call, history, numbers) => {
       const stored = numbers.filter((number) => history.versions[number] !== undefined);
       dropVersions(call, call.fields.path, stored);
       return withDestroyed(history, numbers);
@@ -35,7 +38,7 @@ export const kvV2VersionRoutes: readonly Route[] = [
 ];
 
 /** Builds the handler of one operation on versions. `missing` is Vault's error for a request that names none. */
-function changing(
+function versionsHandler(
   operation: VersionOperation,
   missing: string,
   change: Change,

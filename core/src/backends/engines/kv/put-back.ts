@@ -132,9 +132,9 @@ async function restrictions(
   if (history === undefined) return lost.action === 'write' ? [] : [{ name }];
   if (here === undefined) return [];
   const { destroyed, deleted } = endedVersions(at, history, here);
-  const isRemade = at.untouched && history.createdTime !== here.createdTime;
+  const isRecreated = at.untouched && history.createdTime !== here.createdTime;
   const found: Restriction[] = [];
-  if (isRemade || destroyed.length + deleted.length > 0) {
+  if (isRecreated || destroyed.length + deleted.length > 0) {
     const apply = async () => storeHistory(at, name, await endVersions(at, name, history));
     found.push(plan.state === 'ready' ? { name } : { name, apply, isCertain: true });
   }
@@ -143,7 +143,7 @@ async function restrictions(
       storeHistory(
         at,
         name,
-        afterBoth({ ...(await historyToChange(at, name)), ...limitsOf(history) }, history),
+        withNewMetadataVersion({ ...(await historyToChange(at, name)), ...limitsOf(history) }, history),
       );
     found.push({ kind: 'metadata', name, ...(plan.state !== 'ready' && { apply }) });
   }
@@ -160,7 +160,7 @@ function limitsOf({ maxVersions, casRequired, deleteVersionAfterMs, metadataCasR
 }
 
 /** Gives merged metadata a version number above both clusters', so that no client has read it. */
-function afterBoth(merged: History, lost: History): History {
+function withNewMetadataVersion(merged: History, lost: History): History {
   return { ...merged, metadataVersion: Math.max(merged.metadataVersion ?? 0, lost.metadataVersion ?? 0) + 1 };
 }
 
@@ -295,7 +295,7 @@ async function overwrite(at: PutBackContext, { name, action, history, document }
   if (document === undefined)
     return history === undefined
       ? dropSecret(at, name, here)
-      : storeHistory(at, name, afterBoth(withLostMetadata(here, history), history));
+      : storeHistory(at, name, withNewMetadataVersion(withLostMetadata(here, history), history));
   const { history: next, pruned } = withNewVersion(here, await loadSettings(at.view), now);
   storeVersion(at, name, next.currentVersion, document);
   dropVersions(at, name, pruned);

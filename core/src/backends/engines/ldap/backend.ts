@@ -14,7 +14,7 @@ import { roleRoute } from './dynamic/roles.ts';
 import { deleteUser, roleToRenew, type User } from './dynamic/user.ts';
 import { ldapEvents } from './events.ts';
 import { lendingDuty } from './library/accounts.ts';
-import { type Borrowed, endLoan, lendingRoutes, timesOfLoan } from './library/loans.ts';
+import { endLoan, type LoanLease, lendingRoutes, timesOfLoan } from './library/loans.ts';
 import { setRoute } from './library/sets.ts';
 import { ldapRecovery } from './recovery.ts';
 import { staticCredRoutes } from './static/creds.ts';
@@ -23,8 +23,8 @@ import { staticRoleRoute } from './static/roles.ts';
 import { ldapKeys } from './storage-keys.ts';
 
 /** Casts the `internal` data of a lease, which describes either a dynamic user or a checked-out library account. */
-function held(internal: Json): User | Borrowed {
-  return internal as User | Borrowed;
+function leaseDataOf(internal: Json): User | LoanLease {
+  return internal as User | LoanLease;
 }
 
 const SERVING: Serving = { inSnapshots: /^(?:(?:static-)?role|config$|library\/[^/]+$)/ };
@@ -55,15 +55,15 @@ export const ldapBackend: Backend = {
   ],
   secrets: {
     revoke(internal, external) {
-      const secret = held(internal);
+      const secret = leaseDataOf(internal);
       return secret.kind === 'user' ? deleteUser(external, secret) : endLoan(external, secret);
     },
     serialOf(internal) {
-      const secret = held(internal);
+      const secret = leaseDataOf(internal);
       return secret.kind === 'user' ? secret : undefined;
     },
     times(internal, view) {
-      const secret = held(internal);
+      const secret = leaseDataOf(internal);
       return secret.kind === 'user' ? roleToRenew(view, secret) : timesOfLoan(view, secret);
     },
   },

@@ -51,7 +51,7 @@ export async function needRoot(view: ReadTx): Promise<Root<Config>> {
   return root;
 }
 
-async function changed(call: Call): Promise<Config> {
+async function updatedConfig(call: Call): Promise<Config> {
   const { fields, given } = call;
   const before = await getConnection<Config>(call.view);
   const connection = await changedConnection(call, before);
@@ -77,7 +77,7 @@ async function changed(call: Call): Promise<Config> {
 }
 
 async function store(call: Call): Promise<Response> {
-  const config = await changed(call);
+  const config = await updatedConfig(call);
   const warnings = await connectionWarnings(call, config, (await call.view.scan(MANAGED, 1)).length > 0);
   await storeConnection(call, config);
   await setPlan(call.view, `search/${DIRECTORY}`, AT_ONCE);
@@ -120,7 +120,7 @@ export const configRoutes = [
     ldapConfig,
     {
       read,
-      update: withExternalCall({ prepare: changed, call: checkKeyPair, handle: store }),
+      update: withExternalCall({ prepare: updatedConfig, call: checkKeyPair, handle: store }),
       delete: remove,
     },
     async ({ view }) => (await getConnection(view)) !== undefined,

@@ -2,7 +2,7 @@
 
 import { copyRows, grantingRows, onlyRow, type PutBack } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { withPassword } from '../../accounts/put-back.ts';
+import { passwordPutBack } from '../../accounts/put-back.ts';
 import { type LibrarySet, SETS, storeSet } from './library/sets.ts';
 import { getStaticRole, STATIC_ROLES, type StaticRole, storeStaticRole } from './static/role.ts';
 
@@ -10,7 +10,7 @@ import { getStaticRole, STATIC_ROLES, type StaticRole, storeStaticRole } from '.
  * The rule for a static role and its password, of which the newer one is kept. `replace` stores or deletes the role, and returns
  * whether it now names another account.
  */
-export const staticRolePutBack: PutBack = withPassword({
+export const staticRolePutBack: PutBack = passwordPutBack({
   kind: 'static-role',
   task: 'static',
   stored: STATIC_ROLES,

@@ -39,7 +39,7 @@ export function dnsNameOf(name: string): string | undefined {
   return domain && `${name.slice(0, dot)}.${domain}`;
 }
 
-type Parts = {
+type NameParts = {
   /** The complete name. All fields are in lower case. */
   readonly whole: string;
   /** The name without its mailbox and wildcard label. */
@@ -52,7 +52,7 @@ type Parts = {
  * Splits a name into its parts, or returns undefined if no role could allow it. A wildcard is one "*" in the first label of a
  * host (RFC 6125, 6.4.3).
  */
-function split(name: string): Parts | undefined {
+function split(name: string): NameParts | undefined {
   const whole = lowerAscii(name);
   const [host = '', mailbox, more] = whole.split('@').reverse();
   const isEmail = mailbox !== undefined;
@@ -68,7 +68,7 @@ function lowerAscii(name: string): string {
   return name.replace(/[A-Z]+/g, (characters) => characters.toLowerCase());
 }
 
-function isHostLike({ domain, wildcard = '*' }: Parts): boolean {
+function isHostLike({ domain, wildcard = '*' }: NameParts): boolean {
   return (
     (domain === '' || asciiHost(domain) !== undefined) &&
     wildcard.split('*').every((half) => half === '' || LABEL.test(half))

@@ -107,13 +107,13 @@ function subtreesOf(fields: AuthorityCall['fields'], side: 'permitted' | 'exclud
 
 export function authorityWarnings(
   { subject, profile }: CertificateSubject,
-  made: 'generated' | 'signed',
+  origin: 'generated' | 'signed',
 ): readonly string[] {
   return warningsOf(
     isEmptyName(subject) &&
       'This issuer certificate was generated without a Subject; this makes it likely that issuing leaf certs with this certificate will cause TLS validation libraries to reject this certificate.',
     profile.ocspServers === undefined && NO_URLS,
     profile.pathLengthMax === 0 &&
-      `Max path length of the ${made} certificate is zero. This certificate cannot be used to issue intermediate CA certificates.`,
+      `Max path length of the ${origin} certificate is zero. This certificate cannot be used to issue intermediate CA certificates.`,
   );
 }

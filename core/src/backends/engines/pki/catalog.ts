@@ -89,7 +89,7 @@ function isDefault(reference: string): boolean {
   return reference.toLowerCase() === 'default';
 }
 
-function referred<T extends Issuer | ListedKey>(
+function findByReference<T extends Issuer | ListedKey>(
   all: readonly T[],
   defaultId: string,
   reference: string,
@@ -101,11 +101,11 @@ function referred<T extends Issuer | ListedKey>(
 }
 
 export function findIssuer(catalog: Catalog, reference = 'default'): Issuer | undefined {
-  return referred(catalog.issuers, catalog.defaultIssuer, reference);
+  return findByReference(catalog.issuers, catalog.defaultIssuer, reference);
 }
 
 export function findKey(catalog: Catalog, reference = 'default'): ListedKey | undefined {
-  return referred(catalog.keys, catalog.defaultKey, reference);
+  return findByReference(catalog.keys, catalog.defaultKey, reference);
 }
 
 /**
@@ -150,7 +150,7 @@ export function shortHash({ crypto }: Env, der: Bytes): string {
 }
 
 /** Validates the name of an issuer or a key, and returns it. */
-export function freeName(
+export function checkAvailableName(
   catalog: Catalog,
   kind: 'issuer' | 'key',
   name = '',

@@ -33,8 +33,8 @@ import { shownRevocation } from './stored.ts';
 
 export const crlRoutes: readonly Route[] = [
   ...routes(pkiConfigCrl, () => ({ read: crlConfig.read, update: configure })),
-  ...routes(pkiCrl, (path) => ({ read: reading(path) })),
-  ...routes(pkiRotateCrl, (path) => ({ read: rotating(extentAt(path)) })),
+  ...routes(pkiCrl, (path) => ({ read: readHandler(path) })),
+  ...routes(pkiRotateCrl, (path) => ({ read: rotateHandler(extentAt(path)) })),
 ];
 
 type ListCall = Call<typeof pkiCrl>;
@@ -68,7 +68,7 @@ async function signerAt({ view, fields }: ListCall, path: string): Promise<Issue
   return signer;
 }
 
-function reading(path: string) {
+function readHandler(path: string) {
   return withExternalCall({
     async tryLocal(call: ListCall) {
       const issuer = await signerAt(call, path);
@@ -141,7 +141,7 @@ function* pemParts(der: Bytes): Generator<string> {
  * Builds the crl/rotate handler. On the performance primary it makes all clusters rebuild their unified CRLs, as Vault's primary
  * rebuilds them for all.
  */
-function rotating(extent: Extent) {
+function rotateHandler(extent: Extent) {
   return withExternalCall({
     prepare: async ({ view, tx, mount }: Call<typeof pkiRotateCrl>) => ({
       issuers: listSigners(await getCatalog(view)),

@@ -11,7 +11,15 @@ import { writeSigningRequest } from '../../../base/x509/signing-request.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { authorityProfile, authorityRole, authorityWarnings } from './authority-profile.ts';
-import { findIssuer, freeName, getCatalog, isHeld, KEY_AWAITED, pairOf, requireKey } from './catalog.ts';
+import {
+  checkAvailableName,
+  findIssuer,
+  getCatalog,
+  isHeld,
+  KEY_AWAITED,
+  pairOf,
+  requireKey,
+} from './catalog.ts';
 import { addIssuer, addKey } from './catalog-changes.ts';
 import { inBundle, inFormat, shownPrivateKey, withColons } from './encoding.ts';
 import { followLatest } from './import.ts';
@@ -28,9 +36,9 @@ type IntermediateCall = Call<typeof pkiGenerateIntermediate>;
 
 export const generateRoutes: readonly Route[] = [
   ...routes(pkiGenerateRoot, (path) => ({
-    update: withNewKey((call: RootCall) => root(call, path.startsWith('root/rotate'))),
+    update: withNewKey((call: RootCall) => planRoot(call, path.startsWith('root/rotate'))),
   })),
-  ...routes(pkiGenerateIntermediate, () => ({ update: withNewKey(intermediate) })),
+  ...routes(pkiGenerateIntermediate, () => ({ update: withNewKey(planIntermediate) })),
 ];
 
 async function keySource({
@@ -43,7 +51,7 @@ async function keySource({
   const catalog = await getCatalog(view);
   if (exported === 'kms') throw noManagedKeys();
   if (exported === 'internal' || exported === 'exported') {
-    freeName(catalog, 'key', fields.key_name);
+    checkAvailableName(catalog, 'key', fields.key_name);
     return { key: requestedKey(fields) };
   }
   if (exported !== 'existing')
@@ -58,7 +66,7 @@ async function keySource({
 }
 
 /** Stores the key. Returns its signing function, and the response fields that export it. */
-async function adopt(call: RootCall | IntermediateCall, pair: KeyPair) {
+async function storeKeyPair(call: RootCall | IntermediateCall, pair: KeyPair) {
   const { env, fields } = call;
   const { entry: key } = await addKey(call, pair, fields.key_name);
   const signature = {
@@ -72,19 +80,19 @@ async function adopt(call: RootCall | IntermediateCall, pair: KeyPair) {
   };
 }
 
-async function root(call: RootCall, isRotation: boolean): Promise<KeyPlan> {
+async function planRoot(call: RootCall, isRotation: boolean): Promise<KeyPlan> {
   const { view, env, fields } = call;
   const source = await keySource(call);
   const role = authorityRole(call);
   const catalog = await getCatalog(view);
   const name =
-    freeName(catalog, 'issuer', fields.issuer_name) ||
+    checkAvailableName(catalog, 'issuer', fields.issuer_name) ||
     (isRotation && !findIssuer(catalog, 'next') ? 'next' : '');
   const naming = await namingOf(env, role, fields);
   const lifetime = lifetimeOf(call, role, fields);
   const profile = await authorityProfile(call);
   const finish = async (pair: KeyPair): Promise<Response> => {
-    const { key, signature, exported } = await adopt(call, pair);
+    const { key, signature, exported } = await storeKeyPair(call, pair);
     const draft = {
       ...naming,
       ...lifetime,
@@ -121,7 +129,7 @@ async function root(call: RootCall, isRotation: boolean): Promise<KeyPlan> {
   return { ...source, finish };
 }
 
-async function intermediate(call: IntermediateCall): Promise<KeyPlan> {
+async function planIntermediate(call: IntermediateCall): Promise<KeyPlan> {
   const { view, env, fields } = call;
   const source = await keySource(call);
   const naming = await namingOf(env, authorityRole(call), fields);
@@ -130,7 +138,7 @@ async function intermediate(call: IntermediateCall): Promise<KeyPlan> {
     ...(fields.add_basic_constraints && { isAuthority: true }),
   };
   const finish = async (pair: KeyPair): Promise<Response> => {
-    const { key, signature, exported } = await adopt(call, pair);
+    const { key, signature, exported } = await storeKeyPair(call, pair);
     const der = await writeSigningRequest(env, signature, { ...naming, profile, publicKey: pair.publicKey });
     return {
       data: {

@@ -86,16 +86,16 @@ async function issue(call: LeafCall, path: string): Promise<KeyPlan> {
   if (role.key_type === 'any')
     throw badRequest('role key type "any" not allowed for issuing certificates, only signing');
   checkFormat(fields);
-  const order = {
+  const leafRequest = {
     role,
     authority: await authorityAt(call, path, role),
     wish: fields,
     key: requestedKey(role),
   };
-  const make = await planLeaf(call, order);
+  const signLeaf = await planLeaf(call, leafRequest);
   return {
-    key: order.key,
-    finish: async (pair) => leafResponse(call, order, await make(pair.publicKey), pair),
+    key: leafRequest.key,
+    finish: async (pair) => leafResponse(call, leafRequest, await signLeaf(pair.publicKey), pair),
   };
 }
 
@@ -109,8 +109,8 @@ async function sign(
   checkFormat(fields);
   const authority = await authorityAt(call, path, role);
   const csr = await checkedRequest(env, requestIn(fields.csr), role);
-  const order = { role, authority, wish: fields, key: csr.key, csr, isVerbatim };
-  const leaf = await (await planLeaf(call, order))(csr.publicKey);
+  const leafRequest = { role, authority, wish: fields, key: csr.key, csr, isVerbatim };
+  const leaf = await (await planLeaf(call, leafRequest))(csr.publicKey);
   const warnings = warningsOf(
     role.use_csr_common_name &&
       fields.common_name &&
@@ -123,24 +123,24 @@ async function sign(
       csr.extensions.has(BASIC_CONSTRAINTS) &&
       'specified CSR contained a Basic Constraints extension that was ignored during issuance',
   );
-  return leafResponse(call, order, { ...leaf, warnings });
+  return leafResponse(call, leafRequest, { ...leaf, warnings });
 }
 
 async function leafResponse(
   call: LeafCall,
-  order: LeafRequest,
+  leafRequest: LeafRequest,
   leaf: Leaf,
   pair?: KeyPair,
 ): Promise<Response> {
   const { view, env, fields } = call;
-  const { authority, role } = order;
-  if (fields.cert_metadata) keepMetadata(call, order, leaf, fields.cert_metadata);
+  const { authority, role } = leafRequest;
+  if (fields.cert_metadata) keepMetadata(call, leafRequest, leaf, fields.cert_metadata);
   const shownChain = async (issuers: readonly Issuer[]) =>
     (await chainDers(view, issuers)).map((der) => inFormat(fields, der));
   const chain = await shownChain(
     authority.chain.filter((issuer) => !fields.remove_roots_from_chain || !isRoot(issuer)),
   );
-  const key = pair && shownPrivateKey(fields, pair, order.key);
+  const key = pair && shownPrivateKey(fields, pair, leafRequest.key);
   const ttlMs = Math.max(1000, leaf.notAfter - env.clock.now());
   return {
     data: {

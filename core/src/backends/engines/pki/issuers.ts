@@ -26,8 +26,8 @@ import {
   chainDers,
   chainOf,
   changeCatalog,
+  checkAvailableName,
   findIssuer,
-  freeName,
   getCatalog,
   ISSUER_USAGES,
   type Issuer,
@@ -125,7 +125,7 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
     manual_chain: manualChain(catalog, old, requested.manual_chain),
     revocation_signature_algorithm: algorithmName(requested.revocation_signature_algorithm, certificate),
   };
-  const issuer = { ...old, name: freeName(catalog, 'issuer', issuer_name, old.id), settings };
+  const issuer = { ...old, name: checkAvailableName(catalog, 'issuer', issuer_name, old.id), settings };
   if (settings.revocation_signature_algorithm !== old.settings.revocation_signature_algorithm)
     outdateListsEverywhere(call);
   const changed = await replaceIssuer(call, issuer);

@@ -17,8 +17,8 @@ import { type Json, type Response, warned, warnedWith200 } from '../../../model/
 import { mayLackWrites } from '../../../replication/lost-items.ts';
 import {
   changeCatalog,
+  checkAvailableName,
   findKey,
-  freeName,
   getCatalog,
   isHeld,
   KEY_AWAITED,
@@ -77,7 +77,7 @@ async function read(call: Call<typeof pkiKey>): Promise<Response> {
 async function rename(call: Call<typeof pkiKey>): Promise<Response> {
   const catalog = await getCatalog(call.view);
   const old = requireKey(catalog, call.fields.key_ref);
-  const key = { ...old, name: freeName(catalog, 'key', call.fields.key_name, old.id) };
+  const key = { ...old, name: checkAvailableName(catalog, 'key', call.fields.key_name, old.id) };
   await changeCatalog(call, { keys: withKey(catalog, key) });
   return {
     data: shown(key),
@@ -104,7 +104,7 @@ async function remove(call: Call<typeof pkiKey>): Promise<Response> {
 
 async function generate(call: Call<typeof pkiGenerateKey>, path: string): Promise<KeyPlan> {
   if (path.endsWith('kms')) throw noManagedKeys();
-  const name = freeName(await getCatalog(call.view), 'key', call.fields.key_name);
+  const name = checkAvailableName(await getCatalog(call.view), 'key', call.fields.key_name);
   const key = requestedKey(call.fields, 'Validation for key_type, key_bits failed: ');
   return {
     key,
@@ -125,7 +125,7 @@ async function importKey(call: Call<typeof pkiImportKey>): Promise<Response> {
     throw badRequest('only a single key can be present within the pem_bundle for importing');
   const { entry, isNew } = await addKey(call, await importedPair(call.env, block, 0), call.fields.key_name);
   // A key that was listed without its private half may be imported under the name that it already has.
-  freeName(catalog, 'key', call.fields.key_name, isNew ? entry.id : '');
+  checkAvailableName(catalog, 'key', call.fields.key_name, isNew ? entry.id : '');
   return {
     data: shown(entry),
     warnings: warningsOf(!isNew && 'Key already imported, use key/ endpoint to update name.'),

@@ -40,16 +40,16 @@ export type Leaf = {
 /** Checks the request. The returned function signs, checks the certificate against its chain, and stores it. */
 export async function planLeaf(
   storage: PkiStorage & MountTimes & Pick<Context, 'instance'>,
-  order: LeafRequest,
+  leafRequest: LeafRequest,
 ): Promise<(publicKey: Bytes) => Promise<Leaf>> {
   const { view, env } = storage;
-  const { role, authority, wish: requested, csr } = order;
+  const { role, authority, wish: requested, csr } = leafRequest;
   const naming = await namingOf(env, role, requested, csr);
-  if (csr && !order.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
+  if (csr && !leafRequest.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
   const { notBefore, ...lifetime } = lifetimeOf(storage, role, requested);
-  const notAfter = endWithin(env, authority, lifetime.notAfter, order.isLenient === true);
-  const profile = { ...roleProfile(role, order.key), ...(await urlProfile(view, authority.issuer)) };
-  const verbatim = csr && order.isVerbatim ? verbatimLeaf(csr) : undefined;
+  const notAfter = endWithin(env, authority, lifetime.notAfter, leafRequest.isLenient === true);
+  const profile = { ...roleProfile(role, leafRequest.key), ...(await urlProfile(view, authority.issuer)) };
+  const verbatim = csr && leafRequest.isVerbatim ? verbatimLeaf(csr) : undefined;
   const holder = verbatim ?? naming;
   const isChecked = verbatim !== undefined || (await limitsLeaves(storage, authority));
   const warnings = warningsOf(

@@ -48,17 +48,17 @@ export async function namingOf(
     );
   if (commonName !== '' && (/\p{Cc}/u.test(commonName) || !allowsCommonName(role, commonName)))
     throw badRequest(`common name ${commonName} not allowed by this role`);
-  const listed = fromCsr ? [] : present(requested.alt_names);
-  const asked = requested.exclude_cn_from_sans ? listed : [commonName, ...listed];
+  const listed = fromCsr ? [] : nonEmpty(requested.alt_names);
+  const candidates = requested.exclude_cn_from_sans ? listed : [commonName, ...listed];
   const given = fromCsr?.alternativeNames ?? NO_NAMES;
   const names: Names = {
-    dnsNames: await allowed(env, role, 'subject alternate name', [
+    dnsNames: await allowedNames(env, role, 'subject alternate name', [
       ...given.dnsNames,
-      ...asked.flatMap((name) => dnsNameOf(name) ?? []),
+      ...candidates.flatMap((name) => dnsNameOf(name) ?? []),
     ]),
-    emailAddresses: await allowed(env, role, 'email address', [
+    emailAddresses: await allowedNames(env, role, 'email address', [
       ...given.emailAddresses,
-      ...asked.filter((name) => name.includes('@')),
+      ...candidates.filter((name) => name.includes('@')),
     ]),
     ipAddresses: addressesOf(role, requested, fromCsr),
     uris: urisOf(role, requested, fromCsr),
@@ -86,12 +86,12 @@ export async function namingOf(
 /** A warning for the fields of a request that have no effect, because the names come from its CSR. */
 export function unusedNames(requested: CertificateFields, why: string): string | false {
   const unused = (['ip_sans', 'uri_sans', 'other_sans', 'user_ids'] as const).filter(
-    (field) => present(requested[field]).length > 0,
+    (field) => nonEmpty(requested[field]).length > 0,
   );
   return unused.length > 0 && `These fields were ignored, because ${why}: ${unused.join(', ')}`;
 }
 
-function present(values: readonly string[] = []): readonly string[] {
+function nonEmpty(values: readonly string[] = []): readonly string[] {
   return values.filter((value) => value !== '');
 }
 
@@ -120,7 +120,7 @@ export function isVisibleAscii(name: string): boolean {
   return /^[!-~]+$/.test(name);
 }
 
-async function allowed(
+async function allowedNames(
   env: Env,
   role: Role,
   kind: string,
@@ -140,12 +140,12 @@ function addressesOf(
   requested: CertificateFields,
   csr: SigningRequest | undefined,
 ): readonly Bytes[] {
-  const asked = csr?.alternativeNames.ipAddresses ?? present(requested.ip_sans);
-  if (asked.length > 0 && !role.allow_ip_sans)
+  const candidates = csr?.alternativeNames.ipAddresses ?? nonEmpty(requested.ip_sans);
+  if (candidates.length > 0 && !role.allow_ip_sans)
     throw badRequest(
-      `IP Subject Alternative Names are not allowed in this role, but was provided ${csr ? 'some via CSR' : `[${asked.join(' ')}]`}`,
+      `IP Subject Alternative Names are not allowed in this role, but was provided ${csr ? 'some via CSR' : `[${candidates.join(' ')}]`}`,
     );
-  return asked.map((given) => {
+  return candidates.map((given) => {
     const address = typeof given === 'string' ? addressBytes(given) : given;
     if (address?.length !== 4 && address?.length !== 16)
       throw badRequest(`the value ${JSON.stringify(String(given))} is not a valid IP address`);
@@ -169,16 +169,16 @@ function urisOf(
   requested: CertificateFields,
   csr: SigningRequest | undefined,
 ): readonly string[] {
-  const uris = csr?.alternativeNames.uris ?? present(requested.uri_sans);
-  const way = csr ? 'CSR' : 'the API';
+  const uris = csr?.alternativeNames.uris ?? nonEmpty(requested.uri_sans);
+  const source = csr ? 'CSR' : 'the API';
   for (const uri of uris) {
     if (role.allowed_uri_sans.length === 0)
       throw badRequest(
-        `URI Subject Alternative Names are not allowed in this role, but were provided via ${way}`,
+        `URI Subject Alternative Names are not allowed in this role, but were provided via ${source}`,
       );
     if (!matchesAny(role.allowed_uri_sans, uri))
       throw badRequest(
-        `URI Subject Alternative Names were provided via ${way} which are not valid for this role`,
+        `URI Subject Alternative Names were provided via ${source} which are not valid for this role`,
       );
     if (!isUri(uri))
       throw badRequest(`the provided URI Subject Alternative Name ${JSON.stringify(uri)} is not a valid URI`);
@@ -192,7 +192,9 @@ function othersOf(
   csr: SigningRequest | undefined,
 ): readonly OtherName[] {
   const others = [
-    ...present(requested.other_sans).map((one) => parseOtherName(one, 'could not parse requested other SAN')),
+    ...nonEmpty(requested.other_sans).map((one) =>
+      parseOtherName(one, 'could not parse requested other SAN'),
+    ),
     ...(csr?.otherNames ?? []),
   ];
   const rules = others.length === 0 ? undefined : allowedOtherNames(role);
@@ -216,7 +218,7 @@ function subjectFor(
   const serial = requested.serial_number || inCsr || '';
   if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial))
     throw badRequest(`serial_number ${serial} not allowed by this role`);
-  const userId = present(requested.user_ids?.length ? requested.user_ids : csr?.subjectNames.userIds);
+  const userId = nonEmpty(requested.user_ids?.length ? requested.user_ids : csr?.subjectNames.userIds);
   for (const id of userId) {
     const isNamed = role.allowed_user_ids.some((one) => one.toLowerCase() === id.toLowerCase());
     if (!isNamed && !matchesAny(role.allowed_user_ids, id))

@@ -50,20 +50,20 @@ function ocspResponse(status: number, der: Bytes): Response {
   return { ...rawResponse('application/ocsp-response', der), status };
 }
 
-async function respond(place: Call, path: string, encoded = ''): Promise<Response> {
-  const { view, env } = place;
+async function respond(context: Call, path: string, encoded = ''): Promise<Response> {
+  const { view, env } = context;
   const config = await crlConfig.get(view);
   if (config.ocsp_disable) return ocspResponse(401, statusResponse('unauthorized'));
   const request =
     encoded.length > REQUEST_LENGTH_MAX ? undefined : readStatusRequest(fromBase64Lines(encoded) ?? EMPTY);
   const first = request?.questions[0];
   if (!request || !first) return ocspResponse(400, statusResponse('malformed'));
-  const issuer = await responderFor(place, first);
+  const issuer = await responderFor(context, first);
   if (issuer === undefined) return ocspResponse(401, statusResponse('unauthorized'));
-  const authority = await authorityFor(place, issuer.id, 'ocsp-signing');
+  const authority = await authorityFor(context, issuer.id, 'ocsp-signing');
   const isUnified = await isUnifiedAt(view, path);
   const statuses = await Promise.all(
-    request.questions.map((question) => statusOf(place, authority, question, isUnified)),
+    request.questions.map((query) => statusOf(context, authority, query, isUnified)),
   );
   // Go's OCSP clients cannot check a signature with PSS.
   const algorithm = algorithmNamed(authority.algorithm.name.replace('PSS', '')) ?? authority.algorithm;
@@ -116,15 +116,13 @@ function hashesKey(nameHash: Bytes, keyHash: Bytes): string {
 async function statusOf(
   { view, env }: PkiStorage,
   { issuer, certificate }: Authority,
-  question: StatusQuery,
+  query: StatusQuery,
   isUnified: boolean,
 ): Promise<Status> {
-  if (!matchesIssuer(env, question, certificate)) return 'unknown';
+  if (!matchesIssuer(env, query, certificate)) return 'unknown';
   for (const prefix of listedPrefixes(issuer, isUnified)) {
-    const [key] = await view.scan(`${prefix}${serialHex(question.serial)}/`, 1);
+    const [key] = await view.scan(`${prefix}${serialHex(query.serial)}/`, 1);
     if (key !== undefined) return listedEntry(key).time;
   }
-  return (
-    (await revokedIssuers(view, issuer)).find(({ serial }) => serial === question.serial)?.time ?? 'good'
-  );
+  return (await revokedIssuers(view, issuer)).find(({ serial }) => serial === query.serial)?.time ?? 'good';
 }

@@ -18,9 +18,9 @@ import {
   CATALOG,
   type Catalog,
   changeCatalog,
+  checkAvailableName,
   findIssuer,
   findKey,
-  freeName,
   getCatalog,
   type Issuer,
   isHeld,
@@ -41,7 +41,7 @@ const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(
  * Builds the part of the rule that issuers and keys share. Each also has a row at `<kind>/<id>`, which is created and deleted
  * with it.
  */
-function listed<T extends Issuer | ListedKey>(
+function catalogItems<T extends Issuer | ListedKey>(
   kind: 'issuer' | 'key',
   of: (catalog: Catalog) => readonly T[],
 ) {
@@ -61,7 +61,7 @@ function listed<T extends Issuer | ListedKey>(
 }
 
 const KEYS: Collection<ListedKey> = {
-  ...listed('key', ({ keys }) => keys),
+  ...catalogItems('key', ({ keys }) => keys),
   change: (at, { lost, here }) => ({
     name: (lost ?? here)?.name,
     deletedAt: ['root', `key/${lost?.name}`],
@@ -72,7 +72,7 @@ const KEYS: Collection<ListedKey> = {
 };
 
 const ISSUERS: Collection<Issuer> = {
-  ...listed('issuer', ({ issuers }) => issuers),
+  ...catalogItems('issuer', ({ issuers }) => issuers),
   // Each cluster finds the parents among the issuers that it has.
   compared: (issuer) => ({ ...issuer, parents: undefined }),
   change: (at, { lost, here }) => ({
@@ -126,13 +126,14 @@ export async function storeKey(
   here: ListedKey | undefined,
 ): Promise<void> {
   const catalog = await getCatalog(at.view);
-  freeName(catalog, 'key', lost.name, lost.id);
+  checkAvailableName(catalog, 'key', lost.name, lost.id);
   const pair = at.related.get(`key/${lost.id}`);
   if (isHeld(lost)) {
-    const twin = catalog.keys
+    const duplicate = catalog.keys
       .filter(isHeld)
       .find(({ id, keyHash }) => keyHash === lost.keyHash && id !== lost.id);
-    if (twin !== undefined) throw badRequest(`this cluster has imported the same key as ${twin.id}`);
+    if (duplicate !== undefined)
+      throw badRequest(`this cluster has imported the same key as ${duplicate.id}`);
     if (pair === undefined && here === undefined) throw badRequest(DELETED_REASON);
   }
   if (pair !== undefined) at.view.put(`key/${lost.id}`, pair);
@@ -151,7 +152,7 @@ async function deleteKey(at: PutBackContext, key: ListedKey): Promise<void> {
 /** Adds a lost issuer to the catalog, or applies its lost settings and revocation. */
 export async function storeIssuer(at: PutBackContext, lost: Issuer, here: Issuer | undefined): Promise<void> {
   const before = await getCatalog(at.view);
-  freeName(before, 'issuer', lost.name, lost.id);
+  checkAvailableName(before, 'issuer', lost.name, lost.id);
   const stored = here ?? (await addLostIssuer(at, lost));
   // A revocation is never undone.
   const revocationTime = here?.revocationTime ?? lost.revocationTime;

@@ -100,9 +100,9 @@ async function planAccount(at: PutBackContext, rows: LostRows): Promise<PutBackP
     ...(await copyRows(at, rows)),
     async apply() {
       const lost = stored && parseJsonEntry<Account>(stored);
-      const rival = lost && (await accountWithKey(view, lost));
-      if (rival !== undefined && rival.id !== lost?.id)
-        throw badRequest(`its client has registered here again, as the account ${rival.id}`);
+      const conflicting = lost && (await accountWithKey(view, lost));
+      if (conflicting !== undefined && conflicting.id !== lost?.id)
+        throw badRequest(`its client has registered here again, as the account ${conflicting.id}`);
       const here = await getJson<Account>(view, key);
       if (here !== undefined) deleteAccount(view, here);
       if (lost !== undefined) putAccount(view, lost);

@@ -60,17 +60,17 @@ const ISSUER: Recoverable = {
   needsLater: true,
   isKey: true,
   async plan(at, from, to) {
-    const [then, now] = [await getCatalog(at.past.view), await getCatalog(at.view)];
-    const past = findIssuer(then, from);
+    const [snapshot, now] = [await getCatalog(at.past.view), await getCatalog(at.view)];
+    const past = findIssuer(snapshot, from);
     if (past === undefined) return undefined;
     const here = findIssuer(now, past.id);
     if (here !== undefined) requireSameName(from, to, 'a mount holds each certificate once');
     const lacksRevocations =
       at.mount.uuid !== at.past.mount.uuid && (await getRecovered(at.view))?.lacksRevocations === true;
-    const merged = await withNewer(at);
+    const merged = await mergedCatalog(at);
     const { usage } = (findIssuer(merged, past.id) ?? past).settings;
     const safe =
-      here ?? guarded(at.later, { ...past, settings: { ...past.settings, usage } }, lacksRevocations);
+      here ?? withSafeUsages(at.later, { ...past, settings: { ...past.settings, usage } }, lacksRevocations);
     if (here === undefined && (lacksRevocations || !at.later.isKnown)) at.note(LESS_USAGE);
     const manual_chain = past.settings.manual_chain.filter((id) => id === past.id || findIssuer(now, id));
     const settings = { ...past.settings, manual_chain, usage: safe.settings.usage };
@@ -80,7 +80,7 @@ const ISSUER: Recoverable = {
       isSame: sameJson(issuer, here),
       remarks: keptRemarks(sameJson(settings.usage, past.settings.usage), KEEPS_USAGE),
       async apply() {
-        const key = keyOfIssuer(now, past) ? undefined : keyOfIssuer(then, past);
+        const key = keyOfIssuer(now, past) ? undefined : keyOfIssuer(snapshot, past);
         if (key !== undefined) await recoverKey(at, key, key.name);
         await storeIssuer(await withRow(at, `issuer/${past.id}`), issuer, here);
         if (here === undefined) await repeatRevocations(at, past);
@@ -112,15 +112,16 @@ const KEY: Recoverable = {
 
 /** Recovers the catalog, with later issuers and keys added and unsafe usages removed. */
 export const recoverCatalog: RecoverKey = async (at, key) => {
-  const catalog = await withNewer(at);
-  const issuers = catalog.issuers.map((issuer) => guarded(at.later, issuer, mayLackRevocations(at)));
+  const catalog = await mergedCatalog(at);
+  const issuers = catalog.issuers.map((issuer) => withSafeUsages(at.later, issuer, mayLackRevocations(at)));
   putJson(at.view, key, { ...catalog, issuers } satisfies Catalog);
 };
 
 /** Recovers an issuer's certificate or a key pair, if the recovered catalog lists it. */
 export const recoverListed: RecoverKey = async (at, key, value) => {
   const [kind, id] = key.split('/');
-  if ((kind === 'key' ? findKey : findIssuer)(await withNewer(at), id)) await asLastStored(at, key, value);
+  if ((kind === 'key' ? findKey : findIssuer)(await mergedCatalog(at), id))
+    await asLastStored(at, key, value);
 };
 
 /**
@@ -131,7 +132,7 @@ export const recoverRevocation: RecoverKey = async (at, key, value) => {
   const theirs = at.later.elsewhere.get(key)?.find((write) => write.value !== undefined)?.value;
   if (theirs === undefined || value !== undefined) return asLastStored(at, key, value);
   const row = key.startsWith(REVOKED_PREFIX) ? `listed/${parseJsonEntry<Revocation>(theirs).list}/` : key;
-  const { issuers } = await withNewer(at);
+  const { issuers } = await mergedCatalog(at);
   const isOurs = issuers
     .flatMap((issuer) => listsOf(issuer))
     .some((list) => row.startsWith(`listed/${list}/`));
@@ -167,32 +168,34 @@ export const pkiRecovery: Recovery = {
  * The catalog of the snapshot, with the issuers and keys that the mount got later and kept, and with its last defaults. If no
  * issuer was left, as when Terraform destroys a mount piece by piece, the last catalog with a default counts.
  */
-async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
-  const then = await getCatalog(past.view);
+async function mergedCatalog({ past, later }: RecoveryContext): Promise<Catalog> {
+  const snapshot = await getCatalog(past.view);
   const stored = lastStored(later, CATALOG, undefined);
-  if (stored === undefined) return then;
+  if (stored === undefined) return snapshot;
   const final = parseJsonEntry<Catalog>(stored);
-  const withDefault = lastWithDefault(later) ?? then;
+  const withDefault = lastWithDefault(later) ?? snapshot;
   const last = final.issuers.length > 0 || withDefault.defaultIssuer === '' ? final : withDefault;
-  const held = new Set(then.keys.filter(isHeld).map(({ keyHash }) => keyHash));
+  const held = new Set(snapshot.keys.filter(isHeld).map(({ keyHash }) => keyHash));
   const keys = [
-    ...then.keys.map((key) => (isHeld(key) ? key : { ...(findKey(last, key.id) ?? key), name: key.name })),
+    ...snapshot.keys.map((key) =>
+      isHeld(key) ? key : { ...(findKey(last, key.id) ?? key), name: key.name },
+    ),
     ...last.keys
-      .filter((key) => !findKey(then, key.id) && !(isHeld(key) && held.has(key.keyHash)))
-      .map((key) => (findKey(then, key.name) ? { ...key, name: '' } : key)),
+      .filter((key) => !findKey(snapshot, key.id) && !(isHeld(key) && held.has(key.keyHash)))
+      .map((key) => (findKey(snapshot, key.name) ? { ...key, name: '' } : key)),
   ];
   // A certificate that was deleted and imported again has another ID.
-  const twinOf = (issuer: Issuer | undefined) =>
+  const sameInSnapshot = (issuer: Issuer | undefined) =>
     issuer &&
-    then.issuers.find((one) => one.serial === issuer.serial && authorityOf(one) === authorityOf(issuer));
-  const idThen = (id: string) => twinOf(findIssuer(last, id))?.id ?? id;
-  const newer = last.issuers.filter((one) => !twinOf(one));
+    snapshot.issuers.find((one) => one.serial === issuer.serial && authorityOf(one) === authorityOf(issuer));
+  const idInSnapshot = (id: string) => sameInSnapshot(findIssuer(last, id))?.id ?? id;
+  const newer = last.issuers.filter((one) => !sameInSnapshot(one));
   const defaultIssuer =
-    twinOf(findIssuer(withDefault, withDefault.defaultIssuer))?.id ?? withDefault.defaultIssuer;
-  const older = then.issuers.map((one) => {
+    sameInSnapshot(findIssuer(withDefault, withDefault.defaultIssuer))?.id ?? withDefault.defaultIssuer;
+  const older = snapshot.issuers.map((one) => {
     const isNameTaken = one.name !== '' && newer.some(({ name }) => name === one.name);
-    const isReplaced = isNameTaken || (one.id === then.defaultIssuer && one.id !== defaultIssuer);
-    const kept = last.issuers.find((other) => other.serial === one.serial && twinOf(other) === one);
+    const isReplaced = isNameTaken || (one.id === snapshot.defaultIssuer && one.id !== defaultIssuer);
+    const kept = last.issuers.find((other) => other.serial === one.serial && sameInSnapshot(other) === one);
     // An issuer that was replaced and deleted is recovered only to report the status of the certificates that it signed.
     const usage = one.settings.usage.filter((use) =>
       kept ? kept.settings.usage.includes(use) : !isReplaced || use !== 'issuing-certificates',
@@ -201,15 +204,15 @@ async function withNewer({ past, later }: RecoveryContext): Promise<Catalog> {
   });
   const issuers = [...older, ...newer].map((one) => ({
     ...one,
-    parents: [...new Set([...one.parents, ...(findIssuer(last, one.id)?.parents ?? [])].map(idThen))],
-    settings: { ...one.settings, manual_chain: one.settings.manual_chain.map(idThen) },
+    parents: [...new Set([...one.parents, ...(findIssuer(last, one.id)?.parents ?? [])].map(idInSnapshot))],
+    settings: { ...one.settings, manual_chain: one.settings.manual_chain.map(idInSnapshot) },
   }));
   return {
-    ...then,
+    ...snapshot,
     issuers,
     keys,
     defaultIssuer: issuers.some(({ id }) => id === defaultIssuer) ? defaultIssuer : '',
-    defaultKey: keys.find(({ id }) => id === last.defaultKey)?.id ?? then.defaultKey,
+    defaultKey: keys.find(({ id }) => id === last.defaultKey)?.id ?? snapshot.defaultKey,
   };
 }
 
@@ -234,7 +237,7 @@ function mayLackRevocations({ later, view }: RecoveryContext): boolean {
 }
 
 /** `issuer` with its own later revocation, and without the usages that are not safe. */
-function guarded(later: WritesSinceSnapshot, issuer: Issuer, lacksRevocations: boolean): Issuer {
+function withSafeUsages(later: WritesSinceSnapshot, issuer: Issuer, lacksRevocations: boolean): Issuer {
   const revocationTime = [
     issuer,
     ...[later.writes, later.elsewhere]

@@ -29,9 +29,9 @@ import { report, unifiedRevocations } from './unified.ts';
 
 export const revokeRoutes: readonly Route[] = [
   ...routes(pkiRevoke, () => ({
-    update: afterBase(revoke),
+    update: withBaseCrls(revoke),
   })),
-  ...routes(pkiRevokeWithKey, () => ({ update: afterBase(revokeWithKey) })),
+  ...routes(pkiRevokeWithKey, () => ({ update: withBaseCrls(revokeWithKey) })),
 ];
 
 /** Revokes the certificate of a lease. A lease may have been put back without its certificate. */
@@ -50,17 +50,17 @@ export async function revokeLeased(
 }
 
 /** Wraps a handler so that the complete CRLs exist first: with auto_rebuild, a revocation belongs to the next delta CRL. */
-function afterBase<E extends Endpoint>(handle: (call: Context<E>) => Promise<Response>): Handler<E> {
+function withBaseCrls<E extends Endpoint>(handle: (call: Context<E>) => Promise<Response>): Handler<E> {
   return withExternalCall<E, readonly Issuer[], unknown>({
-    tryLocal: async (call) => ((await withoutBase(call)).length === 0 ? handle(call) : undefined),
-    prepare: withoutBase,
+    tryLocal: async (call) => ((await issuersLackingBaseCrl(call)).length === 0 ? handle(call) : undefined),
+    prepare: issuersLackingBaseCrl,
     call: (issuers, external) =>
       Promise.all(issuers.map((issuer) => buildList(external, issuer, 'complete'))),
     handle,
   });
 }
 
-async function withoutBase(storage: CrlStorage): Promise<readonly Issuer[]> {
+async function issuersLackingBaseCrl(storage: CrlStorage): Promise<readonly Issuer[]> {
   if (!(await crlConfig.get(storage.view)).auto_rebuild) return [];
   const signers = listSigners(await getCatalog(storage.view));
   const heads = await Promise.all(signers.map((issuer) => currentHead(storage, issuer, 'complete')));
@@ -74,7 +74,7 @@ async function revoke(call: Call<typeof pkiRevoke>): Promise<Response> {
     serial === undefined
       ? undefined
       : ((await revokeElsewhere(call, serial)) ?? (await revokeLost(call, serial)));
-  return absent ?? revokeCertificate(call, await named(call));
+  return absent ?? revokeCertificate(call, await requestedCertificate(call));
 }
 
 /** Wakes the background job, so that it reports the revocation to the other clusters as soon as the request has committed. */
@@ -104,7 +104,9 @@ async function revokeElsewhere({ view, env }: PkiStorage, serial: string): Promi
   };
 }
 
-async function named(call: Call<typeof pkiRevoke | typeof pkiRevokeWithKey>): Promise<Certificate> {
+async function requestedCertificate(
+  call: Call<typeof pkiRevoke | typeof pkiRevokeWithKey>,
+): Promise<Certificate> {
   const { serial_number: serial, certificate } = call.fields;
   if (serial && certificate)
     throw badRequest('Must provide either the certificate or the serial to revoke; not both.');
@@ -141,7 +143,7 @@ export async function storeSupplied(storage: PkiStorage, certificate: Certificat
 async function revokeWithKey(call: Call<typeof pkiRevokeWithKey>): Promise<Response> {
   if (!call.fields.private_key)
     throw badRequest('Must have private key to revoke via the /revoke-with-key path.');
-  const certificate = await named(call);
+  const certificate = await requestedCertificate(call);
   const block = onlyBlock(call.fields.private_key, 'PRIVATE KEY');
   if (block === undefined) throw badRequest('provided key PEM block contained no data or failed to parse');
   const { publicKey } = await importedPair(call.env, block, 0);

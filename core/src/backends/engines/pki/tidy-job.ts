@@ -51,13 +51,13 @@ async function tidyMount({
   const { store } = instance;
   for (let steps = 0; steps < STEPS_MAX && !signal.aborted; steps++) {
     const outcome = await store.transact(async (tx) => {
-      const place = { view: await instance.view(tx), env };
-      const run = await getRun(place.view);
-      const waitMs = (await dueTime(place, run, mount, activeSince)) - env.clock.now();
+      const storage = { view: await instance.view(tx), env };
+      const run = await getRun(storage.view);
+      const waitMs = (await dueTime(storage, run, mount, activeSince)) - env.clock.now();
       if (waitMs > 0) return waitMs;
       return run?.state === 'Running'
-        ? advanceRun(place, run, isWritable)
-        : beginRun(place, await autoTidyConfig.get(place.view));
+        ? advanceRun(storage, run, isWritable)
+        : beginRun(storage, await autoTidyConfig.get(storage.view));
     });
     if (typeof outcome === 'number') return outcome;
     if (outcome.state !== 'Finished') continue;

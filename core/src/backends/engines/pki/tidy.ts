@@ -46,11 +46,11 @@ function checkBuffers(settings: TidySettings): void {
 }
 
 async function begin(call: Call<typeof pkiTidy>): Promise<Response> {
-  const asked = withGiven(TIDY_SETTINGS, defaultsOf(TIDY_SETTINGS), call);
+  const requested = withGiven(TIDY_SETTINGS, defaultsOf(TIDY_SETTINGS), call);
   const settings = {
-    ...asked,
-    safety_buffer: Math.max(asked.safety_buffer, call.fields.revoked_safety_buffer ?? 0),
-    tidy_revoked_certs: asked.tidy_revoked_certs || call.fields.tidy_revocation_list,
+    ...requested,
+    safety_buffer: Math.max(requested.safety_buffer, call.fields.revoked_safety_buffer ?? 0),
+    tidy_revoked_certs: requested.tidy_revoked_certs || call.fields.tidy_revocation_list,
   };
   checkBuffers(settings);
   if ((await getRun(call.view))?.state === 'Running')

@@ -79,16 +79,19 @@ async function serveQueue({ instance, read, write, env }: ExternalContext): Prom
   progress.queueAfter = next;
 }
 
-async function serveRequest(place: PkiStorage, serial: string): Promise<void> {
-  const certificate = await getCertificate(place.view, serial);
+async function serveRequest(storage: PkiStorage, serial: string): Promise<void> {
+  const certificate = await getCertificate(storage.view, serial);
   if (certificate === undefined) return;
-  await revokeCertificate(place, certificate).catch((failure: unknown) => {
+  await revokeCertificate(storage, certificate).catch((failure: unknown) => {
     if (!(failure instanceof Refusal) || failure.status !== 400) throw failure;
-    place.view.afterCommit(() =>
-      place.env.log.write('warn', 'refused a cross-cluster revocation', { serial, reason: failure.message }),
+    storage.view.afterCommit(() =>
+      storage.env.log.write('warn', 'refused a cross-cluster revocation', {
+        serial,
+        reason: failure.message,
+      }),
     );
   });
-  report(place.view, { kind: 'confirmed', serial });
+  report(storage.view, { kind: 'confirmed', serial });
 }
 
 /**

@@ -28,41 +28,41 @@ import { publicKeyLine, readPublicKey } from './openssh/public-key.ts';
 import { givenKey } from './openssh/wire.ts';
 
 type Given = Fields<typeof sshConfigCa>;
-type Halves = Pick<Issuer, 'publicKey' | 'privateKey'>;
+type KeyPairText = Pick<Issuer, 'publicKey' | 'privateKey'>;
 
 const CONFIGURED = 'keys are already configured; delete them before reconfiguring';
 
-const configure = withExternalCall<typeof sshConfigCa, Given, Halves>({
+const configure = withExternalCall<typeof sshConfigCa, Given, KeyPairText>({
   async prepare({ view, fields }) {
     await unconfigured(view, fields);
     return fields;
   },
-  call: halvesOf,
-  async handle({ view, env, fields }, halves) {
+  call: keyPairOf,
+  async handle({ view, env, fields }, keyPair) {
     const before = await unconfigured(view, fields);
     const awaiting = findIssuer(before, DEFAULT_REF);
-    if (awaiting && awaiting !== findByKey(before, halves.publicKey)) throw badRequest(CONFIGURED);
+    if (awaiting && awaiting !== findByKey(before, keyPair.publicKey)) throw badRequest(CONFIGURED);
     const issuer = {
-      ...(awaiting ?? { ...halves, id: uuid(env.entropy), name: '' }),
+      ...(awaiting ?? { ...keyPair, id: uuid(env.entropy), name: '' }),
       // It becomes the default issuer anyway.
       ...(fields.issuer_name &&
         fields.issuer_name.toLowerCase() !== DEFAULT_REF && { name: fields.issuer_name }),
-      privateKey: halves.privateKey,
+      privateKey: keyPair.privateKey,
     };
     putIssuers(view, { ...withIssuer(before, issuer), defaultId: issuer.id });
-    return fields.private_key ? NO_CONTENT : { data: { public_key: halves.publicKey } };
+    return fields.private_key ? NO_CONTENT : { data: { public_key: keyPair.publicKey } };
   },
 });
 
-const add = withExternalCall<typeof sshIssuersImport, Given, Halves>({
+const add = withExternalCall<typeof sshIssuersImport, Given, KeyPairText>({
   prepare: async ({ fields }) => fields,
-  call: halvesOf,
-  async handle({ view, env, fields }, halves) {
+  call: keyPairOf,
+  async handle({ view, env, fields }, keyPair) {
     const before = await getIssuers(view);
-    const known = findByKey(before, halves.publicKey);
+    const known = findByKey(before, keyPair.publicKey);
     const issuer = known
-      ? { ...known, privateKey: halves.privateKey }
-      : { ...halves, id: uuid(env.entropy), name: fields.issuer_name ?? '' };
+      ? { ...known, privateKey: keyPair.privateKey }
+      : { ...keyPair, id: uuid(env.entropy), name: fields.issuer_name ?? '' };
     putIssuers(view, { ...withIssuer(before, issuer), ...(fields.set_default && { defaultId: issuer.id }) });
     const warnings = ['An issuer with the provided public key already exists, returning the existing issuer'];
     return { data: shownIssuer(issuer), ...(known && { warnings }) };
@@ -88,7 +88,7 @@ export const authorityRoutes: readonly Route[] = [
 ];
 
 /** Parses a submitted key pair. Throws Refusal 400 unless the two halves match. */
-export function submittedHalves({ crypto }: Env, publicText: string, privateText: string): Halves {
+export function submittedKeyPair({ crypto }: Env, publicText: string, privateText: string): KeyPairText {
   const pair = givenKey('Unable to parse private_key as an SSH private key', privateText, (file) =>
     readPrivateKey(crypto.keys, file),
   );
@@ -107,12 +107,12 @@ export function submittedLine(text: string): string {
   return given.startsWith(line.trimEnd()) && !/[\r\n]/.test(given.trimEnd()) ? given : line;
 }
 
-async function halvesOf(given: Given, external: ExternalContext): Promise<Halves> {
+async function keyPairOf(given: Given, external: ExternalContext): Promise<KeyPairText> {
   const { public_key: publicText, private_key: privateText, generate_signing_key: generates } = given;
   if (generates && (publicText || privateText)) {
     throw badRequest('public_key and private_key must not be set when generate_signing_key is set to true');
   }
-  if (publicText && privateText) return submittedHalves(external.env, publicText, privateText);
+  if (publicText && privateText) return submittedKeyPair(external.env, publicText, privateText);
   if (generates === false) throw badRequest(`missing ${publicText ? 'private_key' : 'public_key'}`);
   if (publicText || privateText) {
     throw badRequest(

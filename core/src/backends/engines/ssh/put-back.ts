@@ -40,8 +40,8 @@ export const ISSUERS: Collection<Issuer> = {
     async apply() {
       const issuers = await getIssuers(view);
       const others = { ...issuers, all: issuers.all.filter((issuer) => issuer.id !== id) };
-      const twin = lost && findByKey(others, lost.publicKey);
-      if (twin) throw badRequest(`this cluster has imported the same key as the issuer ${twin.id}`);
+      const duplicate = lost && findByKey(others, lost.publicKey);
+      if (duplicate) throw badRequest(`this cluster has imported the same key as the issuer ${duplicate.id}`);
       putIssuers(view, lost ? { ...withIssuer(issuers, lost), defaultId: issuers.defaultId } : others);
     },
   }),

@@ -36,11 +36,11 @@ const ISSUER: Recoverable = {
   isKey: true,
   needsLater: true,
   async plan(at, from, to) {
-    const [then, now] = [await getIssuers(at.past.view), await getIssuers(at.view)];
-    const requested = findIssuer(then, from);
+    const [snapshot, now] = [await getIssuers(at.past.view), await getIssuers(at.view)];
+    const requested = findIssuer(snapshot, from);
     if (requested === undefined) return undefined;
     const present = findIssuer(now, DEFAULT_REF);
-    const lastDefault = present ?? (await lastDefaultOf(at, then));
+    const lastDefault = present ?? (await lastDefaultOf(at, snapshot));
     const past = (from === DEFAULT_REF && to === from && present === undefined && lastDefault) || requested;
     const { id } = past;
     const here = findIssuer(now, id);
@@ -53,7 +53,7 @@ const ISSUER: Recoverable = {
     const isDefault = lastDefault?.publicKey === past.publicKey;
     return {
       remarks: keptRemarks(
-        then.defaultId !== requested.id || lastDefault?.publicKey === requested.publicKey,
+        snapshot.defaultId !== requested.id || lastDefault?.publicKey === requested.publicKey,
         `The CA was replaced after the snapshot, so its issuer ${requested.id} is not the default. To sign with it again, write config/issuers.`,
       ),
       here: here && jsonEntry(here),
@@ -72,14 +72,14 @@ const ISSUER: Recoverable = {
  * taken it.
  */
 export const recoverIssuers: RecoverKey = async (at, key) => {
-  const then = await getIssuers(at.past.view);
+  const snapshot = await getIssuers(at.past.view);
   const stored = lastStored(at.later, key, undefined);
-  const last = stored ? parseJsonEntry<Issuers>(stored) : then;
-  const lastDefault = await lastDefaultOf(at, then);
+  const last = stored ? parseJsonEntry<Issuers>(stored) : snapshot;
+  const lastDefault = await lastDefaultOf(at, snapshot);
   const kept =
     last.all.length === 0 && lastDefault ? { all: [lastDefault], defaultId: lastDefault.id } : last;
   const all = kept.all.map((issuer) => {
-    const { name = '', privateKey = '' } = findByKey(then, issuer.publicKey) ?? {};
+    const { name = '', privateKey = '' } = findByKey(snapshot, issuer.publicKey) ?? {};
     return {
       ...issuer,
       name: name === '' || findIssuer(kept, name) ? issuer.name : name,
@@ -99,12 +99,15 @@ export const sshRecovery: Recovery = {
 };
 
 /** Returns the last default issuer that was written after the snapshot, or else the snapshot's. */
-async function lastDefaultOf({ later, env }: RecoveryContext, then: Issuers): Promise<Issuer | undefined> {
+async function lastDefaultOf(
+  { later, env }: RecoveryContext,
+  snapshot: Issuers,
+): Promise<Issuer | undefined> {
   const pace = paceOf(env);
   for (const { value } of (later.writes.get(KEY) ?? []).toReversed()) {
     const issuer = value && findIssuer(parseJsonEntry<Issuers>(value), DEFAULT_REF);
     if (issuer !== undefined) return issuer;
     await pace();
   }
-  return findIssuer(then, DEFAULT_REF);
+  return findIssuer(snapshot, DEFAULT_REF);
 }

@@ -9,7 +9,7 @@ import { withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { DEFAULT_REF, getIssuers, issuerOf } from './issuer.ts';
 import { generatePair, type NewKey, requestedKey } from './new-key.ts';
-import { certify, type Signer, type Terms } from './openssh/certificate.ts';
+import { type CertificateTerms, certify, type Signer } from './openssh/certificate.ts';
 import { privateKeyFile } from './openssh/private-key.ts';
 import { blobOf, type KeyShape, type PublicKey, readPublicKey } from './openssh/public-key.ts';
 import { givenKey } from './openssh/wire.ts';
@@ -20,7 +20,7 @@ import { checkKey, keyIdOf, type SigningInput, termsOf, warningsOf } from './ter
 type Approval<Key> = {
   readonly key: Key;
   readonly application: SigningInput;
-  readonly terms: Omit<Terms, 'keyId'>;
+  readonly terms: Omit<CertificateTerms, 'keyId'>;
   readonly signer: Signer;
 };
 
@@ -28,11 +28,11 @@ export const signRoute = route(sshSign, {
   update: withExternalCall<typeof sshSign, Approval<PublicKey>, Response>({
     async tryLocal(call) {
       const approval = await approveGivenKey(call);
-      return signsBriefly(approval.signer.publicKey) ? signed(call.env, approval) : undefined;
+      return signsQuickly(approval.signer.publicKey) ? signed(call.env, approval) : undefined;
     },
     prepare: approveGivenKey,
     call: (approval, { env }) => signed(env, approval),
-    handle: async (_, answer) => answer,
+    handle: async (_, response) => response,
   }),
 });
 
@@ -46,21 +46,21 @@ export const issueRoute = route(sshIssue, {
     },
     async call(approval, external) {
       const pair = await generatePair(approval.key, external);
-      const answer = await signed(external.env, { ...approval, key: pair.publicKey });
+      const response = await signed(external.env, { ...approval, key: pair.publicKey });
       return {
-        ...answer,
-        data: { private_key: privateKeyFile(external.env.crypto.keys, pair), ...answer.data },
+        ...response,
+        data: { private_key: privateKeyFile(external.env.crypto.keys, pair), ...response.data },
       };
     },
-    handle: async ({ fields }, answer) => ({
-      ...answer,
-      data: { ...answer.data, private_key_type: fields.key_type },
+    handle: async ({ fields }, response) => ({
+      ...response,
+      data: { ...response.data, private_key_type: fields.key_type },
     }),
   }),
 });
 
 /** Whether this key signs in about a millisecond or less. */
-function signsBriefly({ family, bits }: KeyShape): boolean {
+function signsQuickly({ family, bits }: KeyShape): boolean {
   return bits <= (family === 'rsa' ? 2048 : 384);
 }
 

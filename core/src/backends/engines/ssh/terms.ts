@@ -14,7 +14,7 @@ import {
   type TemplateIdentity,
 } from '../../../model/policy/template.ts';
 import { namesOf } from './new-key.ts';
-import type { Options, Terms } from './openssh/certificate.ts';
+import type { CertificateTerms, Options } from './openssh/certificate.ts';
 import type { KeyShape } from './openssh/public-key.ts';
 import { type CaRole, itemsOf, optionsOf, secondsOf } from './role.ts';
 
@@ -36,7 +36,7 @@ const PRINCIPALS_MAX = 256;
 const REQUEST_LENGTH_MAX = 256 * 1024;
 
 /** Returns all fields but the key ID, which may depend on a key that is yet to be generated. */
-export function termsOf(input: SigningInput): Omit<Terms, 'keyId'> {
+export function termsOf(input: SigningInput): Omit<CertificateTerms, 'keyId'> {
   const { role, fields } = input;
   if (fields.key_id && !role.allow_user_key_ids) throw badRequest('setting key_id is not allowed by role');
   const type = fields.cert_type.trim().toLowerCase();
@@ -77,7 +77,7 @@ export function keyIdOf({ role, fields, displayName }: SigningInput, keyHash: st
 export function warningsOf(input: SigningInput): readonly string[] {
   const { role, fields } = input;
   if (Object.keys(fields.extensions ?? {}).length > 0) return [];
-  return beyond(role.default_extensions, Object.keys(extensionsOf(input, {}))).map(
+  return namesNotIn(role.default_extensions, Object.keys(extensionsOf(input, {}))).map(
     (name) => `The certificate lacks the extension "${name}": its template needs a token with an entity.`,
   );
 }
@@ -105,7 +105,7 @@ function checkTexts(texts: readonly string[]): void {
     throw badRequest('a certificate cannot contain the character NUL');
 }
 
-function principalsOf(input: SigningInput, type: Terms['type']): readonly string[] {
+function principalsOf(input: SigningInput, type: CertificateTerms['type']): readonly string[] {
   const { role, identity } = input;
   const list = type === 'user' ? 'allowed_users' : 'allowed_domains';
   const principals = [...new Set(itemsOf(requestedPrincipals(input, type)))].sort();
@@ -127,7 +127,10 @@ function principalsOf(input: SigningInput, type: Terms['type']): readonly string
   return principals;
 }
 
-function requestedPrincipals({ role, fields, identity }: SigningInput, type: Terms['type']): string {
+function requestedPrincipals(
+  { role, fields, identity }: SigningInput,
+  type: CertificateTerms['type'],
+): string {
   const given = fields.valid_principals?.join() ?? '';
   // Clients send an empty string for a parameter that their user omitted.
   if (itemsOf(given).length > 0 || type === 'host') return given;
@@ -149,14 +152,15 @@ function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: SigningInput)
 function criticalOptionsOf(role: CaRole, requested: Options): Options {
   if (Object.keys(requested).length === 0) return role.default_critical_options;
   const wrong =
-    role.allowed_critical_options === '' ? [] : beyond(requested, itemsOf(role.allowed_critical_options));
+    role.allowed_critical_options === '' ? [] : namesNotIn(requested, itemsOf(role.allowed_critical_options));
   if (wrong.length > 0) throw badRequest(`critical options not on allowed list: [${wrong.join(' ')}]`);
   return requested;
 }
 
 function extensionsOf({ role, identity }: SigningInput, requested: Options): Options {
   if (Object.keys(requested).length > 0) {
-    const wrong = role.allowed_extensions === '*' ? [] : beyond(requested, itemsOf(role.allowed_extensions));
+    const wrong =
+      role.allowed_extensions === '*' ? [] : namesNotIn(requested, itemsOf(role.allowed_extensions));
     if (wrong.length > 0) throw badRequest(`extensions [${wrong.join(' ')}] are not on allowed list`);
     return requested;
   }
@@ -181,7 +185,7 @@ export function withFlags(options: Options): Options {
   return Object.fromEntries(entries);
 }
 
-function beyond(options: Options, allowed: readonly string[]): readonly string[] {
+function namesNotIn(options: Options, allowed: readonly string[]): readonly string[] {
   return Object.keys(options).filter((name) => !allowed.includes(name));
 }
 

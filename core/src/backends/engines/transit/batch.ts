@@ -28,14 +28,14 @@ export function single(texts: Item['texts'], keyVersion = 0): readonly Item[] {
   return [{ texts, keyVersion, reference: '' }];
 }
 
-type Needed = { readonly name: string; readonly missing: string };
+type RequiredField = { readonly name: string; readonly missing: string };
 
 /** Parses `batch_input`, in which every item needs the field `required`. Fails with Vault's message for a malformed item. */
 export function batchItems(
   env: Env,
   input: unknown,
   names: readonly string[],
-  required?: Needed,
+  required?: RequiredField,
 ): Promise<readonly Item[]> {
   return readItems(env, input, names, (field) => field, required);
 }
@@ -46,7 +46,7 @@ async function readItems(
   input: unknown,
   names: readonly string[],
   coerce: (field: unknown, name: string) => unknown,
-  required?: Needed,
+  required?: RequiredField,
 ): Promise<readonly Item[]> {
   if (!Array.isArray(input)) throw unreadable(`source data must be an array or slice, got ${goType(input)}`);
   if (input.length === 0) throw userError('missing batch input to process');
@@ -55,10 +55,10 @@ async function readItems(
   const items = await mapPaced(input, paceOf(env), (value: unknown, i): Item => {
     if (goType(value) !== 'map[string]interface {}')
       throw unreadable(`[${i}] expected a map, got '${goType(value)}'`);
-    const members = value as Readonly<Record<string, unknown>>;
+    const fields = value as Readonly<Record<string, unknown>>;
     const texts: Record<string, string> = {};
     for (const name of known) {
-      const field = coerce(members[name], name);
+      const field = coerce(fields[name], name);
       if (typeof field === 'string') texts[name] = field;
       else if (field === null && name === 'plaintext') {
         // It would come back from decryption as an empty string.
@@ -67,10 +67,10 @@ async function readItems(
         problems.push(`'[${i}].${name}' expected type 'string', got unconvertible type '${goType(field)}'`);
       }
     }
-    if (required !== undefined && !(required.name in members)) {
+    if (required !== undefined && !(required.name in fields)) {
       problems.push(`'[${i}].${required.name}' ${required.missing}`);
     }
-    const keyVersion = coerce(members['key_version'], 'key_version') ?? 0;
+    const keyVersion = coerce(fields['key_version'], 'key_version') ?? 0;
     if (!Number.isSafeInteger(keyVersion)) {
       problems.push(
         `'[${i}].key_version' expected type 'int', got unconvertible type '${goType(keyVersion)}'`,
@@ -216,14 +216,14 @@ export type Strictness =
   /** 400 or 500, or the status that the caller requested if other items succeeded. */
   | { readonly partialFailureCode: number | undefined };
 
-/** Builds the response for one item, or for a batch. `without` is what a failed item has besides its error. */
+/** Builds the response for one item, or for a batch. `failureFields` is what a failed item has besides its error. */
 export async function itemsResponse(
   env: Env,
   isBatch: boolean,
   items: readonly Item[],
   results: readonly (Readonly<Record<string, unknown>> | ItemFailure)[],
   strictness: Strictness,
-  without: Readonly<Record<string, unknown>> = {},
+  failureFields: Readonly<Record<string, unknown>> = {},
 ): Promise<Response> {
   if (!isBatch) {
     const [result] = results;
@@ -233,7 +233,7 @@ export async function itemsResponse(
   const batch_results = await mapPaced(results, paceOf(env), (result, i) => {
     // A field after a spread takes V8 several times as long.
     const shown: Record<string, unknown> = {};
-    Object.assign(shown, result instanceof ItemFailure ? { ...without, error: result.text } : result);
+    Object.assign(shown, result instanceof ItemFailure ? { ...failureFields, error: result.text } : result);
     shown['reference'] = items[i]?.reference ?? '';
     return shown;
   });

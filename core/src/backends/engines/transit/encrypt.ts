@@ -88,14 +88,14 @@ async function read(call: Call): Promise<EncryptInput> {
   };
 }
 
-async function encrypt(input: EncryptInput, maker: KeygenContext): Promise<EncryptResult> {
-  const { env, signal } = maker;
+async function encrypt(input: EncryptInput, keygen: KeygenContext): Promise<EncryptResult> {
+  const { env, signal } = keygen;
   const { with: key, items, isBatch, partialFailureCode } = input;
-  const made = 'type' in key ? await generateKey(maker, key) : undefined;
-  const ring = 'type' in key ? ringOf(made as GeneratedKey) : key;
+  const generatedKey = 'type' in key ? await generateKey(keygen, key) : undefined;
+  const ring = 'type' in key ? ringOf(generatedKey as GeneratedKey) : key;
   const results = await inSteps(env, items, signal, (step, from) => encryptItems(env, ring, step, from));
   return {
-    generated: made,
+    generated: generatedKey,
     response: await itemsResponse(env, isBatch, items, results, { partialFailureCode }),
   };
 }
@@ -109,12 +109,12 @@ function ringOf({ key, version }: GeneratedKey): Ring {
 }
 
 /** Stores a newly generated key. If another request created it first, that key is used. */
-async function finish(call: Call, { generated: made, response }: EncryptResult): Promise<Response> {
-  if (made === undefined) return response;
-  if ((await getKey(call.view, made.key.name)) !== undefined) {
+async function finish(call: Call, { generated: generatedKey, response }: EncryptResult): Promise<Response> {
+  if (generatedKey === undefined) return response;
+  if ((await getKey(call.view, generatedKey.key.name)) !== undefined) {
     return (await encrypt(await read(call), keygenContextOf(call))).response;
   }
-  putGenerated(call.view, made);
+  putGenerated(call.view, generatedKey);
   return response;
 }
 
@@ -129,8 +129,8 @@ export function requireSameContext(items: readonly Item[]): void {
 /** The key with the versions that `items` ask for. */
 export async function encryptionRing(view: ReadTx, key: Key, items: readonly Item[]): Promise<Ring> {
   const requested = items.map(({ keyVersion }) => keyVersion || key.latestVersion);
-  const there = requested.filter((number) => number > 0 && number <= key.latestVersion);
-  return { key, versions: await getVersions(view, key.name, there) };
+  const existing = requested.filter((number) => number > 0 && number <= key.latestVersion);
+  return { key, versions: await getVersions(view, key.name, existing) };
 }
 
 async function newKey({ env, tx, view, mount, fields }: Call, items: readonly Item[]): Promise<NewKey> {

@@ -107,12 +107,12 @@ export async function verifyHmacs(
     async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         withRecovered({ key, versions }, step, 'hmac', isValid, async (ring, some) => {
-          const proofs = some.map((item) => attempt(() => parseHmac(ring.key, ring.versions, item)));
-          const inputs = proofs.map((proof) => (proof instanceof ItemFailure ? proof : proof.input));
-          const macs = await macsOf(env, hash, inputs, (i) => (proofs[i] as ParsedHmac).secret);
+          const parsedHmacs = some.map((item) => attempt(() => parseHmac(ring.key, ring.versions, item)));
+          const inputs = parsedHmacs.map((parsed) => (parsed instanceof ItemFailure ? parsed : parsed.input));
+          const macs = await macsOf(env, hash, inputs, (i) => (parsedHmacs[i] as ParsedHmac).secret);
           return macs.map((mac, i) => {
             if (mac instanceof ItemFailure) return mac;
-            const valid = equalConstantTime(mac, (proofs[i] as ParsedHmac).mac);
+            const valid = equalConstantTime(mac, (parsedHmacs[i] as ParsedHmac).mac);
             // A batch omits a false `valid`.
             return isBatch && !valid ? {} : { valid };
           });

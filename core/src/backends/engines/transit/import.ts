@@ -23,7 +23,7 @@ import {
   usableKey,
 } from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType, KEY_TYPES, type KeyType } from './key-type.ts';
-import { changed, checkVersionLimit, isAlike } from './rotate.ts';
+import { checkVersionLimit, isAlike, keyChangedError } from './rotate.ts';
 import { isOfType } from './vault-policy.ts';
 import { getWrappingKey, oaepHash, unwrapKey, type WrappingKey } from './wrapping-key.ts';
 
@@ -207,23 +207,23 @@ async function importedKey({ view, fields }: VersionCall): Promise<Key> {
 async function importVersion(call: VersionCall, found: Found): Promise<Response> {
   const { env, view, fields } = call;
   const key = await importedKey(call);
-  const made = found.version;
-  if (!isAlike({ ...key, keySize: 0 }, { ...found.key, keySize: 0 })) throw changed();
+  const imported = found.version;
+  if (!isAlike({ ...key, keySize: 0 }, { ...found.key, keySize: 0 })) throw keyChangedError();
   const number = fields.version ?? key.latestVersion;
   const before = (await getVersions(view, key.name, [number])).get(number);
-  const isPrivate = made.publicKey === undefined || made.privateKey !== undefined;
+  const isPrivate = imported.publicKey === undefined || imported.privateKey !== undefined;
   if (fields.version !== undefined) checkUpdate(before, isPrivate);
-  const completes = before !== undefined && isPublicOnly(before) && before.publicKey === made.publicKey;
+  const completes = before !== undefined && isPublicOnly(before) && before.publicKey === imported.publicKey;
   if (fields.version !== undefined && !completes) {
     throw internalError('cannot import key, key pair does not match');
   }
-  if (completes && made.privateKey !== undefined) {
-    const privateKey = fromBase64(made.privateKey) as Bytes;
+  if (completes && imported.privateKey !== undefined) {
+    const privateKey = fromBase64(imported.privateKey) as Bytes;
     putVersion(view, key.name, number, { ...before, ...privateHalf(env, key.type, privateKey) });
     return NO_CONTENT;
   }
   checkVersionLimit(key);
-  return putImported(view, key, made);
+  return putImported(view, key, imported);
 }
 
 /** Whether the version has only a public key. */

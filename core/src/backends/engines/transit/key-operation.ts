@@ -21,7 +21,7 @@ export function keyOperation<E extends Endpoint>(read: (context: Context<E>) => 
   return withExternalCall<E, Work, Response>({
     prepare: read,
     call: (work, { env, signal }) => work.respond(env, signal),
-    handle: async (_, answer) => answer,
+    handle: async (_, response) => response,
     async tryLocal(context) {
       if (hasManyItems(context.request)) return undefined;
       const work = await read(context);

@@ -19,7 +19,7 @@ import {
 import { ItemFailure, userError } from './failure.ts';
 import { deleteKey, getKey, keyName, listKeys } from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType } from './key-type.ts';
-import { changed } from './rotate.ts';
+import { keyChangedError } from './rotate.ts';
 import { shownKey } from './shown.ts';
 
 type Call = Context<typeof transitKey>;
@@ -75,7 +75,7 @@ async function requestedKey({ view, fields }: Call): Promise<NewKey | undefined>
 async function create(call: Call, generated: GeneratedKey | undefined): Promise<Response> {
   const before = await getKey(call.view, call.fields.name);
   if (before !== undefined) return shownKey(call, before);
-  if (generated === undefined) throw changed();
+  if (generated === undefined) throw keyChangedError();
   putGenerated(call.view, generated);
   return shownKey(call, generated.key);
 }

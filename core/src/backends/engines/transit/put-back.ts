@@ -63,12 +63,12 @@ export const transitPutBack: PutBack = {
       return at.untouched || (lost.versions.size === 0 && lost.key === undefined)
         ? copyRows(at, rows)
         : recreate(at.view, lost);
-    if (lost.key === undefined) return deletion(at, here);
+    if (lost.key === undefined) return planDeletion(at, here);
     const missing = await missingMaterial(at.view, lost.key, lost.versions);
     if (at.untouched && keepsLatest(here, lost.key) && (await onlyAdds(at.view, here, lost, missing)))
       return copyRows(at, rows);
-    if (missing.size > 0) return addition(at.view, here, lost.key, missing);
-    return settings(at.view, here, lost.key);
+    if (missing.size > 0) return planAddition(at.view, here, lost.key, missing);
+    return planSettings(at.view, here, lost.key);
   },
   restrictions,
 };
@@ -153,8 +153,8 @@ export async function missingMaterial(
   const stored = await getVersions(view, key.name, versions.keys());
   const missing = new Map<number, readonly RecoveredKey[]>();
   for (const [number, version] of versions) {
-    const there = stored.get(number);
-    const known = there === undefined ? [] : materialOf(key, there);
+    const storedVersion = stored.get(number);
+    const known = storedVersion === undefined ? [] : materialOf(key, storedVersion);
     const lacking = materialOf(key, version).filter(
       (one) => !known.some((other) => isSameMaterial(one.version, other.version)),
     );
@@ -183,7 +183,7 @@ async function onlyAdds(
 }
 
 /** Adds the lost material, and leaves the settings of this cluster alone. */
-export async function addition(
+export async function planAddition(
   view: Tx,
   here: Key,
   lost: Key,
@@ -218,7 +218,7 @@ export async function addition(
 
 /** Whether a version of `lost` can encrypt as a version of `here`, without becoming exportable by that. */
 function isInterchangeable(here: Key, lost: Key): boolean {
-  const members = [
+  const fields = [
     'type',
     'derived',
     'kdf',
@@ -227,11 +227,11 @@ function isInterchangeable(here: Key, lost: Key): boolean {
     'keySize',
     'imported',
   ] as const;
-  return members.every((member) => here[member] === lost[member]) && (lost.exportable || !here.exportable);
+  return fields.every((field) => here[field] === lost[field]) && (lost.exportable || !here.exportable);
 }
 
 /** Applies the lost settings to this cluster's key, which already has all lost material. */
-function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
+function planSettings(view: Tx, here: Key, lost: Key): PutBackPlan {
   const minAvailableVersion = Math.max(here.minAvailableVersion, lost.minAvailableVersion);
   const limit = (version: number) => Math.min(here.latestVersion, Math.max(version, minAvailableVersion));
   const { softDeleted: _here, ...usable } = here;
@@ -246,8 +246,8 @@ function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
     minDecryptionVersion: limit(lost.minDecryptionVersion),
     minEncryptionVersion: limit(lost.minEncryptionVersion),
   };
-  const members = Object.keys({ ...here, ...next }) as (keyof Key)[];
-  if (members.every((member) => here[member] === next[member]))
+  const fields = Object.keys({ ...here, ...next }) as (keyof Key)[];
+  if (fields.every((field) => here[field] === next[field]))
     return { action: 'write', state: 'same', apply() {} };
   const destroys = next.minAvailableVersion > here.minAvailableVersion;
   return {
@@ -261,7 +261,7 @@ function settings(view: Tx, here: Key, lost: Key): PutBackPlan {
   };
 }
 
-function deletion({ view, untouched }: PutBackContext, here: Key): PutBackPlan {
+function planDeletion({ view, untouched }: PutBackContext, here: Key): PutBackPlan {
   if (!untouched) return refused('destroy', BOTH_CHANGED);
   return { action: 'destroy', state: 'conflict', danger: IN_USE, apply: () => deleteKey(view, here) };
 }

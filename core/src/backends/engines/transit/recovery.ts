@@ -29,7 +29,7 @@ import {
   type Versions,
   versionsFrom,
 } from './key.ts';
-import { addition, isSameMaterial, materialOf, missingMaterial } from './put-back.ts';
+import { isSameMaterial, materialOf, missingMaterial, planAddition } from './put-back.ts';
 
 type State = { readonly key: Key; readonly versions: Versions };
 
@@ -48,10 +48,10 @@ const KEY: Recoverable = {
     const here = await stateIn(at.view, to);
     if (from !== to && here !== undefined && !continues(here, continued))
       throw badRequest('another key has the new name');
-    const isAsThen = sameJson(await getKey(at.past.view, from), continued.key);
+    const isAsInSnapshot = sameJson(await getKey(at.past.view, from), continued.key);
     return {
       ...(await planOf(at.view, to, continued)),
-      remarks: keptRemarks(isAsThen, 'Its later versions and settings stay.'),
+      remarks: keptRemarks(isAsInSnapshot, 'Its later versions and settings stay.'),
     };
   },
 };
@@ -77,9 +77,11 @@ async function stateIn(view: ReadTx, name: string): Promise<State | undefined> {
 
 /** Whether `next` has the latest material of `state`, and so is not a different key of that name. */
 function continues(next: State, { key, versions }: State): boolean {
-  const [latest, there] = [versions.get(key.latestVersion), next.versions.get(key.latestVersion)];
+  const [latest, inNext] = [versions.get(key.latestVersion), next.versions.get(key.latestVersion)];
   return (
-    !!latest && !!there && materialOf(next.key, there).some(({ version }) => isSameMaterial(version, latest))
+    !!latest &&
+    !!inNext &&
+    materialOf(next.key, inNext).some(({ version }) => isSameMaterial(version, latest))
   );
 }
 
@@ -154,7 +156,7 @@ async function planOf(view: Tx, name: string, state: State): Promise<RecoveryPla
   const { softDeleted, ...restored } = here;
   const apply =
     missing.size > 0
-      ? (await addition(view, here, key, missing)).apply
+      ? (await planAddition(view, here, key, missing)).apply
       : () => putKey(view, key.softDeleted ? here : restored);
   return {
     here: jsonEntry(here),

@@ -17,7 +17,7 @@ export const keyRotateRoute = route(transitKeyRotate, {
     call: async (key, external) => ({ key, version: await nextVersion(external, key) }),
     handle: async (call: Call, found) => {
       const key = await currentKey(call);
-      if (!isAlike(key, found.key)) throw changed();
+      if (!isAlike(key, found.key)) throw keyChangedError();
       checkRotation(key);
       return shownKey(call, putNext(call.view, key, found.version));
     },
@@ -34,7 +34,7 @@ export function isAlike(a: Key, b: Key): boolean {
 }
 
 /** The error for a request whose key was deleted or recreated while it ran. */
-export function changed(): Refusal {
+export function keyChangedError(): Refusal {
   return new Refusal(503, 'another request has just replaced or deleted the key; try again');
 }
 

@@ -176,25 +176,26 @@ export function* fromVault(
   const convergent = flag(from, 'convergent_encryption');
   const key: Key = {
     ...blankKey({ name: name || text(from, 'name'), type, derived, convergent }),
-    kdf: derived && whole(from, 'kdf') === 0 ? 'counter' : 'hkdf',
-    convergentVersion: convergent ? whole(from, 'convergent_version') || 1 : 0,
+    kdf: derived && integerField(from, 'kdf') === 0 ? 'counter' : 'hkdf',
+    convergentVersion: convergent ? integerField(from, 'convergent_version') || 1 : 0,
     exportable: flag(from, 'exportable'),
     allowPlaintextBackup: flag(from, 'allow_plaintext_backup'),
     deletionAllowed: flag(from, 'deletion_allowed'),
-    latestVersion: whole(from, 'latest_version') || [...entries.keys()].reduce((a, b) => Math.max(a, b), 0),
-    minAvailableVersion: whole(from, 'min_available_version'),
-    minDecryptionVersion: whole(from, 'min_decryption_version') || 1,
-    minEncryptionVersion: whole(from, 'min_encryption_version'),
-    autoRotatePeriodMs: Math.trunc(whole(from, 'auto_rotate_period') / Number(NS_PER_MS)),
-    ...(type === 'hmac' && { keySize: whole(from, 'key_size') }),
+    latestVersion:
+      integerField(from, 'latest_version') || [...entries.keys()].reduce((a, b) => Math.max(a, b), 0),
+    minAvailableVersion: integerField(from, 'min_available_version'),
+    minDecryptionVersion: integerField(from, 'min_decryption_version') || 1,
+    minEncryptionVersion: integerField(from, 'min_encryption_version'),
+    autoRotatePeriodMs: Math.trunc(integerField(from, 'auto_rotate_period') / Number(NS_PER_MS)),
+    ...(type === 'hmac' && { keySize: integerField(from, 'key_size') }),
     imported: flag(from, 'Imported'),
     allowImportedRotation: flag(from, 'AllowImportedKeyRotation'),
     ...eventOf(from, 'backup_info', 'backupInfo'),
   };
   checkNumbers(key, versionsMax);
   const oldest = Math.max(1, key.minAvailableVersion);
-  const there = [...entries].filter(([number]) => number >= oldest && number <= key.latestVersion);
-  const versions = yield* converting(there, (entry) => versionOf(env, key, entry));
+  const availableEntries = [...entries].filter(([number]) => number >= oldest && number <= key.latestVersion);
+  const versions = yield* converting(availableEntries, (entry) => versionOf(env, key, entry));
   if (!versions.has(key.latestVersion)) throw unreadable('its latest version is missing');
   return { key, versions };
 }
@@ -230,8 +231,8 @@ function typeOf(policy: Json): KeyType {
   const name = text(policy, 'type');
   if (Object.hasOwn(TYPE_NUMBERS, name)) return name as KeyType;
   if (name !== '') throw unreadable(`this server does not support its key type (${name.slice(0, 32)})`);
-  const number = whole(policy, 'type');
-  if (HMAC_NUMBERS.includes(number) && whole(policy, 'key_size') > 0) return 'hmac';
+  const number = integerField(policy, 'type');
+  if (HMAC_NUMBERS.includes(number) && integerField(policy, 'key_size') > 0) return 'hmac';
   const found = Object.entries(TYPE_NUMBERS).find(([type, known]) => known === number && type !== 'hmac');
   if (found === undefined) throw unreadable(`this server does not support its key type (${number})`);
   return found[0] as KeyType;
@@ -242,7 +243,7 @@ function typeOf(policy: Json): KeyType {
  * version that was not trimmed.
  */
 function entriesOf(policy: Json, archive: unknown): ReadonlyMap<number, Json> {
-  const first = whole(policy, 'min_available_version');
+  const first = integerField(policy, 'min_available_version');
   const entries = new Map<number, Json>();
   const archived = archive === null || archive === undefined ? [] : object(archive, 'archived_keys')['keys'];
   if (Array.isArray(archived)) {
@@ -261,20 +262,20 @@ function versionOf(env: Env, key: Key, entry: Json): KeyVersion {
   // An HMAC key may have an unrelated `hmac_key`, which Vault never uses.
   const hmacKey = key.type === 'hmac' ? secret : entry['hmac_key'];
   const certificates = entry['certificate_chain'];
-  const convergentVersion = whole(entry, 'convergent_version');
+  const convergentVersion = integerField(entry, 'convergent_version');
   return withTimeTexts<KeyVersion>(
     {
-      creationTime: Date.parse(text(entry, 'time')) || whole(entry, 'creation_time') * 1000,
+      creationTime: Date.parse(text(entry, 'time')) || integerField(entry, 'creation_time') * 1000,
       hmacKey: typeof hmacKey === 'string' && fromBase64(hmacKey) !== undefined ? hmacKey : '',
       ...(convergentVersion > 0 && { convergentVersion }),
       ...(Array.isArray(certificates) && { certificates: certificates.map(String) }),
-      ...material(env, key.type, entry),
+      ...keyMaterialOf(env, key.type, entry),
     },
     { creationTime: text(entry, 'time') },
   );
 }
 
-function material(env: Env, type: KeyType, entry: Json): Partial<KeyVersion> {
+function keyMaterialOf(env: Env, type: KeyType, entry: Json): Partial<KeyVersion> {
   const { keyBytes, asymmetric } = KEY_TYPES[type];
   const secret = typeof entry['key'] === 'string' ? fromBase64(entry['key']) : undefined;
   if (asymmetric === undefined) {
@@ -309,9 +310,9 @@ function pairOf(env: Env, type: KeyType, entry: Json): KeyPair | undefined {
   const curve = CURVES[type];
   if (curve !== undefined) {
     const [crv, bytes] = curve;
-    const member = (name: string) => base64Url(entry[name], bytes);
-    const d = member('ec_d');
-    return readJwk(env, { kty: 'EC', crv, x: member('ec_x'), y: member('ec_y'), d });
+    const coordinate = (name: string) => base64Url(entry[name], bytes);
+    const d = coordinate('ec_d');
+    return readJwk(env, { kty: 'EC', crv, x: coordinate('ec_x'), y: coordinate('ec_y'), d });
   }
   const both = entry['rsa_key'];
   if (both === null || both === undefined) {
@@ -360,7 +361,7 @@ function object(value: unknown, what: string): Json {
   return value;
 }
 
-function whole(from: Json, name: string): number {
+function integerField(from: Json, name: string): number {
   const value = from[name];
   const number = typeof value === 'number' ? value : Number(exactNumberText(value) ?? 0);
   if (!Number.isInteger(number)) throw unreadable(`${name} is not a whole number`);
@@ -381,7 +382,7 @@ function eventOf<N extends string>(from: Json, name: string, as: N): { readonly 
   if (value === null || value === undefined) return {};
   const event = object(value, name);
   const found = withTimeTexts(
-    { time: Date.parse(text(event, 'time')) || 0, version: whole(event, 'version') },
+    { time: Date.parse(text(event, 'time')) || 0, version: integerField(event, 'version') },
     { time: text(event, 'time') },
   );
   return { [as]: found } as { readonly [name in N]?: Event };

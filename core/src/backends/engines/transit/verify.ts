@@ -56,10 +56,10 @@ function verifiedFieldOf(items: readonly Item[], isBatch: boolean): 'signature' 
   if (hasBoth) {
     throw userError("elements of batch_input must all provide 'signature' or all provide 'hmac'");
   }
-  const proof = found.has('signature') ? 'signature' : 'hmac';
-  if (!found.has(proof)) throw userError("no batch_input elements have 'signature' or 'hmac'");
-  if (found.has('none')) throw userError(`some elements of batch_input are missing '${proof}'`);
-  return proof;
+  const verifiedField = found.has('signature') ? 'signature' : 'hmac';
+  if (!found.has(verifiedField)) throw userError("no batch_input elements have 'signature' or 'hmac'");
+  if (found.has('none')) throw userError(`some elements of batch_input are missing '${verifiedField}'`);
+  return verifiedField;
 }
 
 export const verifyRoute = route(transitVerify, { update: keyOperation(verify) });

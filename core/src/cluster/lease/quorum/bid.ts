@@ -30,7 +30,7 @@ export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string):
   const inherited = last?.generation === generation ? last.voters : undefined;
   const voters = inherited ?? present;
 
-  const answers = await survey(parts, last, present, voters);
+  const answers = await collectStatuses(parts, last, present, voters);
   if (!isMajority(present, (node) => isFree(answers.get(node)))) return undefined;
   if (last !== undefined && answers.get(last.node)?.defends?.id === last.term.id) return undefined;
   const { newest } = promiser.state();
@@ -64,7 +64,7 @@ export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string):
 }
 
 /** Asks every node for its lease status, and waits until the outcome of the pre-vote is clear. */
-async function survey(
+async function collectStatuses(
   { contacts, network, promiser, ms }: LeaseParts,
   last: Claim | undefined,
   present: readonly string[],

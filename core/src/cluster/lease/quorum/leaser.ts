@@ -102,13 +102,13 @@ export class QuorumLeaser implements Leaser {
 
   async echo(info: Echo): Promise<void> {
     const { contacts, promiser } = this.#parts;
-    const isCalm =
+    const isUnchanged =
       contacts.echo?.sealed === info.sealed &&
       contacts.echo?.keyTicket === info.keyTicket &&
       isSameReport(contacts.echo?.fitness, info.fitness) &&
       (promiser.state().promise?.ageMs ?? NODE_ECHO_MS) < NODE_ECHO_MS;
     this.describe(info);
-    contacts.exchangeHeartbeats(isCalm ? STANDBY_ECHO_MS : 0);
+    contacts.exchangeHeartbeats(isUnchanged ? STANDBY_ECHO_MS : 0);
   }
 
   async members(): Promise<readonly Member[]> {
@@ -135,10 +135,10 @@ export class QuorumLeaser implements Leaser {
   }
 
   /** Handles a lease message. `from` is an authenticated node of the cluster. */
-  answer(from: string, question: LeaseMessage): LeaseReply {
+  answer(from: string, message: LeaseMessage): LeaseReply {
     const { contacts } = this.#parts;
-    contacts.note(from, question.echo);
-    const answer = this.#handleRequest(question);
+    contacts.note(from, message.echo);
+    const answer = this.#handleRequest(message);
     contacts.recheck();
     return answer;
   }

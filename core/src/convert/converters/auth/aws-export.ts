@@ -6,13 +6,13 @@ import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts
 import { seconds } from '../../../backends/accounts/schedule.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
 import { ACCESS_LIST, type AccessEntry } from '../../../backends/auth/aws/access-list.ts';
-import { CERTIFICATES, type Registered } from '../../../backends/auth/aws/certificates.ts';
+import { CERTIFICATES, type RegisteredCertificate } from '../../../backends/auth/aws/certificates.ts';
 import { CLIENT_CONFIG, type ClientConfig, shownHeader } from '../../../backends/auth/aws/client-config.ts';
-import { DENY_LIST, type DeniedTag, tagIn } from '../../../backends/auth/aws/deny-list.ts';
+import { DENY_LIST, type DeniedTag, decodeTag } from '../../../backends/auth/aws/deny-list.ts';
 import {
+  type AliasSettings,
   IDENTITY_CONFIG,
   type IdentityConfig,
-  type Naming,
 } from '../../../backends/auth/aws/identity-config.ts';
 import { type AuthType, ROLES } from '../../../backends/auth/aws/role.ts';
 import { STS_ROLES, type StsRole } from '../../../backends/auth/aws/sts-roles.ts';
@@ -99,7 +99,7 @@ async function clientFields(item: ExportItem): Promise<Json> {
 }
 
 function identityFields(item: ExportItem): Json {
-  const of = (type: AuthType) => (naming: Naming) =>
+  const of = (type: AuthType) => (naming: AliasSettings) =>
     fieldsOf(naming, {
       alias: `${type}_alias`,
       metadata: (names) => ({ [`${type}_auth_metadata_handler`]: { auth_metadata: names } }),
@@ -115,7 +115,7 @@ function tidyFields(item: ExportItem): Json {
 }
 
 async function exportCertificate(item: ExportItem): Promise<void> {
-  const certificate = item.json<Registered>();
+  const certificate = item.json<RegisteredCertificate>();
   const fields = fieldsOf(certificate, {
     pem: (text) => ({ aws_public_cert: strictCertificates(text) }),
     type: 'type',
@@ -146,5 +146,5 @@ async function exportDeniedTag(item: ExportItem): Promise<void> {
     expirationTime: () => ({ expiration_time: displayTime(entry, 'expirationTime') }),
     asMigrated: TIME_TEXTS,
   });
-  item.put(STORED.denyList + toBase64(utf8(tagIn(item.name))), fields);
+  item.put(STORED.denyList + toBase64(utf8(decodeTag(item.name))), fields);
 }

@@ -2,7 +2,7 @@
  * Converts an aws auth mount from Vault or OpenBao. Entries of its identity access list and role tag deny list apply until a tidy
  * removes them, so the expired ones are converted too.
  */
-import { tagIn } from '../../../backends/auth/aws/deny-list.ts';
+import { decodeTag } from '../../../backends/auth/aws/deny-list.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
@@ -21,16 +21,16 @@ export const STORED = {
 
 export const awsAuthConverter: Converter = {
   sections: () => [
-    written('config/client', 'config/client', clientFields),
+    writeSection('config/client', 'config/client', clientFields),
     {
-      ...written('config/identity', 'config/identity', identityFields),
+      ...writeSection('config/identity', 'config/identity', identityFields),
       ifExcluded:
         'aliases are named by role ID, so a login may get a new entity, without the restrictions of its former one',
     },
-    written('config/certificate/', 'config/certificate/'),
-    written('config/sts/', 'config/sts/'),
-    written(STORED.accessTidy, 'config/tidy/identity-accesslist'),
-    written(STORED.denyTidy, 'config/tidy/roletag-denylist'),
+    writeSection('config/certificate/', 'config/certificate/'),
+    writeSection('config/sts/', 'config/sts/'),
+    writeSection(STORED.accessTidy, 'config/tidy/identity-accesslist'),
+    writeSection(STORED.denyTidy, 'config/tidy/roletag-denylist'),
     { entries: 'config/version', skipped: 'each role has its own version' },
     { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
     { entries: STORED.accessList, path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
@@ -40,7 +40,7 @@ export const awsAuthConverter: Converter = {
 };
 
 /** Builds a section whose entries are each converted by one write to `path` followed by the entry's name. */
-function written(entries: string, path: string, fieldsOf = (stored: Stored) => stored.rest()): Section {
+function writeSection(entries: string, path: string, fieldsOf = (stored: Stored) => stored.rest()): Section {
   return {
     entries,
     path: (name) => path + name,
@@ -76,6 +76,6 @@ async function convertInstance(item: Item): Promise<void> {
 }
 
 async function convertDeniedTag(item: Item): Promise<void> {
-  const place = { mount: pathInNamespace(item.mount), tag: tagIn(item.name) };
+  const place = { mount: pathInNamespace(item.mount), tag: decodeTag(item.name) };
   await item.write('/sys/import/aws-denied-tag', { ...item.stored().rest(), ...place });
 }

@@ -23,18 +23,18 @@ import { Unconvertible } from '../../source/storage.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
 import { type Intent, intentSection } from './accounts/intents.ts';
 import { adoptUser, leaseLimitsOf, leaveUser } from './accounts/users.ts';
-import { storedAt, written } from './entries.ts';
+import { storedAt, writeSection } from './entries.ts';
 
 export const awsEngineConverter: Converter = {
   sections: () => [
-    written('config/root', 'config/root', (stored) => ({
+    writeSection('config/root', 'config/root', (stored) => ({
       ...rotationFields(stored),
       identity_token_ttl: stored.seconds('identity_token_ttl'),
       max_retries: stored.number('max_retries'),
       ...stored.rest(),
     })),
     {
-      ...written('config/lease', 'config/lease', (stored) => ({
+      ...writeSection('config/lease', 'config/lease', (stored) => ({
         lease: `${stored.ms('Lease')}ms`,
         lease_max: `${stored.ms('LeaseMax')}ms`,
       })),

@@ -22,9 +22,9 @@ import { ADDRESS_CHANGES, type Changes } from './database-address-export.ts';
 import { sqlFor } from './database-role-export.ts';
 
 /** Settings that Holdfast ignores in a built-in connection. The target would obey them, and reads names in any case. */
-const ONLY_OF_GO = /^(?:use_private_ip|use_psc|tls_private_key|supported_credential_types)$/i;
+const GO_ONLY_SETTINGS = /^(?:use_private_ip|use_psc|tls_private_key|supported_credential_types)$/i;
 /** A Unix socket or a file, as the addresses of the three dialects name one. */
-const OF_SERVER =
+const SERVER_FILE_OR_SOCKET =
   /^\s*\/|unix(?:\(|:|\/)|(?:\/\/|[@,])%2f|\bhost(?:addr)?\s*=\s*'?(?:[^&\s]*,)?(?:\/|%2f)|\b(?:ssl(?:root)?cert|sslkey|passfile|servicefile)\s*=(?!system\b)/i;
 
 export async function exportConnection(item: ExportItem): Promise<void> {
@@ -116,7 +116,7 @@ function detailsOf(connection: Connection): Json {
   const given = (name: keyof Details) => (value: unknown) =>
     value === undefined ? {} : { [name]: typeof value === 'string' ? value : (shownDetails[name] ?? value) };
   const undeclared = Object.entries(shownDetails).filter(
-    ([name]) => !Object.hasOwn(CONNECTION_DETAILS, name.toLowerCase()) && !ONLY_OF_GO.test(name),
+    ([name]) => !Object.hasOwn(CONNECTION_DETAILS, name.toLowerCase()) && !GO_ONLY_SETTINGS.test(name),
   );
   return {
     ...Object.fromEntries(undeclared),
@@ -156,7 +156,10 @@ function changesOf(item: ExportItem, connection: Connection, password: string): 
   const kind = dialectOf(connection)?.kind;
   if (kind === undefined) return {};
   try {
-    if (item.isConfined && [details.connection_url, details.host].some((text) => OF_SERVER.test(text ?? '')))
+    if (
+      item.isConfined &&
+      [details.connection_url, details.host].some((text) => SERVER_FILE_OR_SOCKET.test(text ?? ''))
+    )
       throw new Unconvertible('the target would let a namespace use a Unix socket or file of the server');
     const changes = ADDRESS_CHANGES[kind]({ details, password, product: item.target.product });
     if ('connection_url' in changes && changes.connection_url !== details.connection_url)

@@ -6,7 +6,7 @@ import type { Item, Section } from '../../contract/converter.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 
 /** Builds a section that converts each entry by one API write, to `path` followed by the entry's name. */
-export function written(
+export function writeSection(
   entries: string,
   path: string,
   body: (stored: Stored, item: Item) => Json | Promise<Json>,

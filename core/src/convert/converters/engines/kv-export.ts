@@ -5,7 +5,7 @@
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
 import { upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';
-import type { Noted } from '../../../backends/engines/kv-v2/last-change.ts';
+import type { HistoryWithLastChange } from '../../../backends/engines/kv-v2/last-change.ts';
 import { METADATA as HISTORIES, versionKey } from '../../../backends/engines/kv-v2/secrets.ts';
 import type { Settings } from '../../../backends/engines/kv-v2/settings.ts';
 import { asMigrated, type Migrated } from '../../../base/as-migrated.ts';
@@ -107,7 +107,7 @@ async function exportUpgraded(item: ExportItem): Promise<void> {
   await item.part(`metadata/${item.name}`, () => exportSecret(item, upgradedHistory(since)));
 }
 
-async function exportSecret(item: ExportItem, history: Noted): Promise<void> {
+async function exportSecret(item: ExportItem, history: HistoryWithLastChange): Promise<void> {
   const path = item.name;
   checkPath(path);
   const names = await namesOf(item);
@@ -158,7 +158,7 @@ async function documentOf({ view, mount, name }: ExportItem, number: number): Pr
   return (await view.get(versionKey(name, number))) ?? (isUpgraded ? view.get(V1_PREFIX + name) : undefined);
 }
 
-function metadataOf(item: ExportItem, history: Noted): Json {
+function metadataOf(item: ExportItem, history: HistoryWithLastChange): Json {
   return fieldsOf(history, {
     versions: { omitted: 'written with their documents' },
     currentVersion: 'currentVersion',

@@ -10,7 +10,7 @@ import { KEPT } from '../../../backends/engines/ldap/dynamic/kept.ts';
 import { ROLES, type Role } from '../../../backends/engines/ldap/dynamic/role.ts';
 import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import { ACCOUNTS } from '../../../backends/engines/ldap/library/accounts.ts';
-import type { Borrowed } from '../../../backends/engines/ldap/library/loans.ts';
+import type { LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
 import { SETS } from '../../../backends/engines/ldap/library/sets.ts';
 import { MANAGED } from '../../../backends/engines/ldap/managed.ts';
 import { STATIC_ROLES, type StaticRole } from '../../../backends/engines/ldap/static/role.ts';
@@ -51,7 +51,7 @@ export const ldapEngineExporter: Exporter = {
   ],
   async lease(item, { internal }) {
     // The engine gives each lease one of the two.
-    const secret = internal as User | Borrowed;
+    const secret = internal as User | LoanLease;
     if (item.isLeftOut(CONFIG))
       item.lose(CONFIG, 'the leases are exported, but cannot be revoked until you configure the target');
     return secret.kind === 'loan' ? leaseOfLoan(item, secret) : { internal: await leaseOfUser(item, secret) };

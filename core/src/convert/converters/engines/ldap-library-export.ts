@@ -9,7 +9,7 @@ import {
   getAccount,
   type Loan,
 } from '../../../backends/engines/ldap/library/accounts.ts';
-import { type Borrowed, borrowerHash } from '../../../backends/engines/ldap/library/loans.ts';
+import { borrowerHash, type LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
 import { type LibrarySet, SETS } from '../../../backends/engines/ldap/library/sets.ts';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { base62 } from '../../../base/ids.ts';
@@ -61,7 +61,7 @@ export async function exportSet(item: ExportItem): Promise<void> {
  */
 export async function leaseOfLoan(
   item: ExportItem,
-  borrowed: Borrowed,
+  borrowed: LoanLease,
 ): Promise<{ internal: Json; data?: Json }> {
   const { set, name, place, id } = borrowed;
   const read = { omitted: 'read below' };

@@ -12,7 +12,7 @@ import {
   type Loan,
   storeAccount,
 } from '../../../backends/engines/ldap/library/accounts.ts';
-import { type Borrowed, borrowerHash } from '../../../backends/engines/ldap/library/loans.ts';
+import { borrowerHash, type LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
 import { type LibrarySet, storeSet } from '../../../backends/engines/ldap/library/sets.ts';
 import { nameIn } from '../../../backends/engines/ldap/names.ts';
 import { storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
@@ -27,7 +27,7 @@ import { rotationFields } from '../auth/rotation-fields.ts';
 import { intentSection } from './accounts/intents.ts';
 import { convertStaticIntent, rotationOf } from './accounts/passwords.ts';
 import { adoptUser, leaseLimitsOf } from './accounts/users.ts';
-import { sha256Hex, storedAt, written } from './entries.ts';
+import { sha256Hex, storedAt, writeSection } from './entries.ts';
 
 /** The credential types, indexed by their stored numbers; 0 predates the setting. */
 export const CREDENTIAL_TYPES: readonly string[] = ['password', 'password', 'phrase'];
@@ -40,7 +40,7 @@ const SALTED_TOKEN = /^[0-9a-f]{40}$/;
 export const ldapEngineConverter: Converter = {
   sections: () => [
     { entries: 'config', path: () => 'config', convert: convertConfig },
-    written('role/', 'role/', (stored) => ({
+    writeSection('role/', 'role/', (stored) => ({
       default_ttl: stored.seconds('default_ttl'),
       max_ttl: stored.seconds('max_ttl'),
       ...stored.ignore('name').rest(),
@@ -168,7 +168,7 @@ async function convertSet(item: Item): Promise<void> {
 async function convertLoan(
   item: Item,
   { internal, data, holder, issueTime, expireTime }: SourceLease,
-): Promise<Borrowed> {
+): Promise<LoanLease> {
   const { view, env } = item;
   const [set, name] = [internal.text('set_name'), internal.text('service_account_name')];
   const [place, id] = [accountKeyOf(env, set, name), loanId(item, data['password'])];

@@ -3,7 +3,7 @@
  * entries in place.
  */
 
-import { submittedHalves } from '../../../backends/engines/ssh/authority.ts';
+import { submittedKeyPair } from '../../../backends/engines/ssh/authority.ts';
 import { getIssuers, putIssuers, withIssuer } from '../../../backends/engines/ssh/issuer.ts';
 import { entryOf, type Password } from '../../../backends/engines/ssh/otp.ts';
 import { getRole, ZERO_ADDRESS } from '../../../backends/engines/ssh/role.ts';
@@ -13,7 +13,7 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, SourceLease } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
-import { dropSwitches, sha256Hex, storedAt, written } from './entries.ts';
+import { dropSwitches, sha256Hex, storedAt, writeSection } from './entries.ts';
 
 export const PRIVATE_KEY = 'config/ca_private_key';
 export const PUBLIC_KEY = 'config/ca_public_key';
@@ -33,7 +33,7 @@ export const sshConverter: Converter = {
       path: () => 'config/ca',
       convert: convertAuthority,
     })),
-    written('roles/', 'roles/', roleFields),
+    writeSection('roles/', 'roles/', roleFields),
     { entries: 'config/zeroaddress', path: () => 'config/zeroaddress', convert: convertZeroAddress },
     ...[PUBLIC_KEY, OLD_PUBLIC_KEY, MIGRATION_LOG, 'config/issuers'].map((entries) => ({
       entries,
@@ -50,7 +50,7 @@ export const sshConverter: Converter = {
 
 async function convertIssuer(item: Item): Promise<void> {
   const stored = item.stored().ignore('id', 'version');
-  const halves = submittedHalves(item.env, stored.text('public_key'), stored.text('private_key'));
+  const halves = submittedKeyPair(item.env, stored.text('public_key'), stored.text('private_key'));
   putIssuers(item.view, {
     ...withIssuer(
       await getIssuers(item.view),

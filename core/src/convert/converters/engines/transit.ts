@@ -15,7 +15,7 @@ import { paceOf, runPaced } from '../../../base/pace.ts';
 import type { Converter, Item, Product } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { Stored } from '../../source/stored.ts';
-import { written } from './entries.ts';
+import { writeSection } from './entries.ts';
 
 const SHARED_TYPES = [
   'aes256-gcm96',
@@ -60,12 +60,12 @@ export const WRAPPING_KEY = 'import/wrapping-key';
 export const transitConverter: Converter = {
   sections: () => [
     {
-      ...written('config/keys', 'config/keys', (stored) => ({
+      ...writeSection('config/keys', 'config/keys', (stored) => ({
         disable_upsert: stored.flag('disable_upsert'),
       })),
       ifExcluded: 'without disable_upsert, an encryption may create a key',
     },
-    written('config/cache', 'cache-config', (stored) => ({
+    writeSection('config/cache', 'cache-config', (stored) => ({
       size: stored.number('size') && Math.max(stored.number('size'), CACHE_SIZE_MIN),
     })),
     {

@@ -31,20 +31,20 @@ export async function freeName(
   refuse: (reason: string) => void,
 ): Promise<string> {
   const { nameKey, template } = KINDS[kind];
-  const rival = await getJson<string>(item.tx, nameKey(name));
-  if (rival === undefined) return name;
+  const duplicateId = await getJson<string>(item.tx, nameKey(name));
+  if (duplicateId === undefined) return name;
   for (const policy of await listPolicies(item.tx)) {
     const text = (await getPolicy(item.tx, policy))?.text ?? '';
     if (text.includes(template) && RESTRICTS.test(text)) {
       refuse(
-        `the ${kind} ${rival} has the same name, and the policy ${policy} may restrict by that name; rename one on the source server`,
+        `the ${kind} ${duplicateId} has the same name, and the policy ${policy} may restrict by that name; rename one on the source server`,
       );
       return `${name}-${id}`;
     }
   }
   item.note(
     `${kind}/id/${id}`,
-    `its ID is appended to its name, because the ${kind} ${rival} has the same name`,
+    `its ID is appended to its name, because the ${kind} ${duplicateId} has the same name`,
   );
   return `${name}-${id}`;
 }
@@ -60,8 +60,8 @@ export async function admitAlias(
   hasMount: boolean,
 ): Promise<boolean> {
   const path = `${kind}-alias/id/${id}`;
-  const rival = await getJson<string>(item.tx, KINDS[kind].factorKey(mountAccessor, name));
-  if (rival !== undefined && !hasMount) return false;
+  const duplicateId = await getJson<string>(item.tx, KINDS[kind].factorKey(mountAccessor, name));
+  if (duplicateId !== undefined && !hasMount) return false;
   if (item.isExcluded(path)) {
     item.note(
       `${kind}-alias`,
@@ -69,12 +69,12 @@ export async function admitAlias(
     );
     return false;
   }
-  if (rival === undefined) return item.part(path, async () => undefined);
+  if (duplicateId === undefined) return item.part(path, async () => undefined);
   // Its logins would get the duplicate's rights, without its own restrictions.
-  if (kind === 'entity') await disableEntity(item, rival);
+  if (kind === 'entity') await disableEntity(item, duplicateId);
   item.close(
     path,
-    `the ${kind} ${rival} has the same alias, ignoring case; remove one on the source server, or exclude one so that its logins go to the other ${kind}`,
+    `the ${kind} ${duplicateId} has the same alias, ignoring case; remove one on the source server, or exclude one so that its logins go to the other ${kind}`,
     kind === 'group' ? [mountAccessor] : [],
   );
   return false;

@@ -68,7 +68,7 @@ async function exportEntity(item: ExportItem): Promise<void> {
   if (local.length > 0)
     pack(item, path, 'LocalAliases', id, encodeMessage(LOCAL_ALIASES, { aliases: local }));
   if (id === entity.id && aliases.length === entity.aliases.length)
-    item.verify(path, { except: await exceptedOf(item) });
+    item.verify(path, { except: await unverifiedFields(item) });
 }
 
 /**
@@ -113,7 +113,7 @@ async function aliasFields(item: ExportItem, entity: Entity, alias: Alias): Prom
  * Returns the fields that the verification skips. Groups of other namespaces lose their members in the target, and IDs in a
  * namespace may change.
  */
-function exceptedOf(item: ExportItem): Promise<readonly string[]> {
+function unverifiedFields(item: ExportItem): Promise<readonly string[]> {
   return item.once('excepted', async () =>
     (await item.tx.get(featureKey('namespaces'))) === undefined
       ? []

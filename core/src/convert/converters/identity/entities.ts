@@ -57,7 +57,7 @@ async function convertEntity(
   const id = idOf(stored.id);
   if ((await item.tx.get(entityKey(id))) !== undefined || (await successorOf(item, id)) !== id)
     throw new Unconvertible('two entities have this ID');
-  const twins = await takeDuplicates(item, id, aliases);
+  const duplicates = await takeDuplicates(item, id, aliases);
   const refusals: string[] = [];
   const entity: Entity = {
     id,
@@ -69,7 +69,7 @@ async function convertEntity(
     ...(stored.mergedIds.length > 0 && { mergedEntityIds: stored.mergedIds.map(idOf) }),
     ...timesOf(stored),
   };
-  await saveEntity(item.tx, twins.reduce(mergedWith, entity), undefined);
+  await saveEntity(item.tx, duplicates.reduce(mergedWith, entity), undefined);
   for (const reason of refusals) {
     await disableEntity(item, id);
     item.close(`entity/id/${id}`, reason);

@@ -20,7 +20,7 @@ export async function takeDuplicates(
   id: string,
   aliases: readonly Login[],
 ): Promise<readonly Entity[]> {
-  const twins: Entity[] = [];
+  const duplicates: Entity[] = [];
   for (const alias of aliases) {
     const duplicate = await entityByFactors(item.tx, alias.mountAccessor, alias.name);
     if (
@@ -35,9 +35,9 @@ export async function takeDuplicates(
       `entity/id/${duplicate.id}`,
       `merged into the entity ${id}, as on the source, because both have the same alias`,
     );
-    twins.push(duplicate);
+    duplicates.push(duplicate);
   }
-  return twins;
+  return duplicates;
 }
 
 /** Merges two entities. OpenBao loads its buckets in any order, so either may be the one that an operator has disabled. */

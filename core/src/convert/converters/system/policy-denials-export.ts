@@ -30,7 +30,7 @@ export function* addedDenials(rules: readonly PathRule[], product: Product): Ste
   const added = new Map<string, PathRule>();
   for (const denial of denials) {
     const denied = pathOf(denial);
-    for (const text of [...folderPaths(acl, denied, product, grantsList), ...secondPaths(acl, denied)])
+    for (const text of [...folderPaths(acl, denied, product, grantsList), ...aliasPaths(acl, denied)])
       added.set(`${denial.expireTime} ${text}`, {
         ...denial,
         path: parseTemplate(text) ?? denial.path,
@@ -71,7 +71,7 @@ function folderPaths(
   return [product === 'vault' && wildcards > 0 ? bare : `${bare}/`];
 }
 
-function secondPaths(acl: Acl, denied: string): readonly string[] {
+function aliasPaths(acl: Acl, denied: string): readonly string[] {
   const pattern = parsePattern(denied);
   const renamed = (from: string, to: string, literalMin: number) => {
     const isBelow = denied.startsWith(from) && /^(?:$|\/)/.test(denied.slice(from.length));

@@ -51,7 +51,7 @@ export function changesFor(
     {
       report: 'lose',
       text: 'Vault has no expiration, so its expiring rules grant nothing and keep their denials: rewrite or delete the policy there',
-      apply: (rule) => (rule.expireTime === undefined ? rule : closed(rule)),
+      apply: (rule) => (rule.expireTime === undefined ? rule : withoutGrants(rule)),
     },
     lacking,
     {
@@ -69,7 +69,7 @@ export function changesFor(
  * Makes a rule grant nothing. One with parameter constraints becomes a denial: constraints for one path add up, so they could
  * widen another policy's.
  */
-function closed(rule: PathRule): PathRule {
+function withoutGrants(rule: PathRule): PathRule {
   const isPlain = onlyHasCapabilities(rule.permissions) && !isDenial(rule);
   return { path: rule.path, permissions: isPlain ? { ...DENY, capabilities: new Set() } : DENY };
 }

@@ -96,7 +96,7 @@ export class TargetTokens {
     if (salt !== undefined) tokens.#salts.set('root', salt);
     const pace = paceOf(root.env);
     for (const text of root.tokenTexts) {
-      tokens.givenIds.push(await tokens.#take(text));
+      tokens.givenIds.push(await tokens.#registerSupplied(text));
       await pace();
     }
     return tokens;
@@ -128,10 +128,10 @@ export class TargetTokens {
   }
 
   async statusOf(id: string): Promise<TokenStatus> {
-    const standing = this.#remembered.get(id) ?? (await this.#find(id));
+    const status = this.#remembered.get(id) ?? (await this.#find(id));
     if (this.#remembered.size === REMEMBERED_MAX) this.#remembered.clear();
-    this.#remembered.set(id, standing);
-    return standing;
+    this.#remembered.set(id, status);
+    return status;
   }
 
   async #find(id: string): Promise<TokenStatus> {
@@ -174,14 +174,14 @@ export class TargetTokens {
    * Registers a supplied token. Whoever unwraps it must get a token that works, so the one in its wrapped response counts as
    * supplied too.
    */
-  async #take(given: string): Promise<string | undefined> {
+  async #registerSupplied(given: string): Promise<string | undefined> {
     const root = this.#root;
     const text = isJwt(given) ? await jwtTokenText(root.tx, root, given) : given;
     const id = text === undefined ? undefined : await tokenIdOf(root.tx, root, text);
     if (text === undefined || id === undefined || this.#texts.has(id)) return id;
     this.#texts.set(id, innerToken(text));
     const inner = await this.#wrappedToken(id);
-    if (inner !== undefined) await this.#take(inner);
+    if (inner !== undefined) await this.#registerSupplied(inner);
     return id;
   }
 

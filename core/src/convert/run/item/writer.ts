@@ -46,7 +46,7 @@ export type Write = {
   /** Relative to `mount`. */
   readonly path: string;
   readonly given: Json;
-  readonly offline: ((question: unknown) => unknown) | undefined;
+  readonly offline: ((prepared: unknown) => unknown) | undefined;
   readonly note: (text: string) => void;
 };
 
@@ -64,18 +64,20 @@ export class Writer {
   constructor(env: Env, config: CoreConfig) {
     const now = env.clock.now();
     this.#featureEnv = { ...env, clock: { now: () => now, monotonic: () => env.clock.monotonic() } };
-    this.#core = only<Core>({
+    this.#core = stubOf<Core>({
       // The source has accepted these documents.
       config: { ...config, strictParsing: false, isConversion: true },
       backends: BACKENDS,
       routes: this.#routes,
       epochs: () => [],
       identity: () => undefined,
-      barrier: only<Core['barrier']>({ cipher: only({}) }),
-      replication: only<Replication>({
+      barrier: stubOf<Core['barrier']>({ cipher: stubOf({}) }),
+      replication: stubOf<Replication>({
         drMode: () => 'disabled',
-        performance: only<Replication['performance']>({ mode: () => 'disabled' }),
-        versionGate: only<Replication['versionGate']>({ use: (tx, feature) => this.useFeature(tx, feature) }),
+        performance: stubOf<Replication['performance']>({ mode: () => 'disabled' }),
+        versionGate: stubOf<Replication['versionGate']>({
+          use: (tx, feature) => this.useFeature(tx, feature),
+        }),
       }),
     });
   }
@@ -146,11 +148,11 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   } catch (error) {
     if (!(error instanceof ExternalCallNeeded)) throw error;
   }
-  const question = await externalSteps.prepare(context);
-  if (offline !== undefined) return handler(context, await offline(question));
+  const prepared = await externalSteps.prepare(context);
+  if (offline !== undefined) return handler(context, await offline(prepared));
   return handler(
     context,
-    await context.instance.runExternal((external) => externalSteps.call(question, external)),
+    await context.instance.runExternal((external) => externalSteps.call(prepared, external)),
   );
 }
 
@@ -172,7 +174,7 @@ function requestOf(mount: MountEntry, path: string, body: Json): Request {
   };
 }
 
-function only<T extends object>(members: Partial<T>): T {
+function stubOf<T extends object>(members: Partial<T>): T {
   return partial(members, (name) => {
     throw new AssertionError(`a conversion has no ${name}`);
   });

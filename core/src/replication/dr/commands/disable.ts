@@ -29,14 +29,14 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     let decision = decide();
     const checksSource = role === 'warm-standby' && !options.force;
     if (checksSource) await mustHaveStoppedSource(dr);
-    let beside = successorOf(dr);
+    let activeSuccessor = successorOf(dr);
     const applied = dr.source.applied() ?? {};
     const plan: RoleChangePlan = {
       transition: command,
       reason: 'replication disabled',
       async prepare() {
         // A primary may have been fenced while it waited for calls to external systems.
-        if (role === 'primary') [decision, beside] = [decide(), successorOf(dr)];
+        if (role === 'primary') [decision, activeSuccessor] = [decide(), successorOf(dr)];
         if (checksSource) mustEnforceRestrictions(dr);
         if (mode === 'secondary') await endSync(dr);
       },
@@ -60,10 +60,12 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       },
     };
     await dr.witness.onlyIfDisarmed('replication is being disabled', () => change(plan));
-    dr.log.write('info', 'this cluster left its replication set', { beside: beside?.clusterId ?? '' });
+    dr.log.write('info', 'this cluster left its replication set', {
+      beside: activeSuccessor?.clusterId ?? '',
+    });
     return accepted(
       WARNING.disable,
-      beside === undefined ? undefined : TEXT.twoClusters(clusterLabel(beside)),
+      activeSuccessor === undefined ? undefined : TEXT.twoClusters(clusterLabel(activeSuccessor)),
       ...(role === 'warm-standby' ? stepsAfterStandby(applied) : []),
     );
   });

@@ -5,7 +5,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { rootKeyId } from '../../../storage/barrier/root-keys.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
-import { accepted, refuseConnection, tokenToSpend } from '../../skeleton/commands.ts';
+import { accepted, refuseConnection, requireActivationToken } from '../../skeleton/commands.ts';
 import { hasAutoSeal, isStrict } from '../../skeleton/own-seal.ts';
 import { rootKeyIdsOf } from '../../skeleton/root-key/entries.ts';
 import { isRotationLost, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
@@ -29,7 +29,7 @@ type Activated = { readonly token: string; readonly setId: string; readonly link
 export function enableSecondary(dr: Dr, options: ConnectOptions): Promise<Response> {
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'enable-secondary');
-    const token = await tokenToSpend(dr.deps, options, dr.state.signal());
+    const token = await requireActivationToken(dr.deps, options, dr.state.signal());
     const resolved = await resolveToken(dr, { ...options, token });
     return beginBootstrap(dr, change, 'enable-secondary', { ...resolved, token });
   });

@@ -144,13 +144,13 @@ export class Restorer {
   async restore(options: RestoreOptions): Promise<Restored> {
     // The restored data would lack the marker, and this cluster would serve beside the target.
     if (isExported(this.#dr.deps.barrier.ledger)) throw badRequest(SAFETY_TEXT.exported);
-    return this.#alone(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
+    return this.#runExclusively(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
   }
 
   /** Converted data has no replication role, so this cluster leaves its set. Its secondaries keep the former data. */
   restoreConverted({ fill, seal }: ConvertedOptions): Promise<void> {
     const dr = this.#dr;
-    return this.#alone(() =>
+    return this.#runExclusively(() =>
       withStaged(dr, async (ledger, adopt) => {
         await fill(ledger);
         await putOwn(ledger, [restoreNote(ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
@@ -160,7 +160,7 @@ export class Restorer {
     );
   }
 
-  async #alone<T>(work: () => Promise<T>): Promise<T> {
+  async #runExclusively<T>(work: () => Promise<T>): Promise<T> {
     mustAllow(this.#dr.state.role(), 'restore');
     if (this.#isBusy) throw badRequest('another snapshot is being restored');
     this.#isBusy = true;

@@ -160,13 +160,14 @@ function linkPlan({ deps, state }: DrContext, link: Link | undefined): RoleChang
       deps.barrier.transact(async (tx) => {
         const row = state.row();
         assert(row.mode === 'secondary', 'only a secondary has a link');
-        const untold = primaryToNotify(row, state.view().contact?.sealed === true);
+        const unnotifiedPrimary = primaryToNotify(row, state.view().contact?.sealed === true);
         if (link !== undefined) tx.delete(PUBLIC_KEY_KEY);
         if (isOtherPrimary(row.link, link)) tx.delete(CONTACT_KEY);
         setRole(tx, {
           ...row,
           link: link && withRenewalOf(link, row.link),
-          announceTo: untold?.primaryClusterId === link?.primaryClusterId ? undefined : untold,
+          announceTo:
+            unnotifiedPrimary?.primaryClusterId === link?.primaryClusterId ? undefined : unnotifiedPrimary,
           formerPrimary: link === undefined ? row.formerPrimary : undefined,
           succession: link === undefined ? row.succession : undefined,
         });

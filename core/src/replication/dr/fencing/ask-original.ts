@@ -25,7 +25,7 @@ export async function originalRuns(
   parent: Signal,
 ): Promise<boolean> {
   const scope = createScope(parent);
-  const ask = async (address: string) => {
+  const probeAddress = async (address: string) => {
     const options = { material: clientMaterialOf(link), alpn: ALPN_DR, timeoutMs: STARTUP_CHECK_MS_MAX };
     const connection = await network.connect(address, options, scope.signal);
     const pin = peerPin(env, connection);
@@ -37,7 +37,7 @@ export async function originalRuns(
     if (pin !== link.primaryPin) throw new Fault(`${address} does not hold the key of the primary`);
   };
   try {
-    await Promise.any(addressesOf(link).map(ask));
+    await Promise.any(addressesOf(link).map(probeAddress));
     return true;
   } catch {
     return false;

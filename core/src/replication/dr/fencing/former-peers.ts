@@ -41,12 +41,12 @@ export class FormerPeers {
       async (signal) => {
         for (;;) {
           await this.askSiblings().catch(
-            this.#logs('warn', 'could not act on the promotion of another secondary; retrying'),
+            this.#errorLogger('warn', 'could not act on the promotion of another secondary; retrying'),
           );
           await this.#parts.deps.env.timers.sleep(RECONNECT_MS_MAX, signal);
         }
       },
-      this.#logs('error', 'stopped asking whether another secondary was promoted'),
+      this.#errorLogger('error', 'stopped asking whether another secondary was promoted'),
     );
   }
 
@@ -57,7 +57,7 @@ export class FormerPeers {
     const row = store.row();
     if (row.mode !== 'primary' || row.fence !== undefined || row.formerly?.successorsAt === undefined) return;
     await querySiblings(
-      this.#over(row.formerly),
+      this.#announceDepsFor(row.formerly),
       row.formerly.successorsAt,
       async (welcome) => {
         const threat = threatOfSibling({ epochs: ledger.epochs(), head: ledger.head() }, welcome);
@@ -70,28 +70,31 @@ export class FormerPeers {
   /** A secondary has connected. If it is the former primary, the next start need not announce anything to it. */
   joined(clusterId: string): void {
     const { store } = this.#parts;
-    const leadsToIt = (link: Link | undefined) => link?.primaryClusterId === clusterId;
+    const isLinkToCluster = (link: Link | undefined) => link?.primaryClusterId === clusterId;
     const row = store.row();
-    if (row.mode !== 'primary' || !(leadsToIt(row.announceTo) || leadsToIt(row.original))) return;
+    if (row.mode !== 'primary' || !(isLinkToCluster(row.announceTo) || isLinkToCluster(row.original))) return;
     const forget = (stored: PrimaryRow): PrimaryRow => ({
       ...stored,
-      ...(leadsToIt(stored.announceTo) && { announceTo: undefined }),
+      ...(isLinkToCluster(stored.announceTo) && { announceTo: undefined }),
       // Other copies of the original may still ask for its successor.
-      ...(leadsToIt(stored.original) && {
+      ...(isLinkToCluster(stored.original) && {
         original: undefined,
         formerly: stored.formerly ?? stored.original,
       }),
     });
     this.#scope.run(
       () => store.amend('primary', forget),
-      this.#logs('warn', 'could not record that the old primary has rejoined; the announcements go on'),
+      this.#errorLogger(
+        'warn',
+        'could not record that the old primary has rejoined; the announcements go on',
+      ),
     );
   }
 
   /** The identity under which the listener accepts calls for the former primary's successor. Undefined when there is none. */
   successorIdentity(): AlternateIdentity | undefined {
     const { fence, formerly, successorCertificates = [] } = this.#row;
-    const former = this.#announcements()[0] ?? (formerly && this.#over(formerly));
+    const former = this.#announcements()[0] ?? (formerly && this.#announceDepsFor(formerly));
     if (fence !== undefined || former === undefined) return undefined;
     const retired = [...retiredLinks(former.link), ...successorCertificates].map(clientMaterialOf);
     return {
@@ -99,7 +102,7 @@ export class FormerPeers {
       accept: (connection) =>
         this.#scope.run(
           (signal) => this.#handleCall(former, connection, signal).finally(() => connection.close()),
-          this.#logs('debug', 'could not answer a call for the successor'),
+          this.#errorLogger('debug', 'could not answer a call for the successor'),
         ),
     };
   }
@@ -132,12 +135,12 @@ export class FormerPeers {
     const original =
       row.original ?? (row.copyOf && linkToOriginal(this.#parts.deps.env.crypto, row, row.copyOf));
     return [
-      original && { ...this.#over(original), threat: () => threatOfOriginal(this.#parts) },
-      row.announceTo && this.#over(row.announceTo),
+      original && { ...this.#announceDepsFor(original), threat: () => threatOfOriginal(this.#parts) },
+      row.announceTo && this.#announceDepsFor(row.announceTo),
     ].filter((announcement) => announcement !== undefined);
   }
 
-  #over(link: Link): AnnounceDeps {
+  #announceDepsFor(link: Link): AnnounceDeps {
     const { env, network, barrier } = this.#parts.deps;
     const identity = this.#parts.self.identity(this.#row.setId);
     return {
@@ -150,7 +153,7 @@ export class FormerPeers {
     };
   }
 
-  #logs(level: 'debug' | 'warn' | 'error', message: string): (error: unknown) => void {
+  #errorLogger(level: 'debug' | 'warn' | 'error', message: string): (error: unknown) => void {
     return (error) => this.#parts.log.write(level, message, { error: String(error) });
   }
 }

@@ -34,13 +34,13 @@ export type SiblingDeps = {
 };
 
 /**
- * Calls all `addresses` in parallel, for at most STARTUP_CHECK_MS_MAX. `heard` receives the welcome of each one that is a
+ * Calls all `addresses` in parallel, for at most STARTUP_CHECK_MS_MAX. `onWelcome` receives the welcome of each one that is a
  * primary.
  */
 export async function querySiblings(
   deps: SiblingDeps,
   addresses: readonly string[],
-  heard: (welcome: Welcome) => Promise<void>,
+  onWelcome: (welcome: Welcome) => Promise<void>,
   parent: Signal,
 ): Promise<void> {
   const scope = createScope(parent);
@@ -48,7 +48,7 @@ export async function querySiblings(
   const asked = addresses.map(async (address) => {
     // Nearly every call fails, because no cluster was promoted there.
     const welcome = await callSibling(deps, address, scope.signal).catch(() => undefined);
-    if (welcome !== undefined && !scope.signal.aborted) await heard(welcome);
+    if (welcome !== undefined && !scope.signal.aborted) await onWelcome(welcome);
   });
   try {
     await Promise.race([Promise.all(asked), bound]);

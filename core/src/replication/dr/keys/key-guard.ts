@@ -54,7 +54,7 @@ const KEYS_PER_NOTE_MAX = 256;
 const NAMES_PER_NOTE_MAX = 16;
 
 /** These notes stay until every secondary has their keys, and readiness has a check for each. */
-const OF_EVERY_CLUSTER: readonly string[] = [SHARES_ID, ROOT_KEY_ID];
+const NOTES_FOR_ALL_CLUSTERS: readonly string[] = [SHARES_ID, ROOT_KEY_ID];
 
 type Unconfirmed = {
   readonly note: UnconfirmedKeyNote;
@@ -89,7 +89,7 @@ export type KeyGuardDeps = {
 export class KeyGuard {
   readonly #deps: KeyGuardDeps;
   readonly #waiters: Wakeup;
-  readonly #open = new Map<string, Unconfirmed>();
+  readonly #unconfirmed = new Map<string, Unconfirmed>();
   /** IDs of confirmed notes that are still stored. */
   readonly #spent = new Set<string>();
   /** Transactions that store the result of a change in an external system, which a refusal would lose (R59). */
@@ -110,7 +110,7 @@ export class KeyGuard {
 
   /** Whether no key is unconfirmed. This is nearly always true, and lets a request skip the guard. */
   get isIdle(): boolean {
-    return this.#open.size === 0;
+    return this.#unconfirmed.size === 0;
   }
 
   /** Reads the notes at the start of a role. A cluster that follows another one, or none, drops them. */
@@ -126,15 +126,15 @@ export class KeyGuard {
       const note = await barrier.read((tx) => getNote(tx, id));
       if (note === undefined) continue;
       const { index } = barrier.ledger.head();
-      const writers = this.#open.get(id)?.writers ?? 0;
+      const writers = this.#unconfirmed.get(id)?.writers ?? 0;
       if (writers > 0) continue;
-      this.#open.set(id, { note, index, writers, since: env.clock.monotonic(), holders: new Set() });
+      this.#unconfirmed.set(id, { note, index, writers, since: env.clock.monotonic(), holders: new Set() });
     }
     this.#sweepSoon();
   }
 
   forget(): void {
-    this.#open.clear();
+    this.#unconfirmed.clear();
     this.#spent.clear();
   }
 
@@ -143,7 +143,7 @@ export class KeyGuard {
     if (this.isIdle) return;
     const sessions = this.#deps.sessions();
     let grown = false;
-    for (const { index, holders } of this.#open.values()) {
+    for (const { index, holders } of this.#unconfirmed.values()) {
       const before = holders.size;
       if (index !== undefined)
         for (const { clusterId } of sessionsHolding(sessions, index)) holders.add(clusterId);
@@ -159,11 +159,11 @@ export class KeyGuard {
    */
   async afterWrite(written: readonly string[]): Promise<string | undefined> {
     const { guard, env } = this.#deps;
-    const entries = this.#among(written);
+    const entries = this.#entriesCovering(written);
     if (entries.length === 0) return undefined;
     const demands = await Promise.all(entries.map(({ note }) => this.#demandsOf(note)));
     const required = await guard.required(demands.flat());
-    const unconfirmed = await this.#cover(entries, required, env.clock.monotonic());
+    const unconfirmed = await this.#awaitConfirmedAndLossGate(entries, required, env.clock.monotonic());
     if (unconfirmed === undefined) throw new UnconfirmedWrite(504, SAFETY_TEXT.beyondLoss);
     const lacking = await this.#shownTo(written, unconfirmed);
     if (lacking.length === 0) return undefined;
@@ -177,10 +177,14 @@ export class KeyGuard {
    * confirmation.
    */
   async beforeUse(read: readonly string[], demand: DurabilityDemand): Promise<void> {
-    const entries = this.#among(read);
+    const entries = this.#entriesCovering(read);
     if (entries.length === 0) return;
     const required = await this.#deps.guard.required([demand]);
-    const lacking = await this.#cover(entries, required, Math.max(...entries.map(({ since }) => since)));
+    const lacking = await this.#awaitConfirmedAndLossGate(
+      entries,
+      required,
+      Math.max(...entries.map(({ since }) => since)),
+    );
     if (lacking === undefined) throw new UnconfirmedWrite(503, SAFETY_TEXT.keyBeyondLoss);
     if (required === 0 || lacking.length === 0) return;
     this.#deps.env.metrics.increment('vault.replication.dr.key_uses_refused');
@@ -192,9 +196,9 @@ export class KeyGuard {
 
   /** Waits as `beforeUse` does. Returns whether each mount's key material among `keys`, or all of it, may then be used. */
   async mayBeUsed(keys?: readonly string[]): Promise<boolean> {
-    for (const entry of keys === undefined ? [...this.#open.values()] : this.#among(keys)) {
+    for (const entry of keys === undefined ? [...this.#unconfirmed.values()] : this.#entriesCovering(keys)) {
       const required = await this.#deps.guard.required(await this.#demandsOf(entry.note));
-      const lacking = await this.#cover([entry], required, entry.since);
+      const lacking = await this.#awaitConfirmedAndLossGate([entry], required, entry.since);
       if (lacking === undefined || (required > 0 && lacking.length > 0)) return false;
     }
     return true;
@@ -203,7 +207,15 @@ export class KeyGuard {
   /** Waits as asynchronous mode does. Returns whether a secondary has every key, or there is none that could be promoted. */
   async areReplicated(): Promise<boolean> {
     if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
-    return (await this.#cover([...this.#open.values()], 0, this.#deps.env.clock.monotonic()))?.length === 0;
+    return (
+      (
+        await this.#awaitConfirmedAndLossGate(
+          [...this.#unconfirmed.values()],
+          0,
+          this.#deps.env.clock.monotonic(),
+        )
+      )?.length === 0
+    );
   }
 
   /**
@@ -211,8 +223,8 @@ export class KeyGuard {
    * covered by `lackedBy`.
    */
   unprotected(keys?: readonly string[]): readonly string[] {
-    const entries = keys === undefined ? [...this.#open.values()] : this.#among(keys);
-    const apart = OF_EVERY_CLUSTER.map((id) => this.#open.get(id));
+    const entries = keys === undefined ? [...this.#unconfirmed.values()] : this.#entriesCovering(keys);
+    const apart = NOTES_FOR_ALL_CLUSTERS.map((id) => this.#unconfirmed.get(id));
     return namesOf(
       entries.filter((each) => !apart.includes(each) && each.index !== undefined && each.holders.size === 0),
     );
@@ -225,7 +237,7 @@ export class KeyGuard {
 
   /** The clusters that are not known to have the keys of the note `id`, by name. Undefined when nothing waits for any. */
   async lackedBy(id: string): Promise<readonly string[] | undefined> {
-    const entry = this.#open.get(id);
+    const entry = this.#unconfirmed.get(id);
     if (entry?.index === undefined) return undefined;
     const members = await this.members();
     const lacking = members.filter(({ clusterId }) => !entry.holders.has(clusterId));
@@ -236,7 +248,7 @@ export class KeyGuard {
 
   /** Waits, bounded, until every secondary that follows has the keys of the note `id`. */
   async awaitEverywhere(id: string, ms: number): Promise<void> {
-    const have = ({ clusterId }: SessionView) => this.#open.get(id)?.holders.has(clusterId) ?? true;
+    const have = ({ clusterId }: SessionView) => this.#unconfirmed.get(id)?.holders.has(clusterId) ?? true;
     await this.#waiters.until(() => this.#deps.guard.following().every(have), ms);
   }
 
@@ -285,16 +297,16 @@ export class KeyGuard {
 
   async #retire(): Promise<void> {
     const { guard, row } = this.#deps;
-    for (const [id, entry] of this.#open) {
+    for (const [id, entry] of this.#unconfirmed) {
       const { index, holders, note } = entry;
       if (holders.size === 0 && !(await this.#isAlone(row()))) continue;
       const wanted = guard.wanted(await this.#demandsOf(note));
       if (holders.size < wanted) continue;
       if (index !== undefined && !guard.isWithinLoss(index)) continue;
-      if (OF_EVERY_CLUSTER.includes(id) && holders.size > 0 && (await this.lackedBy(id)) !== undefined)
+      if (NOTES_FOR_ALL_CLUSTERS.includes(id) && holders.size > 0 && (await this.lackedBy(id)) !== undefined)
         continue;
-      if (entry.writers > 0 || entry.index !== index || this.#open.get(id) !== entry) continue;
-      this.#open.delete(id);
+      if (entry.writers > 0 || entry.index !== index || this.#unconfirmed.get(id) !== entry) continue;
+      this.#unconfirmed.delete(id);
       this.#spent.add(id);
     }
   }
@@ -308,7 +320,8 @@ export class KeyGuard {
     const ids = [...this.#spent];
     await this.#deps.barrier.transact(async (tx) => {
       // The listing conflicts with a commit that writes one of these notes again.
-      for (const id of await noteIds(tx)) if (ids.includes(id) && !this.#open.has(id)) deleteNote(tx, id);
+      for (const id of await noteIds(tx))
+        if (ids.includes(id) && !this.#unconfirmed.has(id)) deleteNote(tx, id);
     });
     for (const id of ids) this.#spent.delete(id);
   }
@@ -343,7 +356,8 @@ export class KeyGuard {
         names: [sealNote === SHARES_ID ? 'sys/rekey' : 'sys/rotate/root'],
         keys: ROOT_KEY_ENTRIES,
       });
-    if (this.#open.size >= NOTES_MAX) return this.#note(tx, OVERFLOW_ID, { names: [KEY_TEXT.further] });
+    if (this.#unconfirmed.size >= NOTES_MAX)
+      return this.#note(tx, OVERFLOW_ID, { names: [KEY_TEXT.further] });
     // The head grows with each note, so no ID from an earlier process is reused.
     return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#noteSequence++}`, note);
   }
@@ -361,8 +375,14 @@ export class KeyGuard {
   /** Stores the note and tracks it at once. Returns a function that ends the attempt, committed or not. */
   #note(tx: Tx, id: string, note: UnconfirmedKeyNote): () => void {
     const { clock } = this.#deps.env;
-    const entry = this.#open.get(id) ?? { note, index: undefined, writers: 0, since: 0, holders: new Set() };
-    this.#open.set(id, entry);
+    const entry = this.#unconfirmed.get(id) ?? {
+      note,
+      index: undefined,
+      writers: 0,
+      since: 0,
+      holders: new Set(),
+    };
+    this.#unconfirmed.set(id, entry);
     entry.writers += 1;
     entry.since = clock.monotonic();
     putNote(tx, id, note);
@@ -373,23 +393,25 @@ export class KeyGuard {
     });
     return () => {
       entry.writers -= 1;
-      if (entry.writers === 0 && entry.index === undefined) this.#open.delete(id);
+      if (entry.writers === 0 && entry.index === undefined) this.#unconfirmed.delete(id);
       this.wake();
     };
   }
 
   /**
-   * Like `#await`, but returns undefined if the loss gate stays closed. A write that synchronous mode refuses never waits at the
+   * Like `#awaitConfirmations`, but returns undefined if the loss gate stays closed. A write that synchronous mode refuses never waits at the
    * gate, so it does not disarm the pair.
    */
-  async #cover(
+  async #awaitConfirmedAndLossGate(
     entries: readonly Unconfirmed[],
     required: number,
     from: number,
   ): Promise<Unconfirmed[] | undefined> {
-    const refused = required > 0 ? await this.#await(entries, required, from) : [];
+    const refused = required > 0 ? await this.#awaitConfirmations(entries, required, from) : [];
     if (refused.length > 0) return refused;
-    return (await this.#surviveFailover(entries)) ? this.#await(entries, required, from) : undefined;
+    return (await this.#surviveFailover(entries))
+      ? this.#awaitConfirmations(entries, required, from)
+      : undefined;
   }
 
   /** Key material passes the loss gate of automatic failover as if `max_loss` were 0. */
@@ -400,7 +422,11 @@ export class KeyGuard {
   }
 
   /** Waits for confirmations, and returns the entries that still lack secondaries. `from` is when the wait began. */
-  async #await(entries: readonly Unconfirmed[], required: number, from: number): Promise<Unconfirmed[]> {
+  async #awaitConfirmations(
+    entries: readonly Unconfirmed[],
+    required: number,
+    from: number,
+  ): Promise<Unconfirmed[]> {
     const { guard, env } = this.#deps;
     const wanted = Math.max(required, 1);
     const lacks = ({ writers, index, holders }: Unconfirmed) =>
@@ -432,10 +458,10 @@ export class KeyGuard {
     return entries.map(({ note }) => ({ note: { names: note.names.map(shown) } }));
   }
 
-  #among(keys: readonly string[]): Unconfirmed[] {
+  #entriesCovering(keys: readonly string[]): Unconfirmed[] {
     const candidates = new Set(keys.filter((key) => this.#mayBeKey(key)));
     if (candidates.size === 0) return [];
-    return [...this.#open.values()].filter(
+    return [...this.#unconfirmed.values()].filter(
       ({ note }) => note.keys?.some((key) => candidates.has(key)) ?? true,
     );
   }

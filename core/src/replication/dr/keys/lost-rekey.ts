@@ -81,7 +81,7 @@ export async function checkSharesAt(
   activation: Activation | undefined,
 ): Promise<void> {
   const { env, network } = dr.deps;
-  await check(dr, link, activation, async (keys) => {
+  await compareShares(dr, link, activation, async (keys) => {
     const { channel } = await dialPrimary(env, network, link, hello, dr.state.signal());
     try {
       await channel.sendWithin({ kind: 'fetch-request', id: 1, class: 'shared', keys }, CONNECT_MS_MAX);
@@ -97,7 +97,7 @@ export async function checkSharesAt(
  * it repairs its data.
  */
 export function checkSharesOver(dr: DrContext, link: Link, syncClient: SyncClient): Promise<void> {
-  return check(dr, link, undefined, async (keys) => {
+  return compareShares(dr, link, undefined, async (keys) => {
     return (await syncClient.request({ kind: 'fetch-request', class: 'shared', keys })).entries;
   });
 }
@@ -116,7 +116,7 @@ export async function reportConflictToPrimary(
   );
 }
 
-async function check(
+async function compareShares(
   dr: DrContext,
   link: Link,
   activation: Activation | undefined,

@@ -37,12 +37,17 @@ export function createRekeyGuard(dr: DrParts): RekeyGuard {
 
   async function unreachable(probes: boolean): Promise<readonly Member[]> {
     const after = probes ? clock.monotonic() : Number.NEGATIVE_INFINITY;
-    const heard = () => guard.following().filter(({ lastHeardMonotonic }) => lastHeardMonotonic > after);
-    for (let waited = 0; waited < PROBE_MS && heard().length < guard.following().length; waited += POLL_MS) {
+    const respondingSessions = () =>
+      guard.following().filter(({ lastHeardMonotonic }) => lastHeardMonotonic > after);
+    for (
+      let waited = 0;
+      waited < PROBE_MS && respondingSessions().length < guard.following().length;
+      waited += POLL_MS
+    ) {
       await timers.sleep(POLL_MS);
     }
     return (await keys.members()).filter(
-      (member) => !heard().some(({ clusterId }) => clusterId === member.clusterId),
+      (member) => !respondingSessions().some(({ clusterId }) => clusterId === member.clusterId),
     );
   }
 

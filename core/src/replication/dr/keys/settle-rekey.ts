@@ -32,7 +32,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
   const collection = createShareCollection(env.crypto, env.clock);
   const limit = wrongShareLimit(env.clock);
 
-  function shown(conflict: ShareConflict | undefined, more = ''): LostRekey {
+  function statusOf(conflict: ShareConflict | undefined, more = ''): LostRekey {
     const isOpen = conflict?.state === 'open';
     const open = conflict && lostRekeyText(conflict, canCarryOver(conflict));
     const summary = isOpen ? `${open?.reason} ${open?.remedy}` : conflict && settledText(conflict);
@@ -62,11 +62,11 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
   }
 
   return {
-    status: async () => shown(await currentConflict(dr)),
+    status: async () => statusOf(await currentConflict(dr)),
     take: (carried) => installRekey(dr, carried),
     async carryOver(token) {
       const conflict = await unsettled('carried-over');
-      if (conflict.state !== 'open') return shown(conflict, KEY_TEXT.repeatCommand);
+      if (conflict.state !== 'open') return statusOf(conflict, KEY_TEXT.repeatCommand);
       if (!canCarryOver(conflict)) throw badRequest(KEY_TEXT.rekeyedSince);
       const { lacking } = await packRekey(dr, conflict)
         .then((carried) =>
@@ -79,7 +79,7 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
       const settled = { ...conflict, state: 'carried-over' } as const;
       await settle(settled);
       const others = lacking.filter((name) => name !== conflict.link.secondaryId);
-      return shown(
+      return statusOf(
         settled,
         `${others.length > 0 ? `${KEY_TEXT.keepOldShares(others)} ` : ''}${KEY_TEXT.repeatCommand}`,
       );
@@ -87,17 +87,17 @@ export function createLostRekey(dr: DrParts): LostRekeyControl {
     async confirm(share, remoteAddress) {
       checkShareLength(share, '');
       const conflict = await unsettled('confirmed');
-      if (conflict.state !== 'open') return shown(conflict, KEY_TEXT.repeatCommand);
+      if (conflict.state !== 'open') return statusOf(conflict, KEY_TEXT.repeatCommand);
       if (!collection.recognises(share, conflict.theirs)) {
         limit(remoteAddress);
         throw badRequest(KEY_TEXT.notTheirShare(primaryNameOf(conflict)));
       }
       const offer = collection.offer(share, conflict.theirs);
-      if (offer.kind !== 'complete') return shown(conflict);
+      if (offer.kind !== 'complete') return statusOf(conflict);
       offer.shares.forEach(wipe);
       const settled = { ...conflict, state: 'confirmed' } as const;
       await settle(settled);
-      return shown(settled, KEY_TEXT.repeatCommand);
+      return statusOf(settled, KEY_TEXT.repeatCommand);
     },
   };
 }

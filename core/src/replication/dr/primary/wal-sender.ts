@@ -163,7 +163,7 @@ export class WalSender implements Sender<SessionView> {
     const release = () =>
       this.#files.hasRequested() && !this.hello.interleaves ? this.#files.release() : undefined;
     return this.#shipper
-      .metering(() => this.session.run((frame) => this.#take(frame), this.#deps.connected))
+      .metering(() => this.session.run((frame) => this.#handleFrame(frame), this.#deps.connected))
       .finally(release);
   }
 
@@ -242,12 +242,12 @@ export class WalSender implements Sender<SessionView> {
     return this.session.send(frame);
   }
 
-  #take(frame: Frame): Promise<void> {
+  #handleFrame(frame: Frame): Promise<void> {
     const { metrics, clock } = this.#deps.env;
-    const [metric, heard] = [METRIC_OF[frame.kind], this.session.lastHeardMonotonic];
+    const [metric, receivedAt] = [METRIC_OF[frame.kind], this.session.lastHeardMonotonic];
     const handle = async () => {
       await this.#dispatch(frame);
-      if (metric !== undefined) metrics.sample(metric, clock.monotonic() - heard);
+      if (metric !== undefined) metrics.sample(metric, clock.monotonic() - receivedAt);
     };
     return 'id' in frame && frame.kind.endsWith('-request') ? this.session.respond(handle) : handle();
   }

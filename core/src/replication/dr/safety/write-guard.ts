@@ -121,7 +121,7 @@ export class WriteGuard {
   /** How many secondaries `demands` require now, after any suspension. */
   async required(demands: readonly DurabilityDemand[]): Promise<number> {
     const wanted = this.wanted(demands);
-    const binding = this.#binding(demands);
+    const binding = this.#unsuspendedDemand(demands);
     return binding === wanted || (await this.#isSpared(wanted)) ? wanted : binding;
   }
 
@@ -163,7 +163,7 @@ export class WriteGuard {
     const wanted = this.wanted(demands);
     const required = await this.required(demands);
     // Waiting at the loss gate disarms the pair, so a write gets there only if nothing else keeps it from being acknowledged.
-    const durability = await this.#await(required, index);
+    const durability = await this.#awaitDurability(required, index);
     if (failover !== undefined) {
       const renewal = promisesRenewals(failover) ? demands[0]?.renewal : undefined;
       if (renewal !== 'alone') await this.confirmWithinLoss(index);
@@ -247,7 +247,7 @@ export class WriteGuard {
     return this.#waiters.until(holds, ms);
   }
 
-  async #await(wanted: number, index: number): Promise<string> {
+  async #awaitDurability(wanted: number, index: number): Promise<string> {
     const { env, sessions, settings } = this.#deps;
     if (wanted === 0) return durabilityText(0);
     const begun = env.clock.monotonic();
@@ -295,10 +295,10 @@ export class WriteGuard {
     if (!this.#isPrimary()) return true;
     const { index } = barrier.ledger.head();
     const wanted = await this.#listPromotable();
-    const haveIt = () =>
+    const allHaveHead = () =>
       wanted.every((id) => sessionsHolding(sessions(), index).some(({ clusterId }) => clusterId === id));
-    await this.#waiters.until(haveIt, settings.durabilityTimeoutMs);
-    return haveIt();
+    await this.#waiters.until(allHaveHead, settings.durabilityTimeoutMs);
+    return allHaveHead();
   }
 
   async #listPromotable(): Promise<readonly string[]> {
@@ -442,7 +442,7 @@ export class WriteGuard {
   }
 
   /** How many secondaries `demands` require, leaving out suspended mounts. */
-  #binding(demands: readonly DurabilityDemand[]): number {
+  #unsuspendedDemand(demands: readonly DurabilityDemand[]): number {
     const suspension = this.suspension();
     return this.wanted(
       suspension === undefined
@@ -463,7 +463,7 @@ export class WriteGuard {
 
   /** Why a write with these demands cannot be accepted now: too few secondaries, or a lapsed lease. Undefined if it can. */
   shortage(demands: readonly DurabilityDemand[]): string | undefined {
-    const wanted = this.#binding(demands);
+    const wanted = this.#unsuspendedDemand(demands);
     const lease = this.lease();
     if (lease?.state === 'lapsed' && this.#failover())
       return this.isOnProbation() ? SAFETY_TEXT.probation : SAFETY_TEXT.witnessedLeaseLapsed;

@@ -87,7 +87,7 @@ export class PrimaryConnection {
 
   start(): void {
     this.#ended = this.#session.run(
-      (frame) => this.#take(frame),
+      (frame) => this.#handleFrame(frame),
       () => this.#session.heartbeat((sequence) => this.#ping(sequence)),
     );
     // A failure reaches any caller that awaits `ended`, but awaiting it is optional.
@@ -128,7 +128,7 @@ export class PrimaryConnection {
   }
 
   /** WAL entries that arrive during a commit share the next one, so a slow disk builds no queue. */
-  async #take(frame: Frame): Promise<void> {
+  async #handleFrame(frame: Frame): Promise<void> {
     if (this.#isRotating && (frame.kind === 'records' || frame.kind === 'rotation'))
       throw new MalformedFrame('WAL entries came during a rotation');
     if (frame.kind === 'rotation') this.#isRotating = true;

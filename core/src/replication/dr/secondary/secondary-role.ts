@@ -53,7 +53,9 @@ export class DrSecondaryRole {
     const { deps, keys } = this.#parts;
     const { timers } = deps.env;
     await deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
-    await deps.barrier.ledger.endRepair().catch(this.#logs('error', 'could not finish the interrupted sync'));
+    await deps.barrier.ledger
+      .endRepair()
+      .catch(this.#errorLogger('error', 'could not finish the interrupted sync'));
     // Monitors poll the status, which reads and decrypts some twenty entries each time.
     deps.barrier.setCaching(true);
     await keys.begin();
@@ -67,7 +69,7 @@ export class DrSecondaryRole {
           await timers.sleep(RECONNECT_MS_MAX, signal);
         }
       },
-      this.#logs('error', 'stopped asking whether another secondary was promoted'),
+      this.#errorLogger('error', 'stopped asking whether another secondary was promoted'),
     );
     new Jobs(deps.env, 'replication', this.#scope).every(CONTACT_SAVE_MS, {
       name: 'save the progress of replication',
@@ -137,7 +139,7 @@ export class DrSecondaryRole {
     }
     this.#scope.run(
       () => store.notePromotion({ epoch, peer: successorOf(peer, deps.env.clock.now()) }, isNew),
-      this.#logs('warn', 'could not record which cluster is the new primary'),
+      this.#errorLogger('warn', 'could not record which cluster is the new primary'),
     );
   }
 
@@ -174,7 +176,7 @@ export class DrSecondaryRole {
     });
   }
 
-  #logs(level: 'warn' | 'error', message: string): (error: unknown) => void {
+  #errorLogger(level: 'warn' | 'error', message: string): (error: unknown) => void {
     return (error) => this.#parts.log.write(level, message, { error: String(error) });
   }
 }

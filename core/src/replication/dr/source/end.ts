@@ -20,14 +20,14 @@ export function sourceEndOf(source: SourceView, now: number): SourceEnd {
   const { applied, unapplied, nodes } = source;
   assert(applied !== undefined, 'a warm standby has a snapshot');
   const { requested, raftIndex, lockedNamespaces, closed } = applied;
-  const [writtenAfter, text] = judge(applied, source, now);
+  const [writtenAfter, text] = assessLaterWrites(applied, source, now);
   const dropped = unapplied === undefined ? '' : ` The newer snapshot of ${utc(unapplied)} was not applied.`;
   const checked = nodes === undefined ? '' : ` The source was checked at ${nodes.watched.join(', ')}.`;
   const summary = `The data is that of the snapshot of ${utc(requested)}, at Raft index ${raftIndex}.${dropped} ${text}${checked}`;
   return { requested, raftIndex, lockedNamespaces, ...(closed && { closed }), writtenAfter, summary };
 }
 
-function judge(
+function assessLaterWrites(
   { requested, raftIndex }: AppliedSnapshot,
   { cutOver, nodes }: SourceView,
   now: number,

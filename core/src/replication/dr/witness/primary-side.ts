@@ -82,11 +82,12 @@ export class PrimarySide implements LeaseWitness {
       client,
       arming: this.#arming,
       signal: scope.signal,
-      mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#yields()),
+      mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#allowsTakeover()),
       mustRenew: () =>
         this.#silentGrantors().length > 0 ||
         (Boolean(this.#designated()?.failover?.witnessError) && !this.#usesPermit()),
-      isUnfit: () => (this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#yields()),
+      isUnfit: () =>
+        this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#allowsTakeover(),
       confirmed: () => this.#currentBacklog().confirmed,
       mayAdvance: () => !this.#usesPermit(),
       fence,
@@ -150,7 +151,7 @@ export class PrimarySide implements LeaseWitness {
     if (!this.#isActive()) return unasked;
     const beat = isDesignated ? this.#arming.heartbeat(durable, this.#currentBacklog().confirmed) : undefined;
     const permit = (beat?.intent === 'armed' && this.renewer.stamp) || PERMITS[beat?.intent ?? 'open'];
-    if (isDesignated && this.#yields()) return { ...unasked, failover: { ...terms, permit } };
+    if (isDesignated && this.#allowsTakeover()) return { ...unasked, failover: { ...terms, permit } };
     const sent = momentOf(deps.env.clock);
     return {
       leaseMs: isOn ? settings.ttlMs : configuredMs,
@@ -267,7 +268,7 @@ export class PrimarySide implements LeaseWitness {
 
   /** Whether it has stopped requesting grants from a connected secondary, so that the secondary takes over. */
   awaitsTakeover(): boolean {
-    return this.#designated()?.connected === true && this.#yields();
+    return this.#designated()?.connected === true && this.#allowsTakeover();
   }
 
   /** Undefined when the designated secondary is known to be eligible. */
@@ -411,7 +412,7 @@ export class PrimarySide implements LeaseWitness {
   }
 
   /** Whether this unfit primary lets its secondary's delay run, which it does if the secondary can take over (rule 10). */
-  #yields(): boolean {
+  #allowsTakeover(): boolean {
     if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
     const session = this.#designated();
     if (!session?.connected) return !this.#usesPermit();

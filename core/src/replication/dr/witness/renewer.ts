@@ -183,9 +183,9 @@ export class Renewer {
     }
     if (from.kind !== 'ok') return from.error;
     this.#record = from.record;
-    const standing = this.#renewalStatus(from);
-    if (standing === 'superseded' && settings().mode === 'on') await fence(from.record.epoch);
-    if (standing !== 'renewable') return REASON[standing];
+    const renewalStatus = this.#renewalStatus(from);
+    if (renewalStatus === 'superseded' && settings().mode === 'on') await fence(from.record.epoch);
+    if (renewalStatus !== 'renewable') return REASON[renewalStatus];
     if (settings().primaryClusterId !== clusterId() && from.record.holder !== clusterId()) return REASON.copy;
     if (!mayRenew() || !this.isDue) return undefined;
     const term = this.#term ?? (await this.#nextTerm(from));
@@ -205,7 +205,8 @@ export class Renewer {
 
   async #nextTerm(from: WitnessReadResult): Promise<number> {
     // An election may follow a promotion before the first lease is stored.
-    const assuredMs = from.kind === 'ok' && (await this.#succeeds(from)) ? this.#deps.settings().ttlMs : 0;
+    const assuredMs =
+      from.kind === 'ok' && (await this.#isFirstAfterPromotion(from)) ? this.#deps.settings().ttlMs : 0;
     this.continuity.inherit(await proveActive(this.#deps, 'primary', this.#deps.signal, { assuredMs }));
     this.#term = undefined;
     return (from.kind === 'ok' ? from.record.term : 0) + 1;
@@ -221,7 +222,7 @@ export class Renewer {
   }
 
   /** Whether this is the first renewal after a promotion, which has waited out the former lease or followed a demotion. */
-  async #succeeds({ record }: FoundRecord): Promise<boolean> {
+  async #isFirstAfterPromotion({ record }: FoundRecord): Promise<boolean> {
     const { deps, clusterId, settings } = this.#deps;
     if (record.claims.at(-1)?.clusterId === clusterId()) return true;
     if (record.holder === clusterId() || !settings().rivals.includes(record.holder)) return false;
@@ -234,7 +235,8 @@ export class Renewer {
     fields: Pick<WitnessRecord, 'id' | 'term' | 'settings'>,
   ): Promise<string | undefined> {
     const { client, arming, deps, guard, clusterId, settings, confirmed, isUnfit, signal } = this.#deps;
-    const isFirst = settings().mode !== 'on' || (from.kind === 'ok' && (await this.#succeeds(from)));
+    const isFirst =
+      settings().mode !== 'on' || (from.kind === 'ok' && (await this.#isFirstAfterPromotion(from)));
     const epoch = deps.barrier.ledger.epochs().at(-1);
     assert(epoch !== undefined, 'a primary has an epoch');
     const ttlMs = fields.settings.mode === 'on' ? fields.settings.ttlMs : 0;

@@ -48,15 +48,15 @@ export function isNodeMaterialOutdated({ rootKeyId }: NodeMaterial, barrier: Bar
 export async function ensureNodeMaterial(barrier: BarrierControl, env: Env): Promise<NodeMaterial> {
   const known = await readNodeMaterial(barrier);
   if (known !== undefined && !isNodeMaterialOutdated(known, barrier)) return known;
-  const made = { ...(await createNodeCa(env)), rootKeyId: barrier.rootKeyInfo().id };
+  const created = { ...(await createNodeCa(env)), rootKeyId: barrier.rootKeyInfo().id };
   const stored: Stored = {
-    identity: storeCertificate(made.identity),
-    authority: toBase64(made.authority),
-    rootKeyId: made.rootKeyId,
+    identity: storeCertificate(created.identity),
+    authority: toBase64(created.authority),
+    rootKeyId: created.rootKeyId,
   };
   try {
     await barrier.transact(async (tx) => putJson(tx, MATERIAL_KEY, stored));
-    return made;
+    return created;
   } catch (error) {
     if (known !== undefined && error instanceof NoFreeSpace) return known;
     throw error;

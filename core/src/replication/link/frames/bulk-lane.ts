@@ -83,9 +83,9 @@ export class BulkLane<F extends AnyFrame> {
     const encoded = this.#channel.encode(whole);
     return this.#order.run(async () => {
       for (let offset = 0; offset < encoded.length; ) {
-        const room = await this.#awaitCredit(encoded.length - offset);
-        const bytes = encoded.subarray(offset, offset + room);
-        offset += room;
+        const partBytes = await this.#awaitCredit(encoded.length - offset);
+        const bytes = encoded.subarray(offset, offset + partBytes);
+        offset += partBytes;
         const isLast = offset >= encoded.length;
         const isWhole = bytes.length === encoded.length;
         const sending = this.#channel.sendWithin(

@@ -116,10 +116,10 @@ export async function untilStalled(
   moved: () => number,
   signal: Signal,
 ): Promise<void> {
-  for (let looks = 0; looks < CHECKS_PER_DEADLINE; ) {
+  for (let idleChecks = 0; idleChecks < CHECKS_PER_DEADLINE; ) {
     const before = moved();
     await timers.sleep(ms / CHECKS_PER_DEADLINE, signal);
-    looks = moved() === before ? looks + 1 : 0;
+    idleChecks = moved() === before ? idleChecks + 1 : 0;
   }
 }
 

@@ -49,15 +49,15 @@ const ACTIVATION_PATHS: Readonly<Record<ReplicationKind, RegExp>> = {
   performance: /^sys\/replication\/(?:performance\/)?primary\/secondary-token$/,
 };
 
-export async function checkApiPort(visit: ApiCheckInput): Promise<ApiResult> {
-  const trace = await visit.prober.traceApi(visit.access);
+export async function checkApiPort(input: ApiCheckInput): Promise<ApiResult> {
+  const trace = await input.prober.traceApi(input.access);
   const { handshake, failure } = trace;
   const transport = {
     ...transportFindings('api', trace),
-    ...(failure === undefined && securityOf(handshake, visit.clock.now())),
+    ...(failure === undefined && securityOf(handshake, input.clock.now())),
   };
   if (hasFailed(transport)) return { findings: transport, pin: handshake?.pin };
-  const answers = await queryPrimary(visit);
+  const answers = await queryPrimary(input);
   return { ...answers, findings: { ...transport, ...answers.findings }, pin: handshake?.pin };
 }
 
@@ -90,8 +90,8 @@ function trustOf({ distrust, issuer, names, subject, notAfter }: Handshake): Fin
   return go(`The certificate is trusted, and valid until ${utc(notAfter)}.`);
 }
 
-async function queryPrimary(visit: ApiCheckInput): Promise<ApiResult> {
-  const { mode, prober, access, clock } = visit;
+async function queryPrimary(input: ApiCheckInput): Promise<ApiResult> {
+  const { mode, prober, access, clock } = input;
   const asked = clock.now();
   const health = await prober.read(access, 'sys/health');
   const answered = clock.now();
@@ -105,7 +105,7 @@ async function queryPrimary(visit: ApiCheckInput): Promise<ApiResult> {
         ? 'The API answers, and no proxy shows in its headers.'
         : `The proxy "${health.via}" forwards requests.`,
     ),
-    role: roleOf(health.body, status, visit),
+    role: roleOf(health.body, status, input),
     // The primary read its clock at some moment during the call, so only the offset beyond that interval is skew.
     clock: clockFinding(Math.max(0, seconds * 1000 - answered) + Math.min(0, (seconds + 1) * 1000 - asked)),
   };
@@ -119,10 +119,10 @@ async function queryPrimary(visit: ApiCheckInput): Promise<ApiResult> {
     findings: {
       ...findings,
       version:
-        status['mode'] === undefined && visit.isConnected
+        status['mode'] === undefined && input.isConnected
           ? go('The clusters are connected, so they share a replication protocol.')
           : versionOf(status, MODES[mode].protocolVersion),
-      token: await tokenOf(visit),
+      token: await tokenOf(input),
     },
     setId: textOf(status['cluster_id']),
     clusterAddress,

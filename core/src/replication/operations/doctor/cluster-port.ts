@@ -30,11 +30,11 @@ export type ClusterCheckInput = {
 const CONNECTIONS = 4;
 const LOOPBACK = /^(?:127\.|localhost:|\[::1\])/i;
 
-export async function checkClusterPort(visit: ClusterCheckInput): Promise<Findings> {
-  const address = dialAddress(visit.address);
+export async function checkClusterPort(input: ClusterCheckInput): Promise<Findings> {
+  const address = dialAddress(input.address);
   if (address === undefined)
     return { address: wrongAddress('cluster', 'The cluster address is not in host:port form.') };
-  const all = await Promise.all(Array.from({ length: CONNECTIONS }, () => connection(visit, address)));
+  const all = await Promise.all(Array.from({ length: CONNECTIONS }, () => connection(input, address)));
   const good = all.filter((findings) => !hasFailed(findings));
   if (good.length === 0) return withLoopbackHint(address, all[0] ?? {});
   const uneven = warn(
@@ -55,27 +55,30 @@ function withLoopbackHint(address: string, findings: Findings): Findings {
   };
 }
 
-async function connection(visit: ClusterCheckInput, address: string): Promise<Findings> {
-  const trace = await visit.prober.traceCluster(address, visit.alpn);
-  return { ...transportFindings('cluster', trace), ...(trace.handshake && endOf(visit, trace.handshake)) };
+async function connection(input: ClusterCheckInput, address: string): Promise<Findings> {
+  const trace = await input.prober.traceCluster(address, input.alpn);
+  return {
+    ...transportFindings('cluster', trace),
+    ...(trace.handshake && handshakeFindings(input, trace.handshake)),
+  };
 }
 
-function endOf(visit: ClusterCheckInput, handshake: Handshake): Findings {
+function handshakeFindings(input: ClusterCheckInput, handshake: Handshake): Findings {
   const { subject, issuer, alpn, pin } = handshake;
   if (!subject.startsWith('primary-') || !issuer.startsWith('rep-')) {
     const reason =
-      pin === visit.apiPin
+      pin === input.apiPin
         ? "The API's certificate answers here: this is the API port, or a proxy that terminates TLS."
         : `A proxy or another service terminates TLS here, with a certificate for "${subject}" from "${issuer}".`;
     return { proxy: stop(reason, PASS_THROUGH) };
   }
   return {
     proxy: go('No proxy terminates TLS.'),
-    certificate: validityFinding(handshake, visit.now) ?? identityOf(visit, handshake),
+    certificate: validityFinding(handshake, input.now) ?? identityOf(input, handshake),
     alpn:
-      alpn === visit.alpn
-        ? go(`The port speaks ${visit.alpn}.`)
-        : stop(`The port does not speak ${visit.alpn}.`, PASS_THROUGH),
+      alpn === input.alpn
+        ? go(`The port speaks ${input.alpn}.`)
+        : stop(`The port does not speak ${input.alpn}.`, PASS_THROUGH),
   };
 }
 

@@ -170,7 +170,7 @@ async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Pro
 function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly NodeCheck[] {
   if (state.role() !== 'primary') return [];
   const now = deps.env.clock.monotonic();
-  const heard = state
+  const liveSessions = state
     .sessions()
     .filter((one) => one.connected && now - one.lastHeardMonotonic <= SILENT_MS_MAX);
   if (peers.length === 0)
@@ -178,7 +178,7 @@ function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly
       stop('readiness', 'link', 'The primary has no DR secondary.', 'Add one, or rejoin the former primary.'),
     ];
   return peers
-    .filter(({ cluster_id }) => !heard.some(({ clusterId }) => clusterId === cluster_id))
+    .filter(({ cluster_id }) => !liveSessions.some(({ clusterId }) => clusterId === cluster_id))
     .map(({ cluster_name }) =>
       stop(
         'readiness',

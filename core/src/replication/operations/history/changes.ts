@@ -13,15 +13,18 @@ export function atStart({ role }: Observation): readonly Change[] {
 
 export function changesBetween(before: Observation, now: Observation): readonly Change[] {
   const changes: Change[] = [];
-  if (now.role !== before.role) changes.push(ofRole(before, now));
-  changes.push(...ofPrimary(before, now), ...ofSource(before, now));
+  if (now.role !== before.role) changes.push(roleChangeEvent(before, now));
+  changes.push(...primaryChangeEvents(before, now), ...sourceChangeEvents(before, now));
   if (now.strandedSets > before.strandedSets) {
     changes.push(['stranded', 'warn', 'Writes that the primary lacks were saved as a stranded set.']);
   }
   return changes;
 }
 
-function ofRole(before: Observation, { role, epoch, serving = 'another cluster' }: Observation): Change {
+function roleChangeEvent(
+  before: Observation,
+  { role, epoch, serving = 'another cluster' }: Observation,
+): Change {
   switch (role) {
     case 'disabled':
       return ['disabled', 'warn', 'DR replication was disabled.'];
@@ -46,7 +49,7 @@ function ofRole(before: Observation, { role, epoch, serving = 'another cluster' 
   }
 }
 
-function ofSource({ source: before }: Observation, { source }: Observation): readonly Change[] {
+function sourceChangeEvents({ source: before }: Observation, { source }: Observation): readonly Change[] {
   if (source === undefined || source.state === before?.state || source.state === 'starting') return [];
   if (source.cutOver?.stoppedSince !== undefined) return [];
   if (source.state !== 'following') return [['source-stopped', 'warn', sourceStatusText(source).summary]];
@@ -54,7 +57,7 @@ function ofSource({ source: before }: Observation, { source }: Observation): rea
   return hadStopped ? [['source-resumed', 'info', 'Updates from the source have resumed.']] : [];
 }
 
-function ofPrimary(before: Observation, now: Observation): readonly Change[] {
+function primaryChangeEvents(before: Observation, now: Observation): readonly Change[] {
   if (now.primary === before.primary || now.primary === undefined) return [];
   const named = ({ serving }: Observation) =>
     serving === undefined ? 'The primary' : `The ${now.source ? 'source' : 'primary'} ${serving}`;

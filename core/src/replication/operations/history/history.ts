@@ -115,7 +115,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
     if (this.#lastSample === undefined) return;
     const now = this.#observed.observe(this.#lastSample);
     for (const change of this.#observed.changesBetween(this.#lastSample, now)) this.#add(...change);
-    for (const change of ofSecondaries(this.#lastSample, now)) this.#add(...change);
+    for (const change of secondaryChangeEvents(this.#lastSample, now)) this.#add(...change);
     const points = [...this.#unsavedPoints, ...now.lags.slice(0, SECONDARIES_SAMPLED_MAX)];
     this.#unsavedPoints = worstBy(MINUTE_MS, points).slice(-UNSAVED_POINTS_MAX);
     this.#lastSample = now;
@@ -197,7 +197,7 @@ export class HistoryRecorder<Observation extends Sample> implements ClusterHisto
   }
 }
 
-function ofSecondaries(before: Sample, now: Sample): readonly Change[] {
+function secondaryChangeEvents(before: Sample, now: Sample): readonly Change[] {
   if (now.role !== 'primary') return [];
   const [were, are] = [before.secondaries, now.secondaries];
   return [

@@ -33,12 +33,14 @@ export async function obstacleToClaim(
 
   const since = Math.max(lateSince, deps.env.clock.monotonic() - HEARTBEAT_AGE_MS_MAX);
   const silentOf = (all: readonly EnrolledSecondary[], sessionOf: (id: string) => Session | undefined) => {
-    const heard = all.filter(({ id }) => {
+    const responding = all.filter(({ id }) => {
       const session = sessionOf(id);
       return session?.connected === true && session.lastHeardMonotonic >= since;
     });
     // A cluster may be enrolled under several IDs.
-    return all.filter(({ usedBy }) => usedBy !== undefined && !heard.some((one) => one.usedBy === usedBy));
+    return all.filter(
+      ({ usedBy }) => usedBy !== undefined && !responding.some((one) => one.usedBy === usedBy),
+    );
   };
   const lease = guard.lease();
   const isExclusive = lease?.state === 'held' && lease.exclusive;

@@ -32,12 +32,12 @@ export class DamageRepairer {
 
   /** Repairs from the connected clusters, which costs one round trip each. */
   fromPeers(): Promise<number> {
-    return this.#from(this.#peers());
+    return this.#repairFrom(this.#peers());
   }
 
   /** Repairs from every source, after a comparison of all data. It may read all data, the WAL and the backups. */
   fromAnywhere(): Promise<number> {
-    return this.#from([
+    return this.#repairFrom([
       ['the storage', () => this.#fromStorage()],
       ...this.#peers(),
       ['the WAL', () => this.#fromWal()],
@@ -45,7 +45,7 @@ export class DamageRepairer {
     ]);
   }
 
-  async #from(sources: readonly RepairSource[]): Promise<number> {
+  async #repairFrom(sources: readonly RepairSource[]): Promise<number> {
     const { deps, log, state, observer } = this.#dr;
     const { integrity } = deps.barrier.ledger;
     const signal = state.signal();
@@ -53,9 +53,9 @@ export class DamageRepairer {
     for (const [source, heal] of sources) {
       if (integrity.count === 0 || integrity.isIndexLost || signal.aborted) break;
       try {
-        const healed = (await heal()) ?? 0;
-        reportRepaired(deps.env, healed, source);
-        total += healed;
+        const repaired = (await heal()) ?? 0;
+        reportRepaired(deps.env, repaired, source);
+        total += repaired;
       } catch (error) {
         log.write('warn', 'could not fetch intact copies of damaged entries', {
           source,
@@ -118,11 +118,11 @@ export class DamageRepairer {
   async #fromWal(): Promise<number> {
     const { env, barrier } = this.#dr.deps;
     const { ledger } = barrier;
-    let healed = 0;
+    let repaired = 0;
     for await (const entry of walBetween(ledger, ledger.oldest(), ledger.head().index, paceOf(env))) {
       if (ledger.integrity.count === 0) break;
-      healed += await ledger.repairEntries(entriesOf(entry));
+      repaired += await ledger.repairEntries(entriesOf(entry));
     }
-    return healed;
+    return repaired;
   }
 }

@@ -34,9 +34,9 @@ export class MerkleChecker {
   #wasCorrupted = false;
   #lastSearch = { monotonic: 0, retries: 0 };
 
-  constructor(dr: Dr, healer: DamageRepairer) {
+  constructor(dr: Dr, repairer: DamageRepairer) {
     this.#dr = dr;
-    this.#repairer = healer;
+    this.#repairer = repairer;
   }
 
   /** Runs the check. The report shows what was found, and the scrubber repairs it afterwards. */

@@ -33,7 +33,8 @@ export function observe(roles: PerformanceRoleMachine, last: Observation): Obser
   const time = roles.deps.env.clock.now();
   if (role === undefined) return { role: 'disabled', ...NOTHING };
   if (role.kind === 'bootstrapping') return { role: role.kind, ...NOTHING };
-  if (role.kind === 'secondary') return ofSecondary(role, roles.deps.identity('').clusterName ?? '', time);
+  if (role.kind === 'secondary')
+    return observeSecondary(role, roles.deps.identity('').clusterName ?? '', time);
   const lags = role.server.sessions.views().map((session) => ({
     time,
     standby: session.hello.secondaryId,
@@ -47,7 +48,7 @@ export function observe(roles: PerformanceRoleMachine, last: Observation): Obser
 
 export function changesBetween(before: Observation, now: Observation): readonly Change[] {
   const changes: Change[] = [];
-  if (now.role !== before.role) changes.push(...ofRole(before, now));
+  if (now.role !== before.role) changes.push(...roleChangeEvents(before, now));
   else if (now.replaced !== undefined && before.replaced === undefined)
     changes.push(['replaced', 'error', `The primary was replaced: ${now.replaced}.`]);
   const was = now.role === before.role ? before.primary : undefined;
@@ -66,7 +67,7 @@ export function changesBetween(before: Observation, now: Observation): readonly 
   return changes;
 }
 
-function ofSecondary(role: PerformanceSecondaryRole, standby: string, time: number): Observation {
+function observeSecondary(role: PerformanceSecondaryRole, standby: string, time: number): Observation {
   const { follower, row } = role;
   const newer = role.newerPrimary();
   const primary = follower?.session?.connected.welcome.clusterName;
@@ -85,7 +86,7 @@ function ofSecondary(role: PerformanceSecondaryRole, standby: string, time: numb
   };
 }
 
-function ofRole({ role: before }: Observation, { role, replaced }: Observation): readonly Change[] {
+function roleChangeEvents({ role: before }: Observation, { role, replaced }: Observation): readonly Change[] {
   if (before === 'dormant' && role !== 'fenced')
     return role === 'disabled'
       ? []

@@ -12,7 +12,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { MEMBERS_KEY } from '../../../storage/barrier/set-keys.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { LinkedCluster } from '../../performance/deps.ts';
-import { ownMember, remembered, type SetMember } from '../../performance/members.ts';
+import { ownMember, type SetMember, withoutLinkState } from '../../performance/members.ts';
 import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
 import { SECONDARIES } from '../../performance/rows.ts';
 import type { PerformanceSecondaryRole } from '../../performance/secondary/secondary-role.ts';
@@ -39,7 +39,7 @@ export async function membersOf(roles: PerformanceRoleMachine): Promise<readonly
     deps.dr.mode() === 'secondary'
       ? await deps.barrier.read((tx) => getJson<Member[]>(tx, MEMBERS_KEY))
       : undefined;
-  if (role?.kind === 'secondary') return aroundSecondary(roles, role);
+  if (role?.kind === 'secondary') return membersSeenBySecondary(roles, role);
   if (role?.kind !== 'primary') return stored ?? [{ ...ownMember(deps, ''), mode: 'disabled', isOwn: true }];
   const enrolled = await deps.barrier.read((tx) => SECONDARIES.list(tx));
   const known = role.server.members();
@@ -60,7 +60,7 @@ export async function membersOf(roles: PerformanceRoleMachine): Promise<readonly
 /** Stores the list, but only if a cluster has joined, left or changed its role. */
 export function storeMembers(store: Store, members: readonly Member[]): Promise<void> {
   const isInSet = members.some(({ mode }) => mode !== 'disabled');
-  const list = isInSet ? members.map((member) => ({ ...member, ...remembered(member) })) : undefined;
+  const list = isInSet ? members.map((member) => ({ ...member, ...withoutLinkState(member) })) : undefined;
   return store.transact(async (tx) => {
     if (JSON.stringify(await getJson(tx, MEMBERS_KEY)) === JSON.stringify(list)) return;
     if (list === undefined) tx.delete(MEMBERS_KEY);
@@ -117,7 +117,10 @@ function reported({ clusterName, apiAddress, connected, lagSeconds }: LinkedClus
   return { ...names, nodes: [], state: null, primary: at === 0, connected, lag_seconds: lagSeconds };
 }
 
-function aroundSecondary(roles: PerformanceRoleMachine, role: PerformanceSecondaryRole): readonly Member[] {
+function membersSeenBySecondary(
+  roles: PerformanceRoleMachine,
+  role: PerformanceSecondaryRole,
+): readonly Member[] {
   const { follower } = role;
   const id = follower?.link.secondaryId ?? '';
   const connected = follower?.session !== undefined;
@@ -139,7 +142,7 @@ function aroundSecondary(roles: PerformanceRoleMachine, role: PerformanceSeconda
   const received = follower.lastSession?.members.received ?? [];
   const [primary = { ...UNKNOWN, clusterName, apiAddress }, ...others] = connected
     ? received
-    : received.map(remembered);
+    : received.map(withoutLinkState);
   return [
     { ...primary, mode: !connected && role.newerPrimary() ? 'fenced' : 'primary', isOwn: false },
     own,

@@ -77,7 +77,7 @@ export function auditFailure(audit: readonly AuditProbe[]): string | undefined {
 }
 
 /** Whether unfiltered audit devices exist and all of them are failing or full. Requests that match no filter would then fail. */
-export function lacksGeneralDevice(audit: readonly AuditProbe[]): boolean {
+export function allUnfilteredDevicesFail(audit: readonly AuditProbe[]): boolean {
   const general = audit.filter(({ hasFilter }) => !hasFilter);
   return general.length > 0 && !general.some(works);
 }
@@ -89,7 +89,7 @@ export function lacksGeneralDevice(audit: readonly AuditProbe[]): boolean {
 export function unattendedAuditChecks(audit: readonly AuditProbe[], isUnfit: boolean): readonly Check[] {
   const filtered = audit.filter(({ hasFilter }) => hasFilter);
   const servesSome = filtered.length === audit.length || filtered.some(works);
-  if (servesSome || !(isUnfit || lacksGeneralDevice(audit))) return [];
+  if (servesSome || !(isUnfit || allUnfilteredDevicesFail(audit))) return [];
   return [stop('audit', '', 'No audit device takes entries on this host.', CAUSES.audit.remedy)];
 }
 
@@ -99,7 +99,7 @@ function works({ problem, isFull }: AuditProbe): boolean {
 
 function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
   const allFail = auditFailure(audit) !== undefined;
-  const onlyFiltered = lacksGeneralDevice(audit);
+  const onlyFiltered = allUnfilteredDevicesFail(audit);
   return audit.map(({ path, problem, isFull }): Check => {
     if (isFull)
       return warn(
@@ -142,13 +142,13 @@ export function certificateCheck(certificate: HostFacts['certificates'][number],
 }
 
 function clockCheck(skewMs: number): Check {
-  const apart = Math.abs(skewMs);
-  if (apart < CLOCK_WARN_MS)
-    return go('clock', '', `The clock differs from the primary's by ${durationText(apart)}.`);
-  const way = skewMs > 0 ? 'behind' : 'ahead of';
+  const absoluteSkewMs = Math.abs(skewMs);
+  if (absoluteSkewMs < CLOCK_WARN_MS)
+    return go('clock', '', `The clock differs from the primary's by ${durationText(absoluteSkewMs)}.`);
+  const direction = skewMs > 0 ? 'behind' : 'ahead of';
   const effect = skewMs > 0 ? 'later' : 'earlier';
-  const reason = `The clock is ${durationText(apart)} ${way} the primary's: after a promotion tokens and leases expire that much ${effect}.`;
-  const finding = apart < CLOCK_STOP_MS ? warn : stop;
+  const reason = `The clock is ${durationText(absoluteSkewMs)} ${direction} the primary's: after a promotion tokens and leases expire that much ${effect}.`;
+  const finding = absoluteSkewMs < CLOCK_STOP_MS ? warn : stop;
   return finding('clock', '', reason, 'Synchronize both hosts with the same NTP source.');
 }
 

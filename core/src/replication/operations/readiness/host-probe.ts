@@ -18,17 +18,17 @@ import type { Dr } from '../../dr/dr.ts';
 import type { Role } from '../../dr/role.ts';
 import type { RoleRow } from '../../dr/rows.ts';
 import type { HostFacts, OperationsDeps } from '../deps.ts';
-import { type AuditProbe, lacksGeneralDevice, type ProbeResults } from './host-checks.ts';
+import { type AuditProbe, allUnfilteredDevicesFail, type ProbeResults } from './host-checks.ts';
 import { COMMIT_MS_MAX } from './readiness.ts';
 
 /** The probe state for the current replication mode. It is discarded when the mode changes. */
-type Period = {
+type ModeProbeState = {
   readonly mode: RoleRow['mode'];
   results?: ProbeResults;
   last?: { readonly role: Role; readonly startedMonotonic: number; readonly done: Promise<ProbeResults> };
 };
 
-type Source = Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
+type ProbeContext = Pick<Dr, 'deps' | 'log' | 'state' | 'roles'>;
 
 const PROBE_INTERVAL_MS = 60_000;
 /** A network disk may not respond at all. */
@@ -40,17 +40,17 @@ const FULL = 'its disk is full';
 const TEST_WRITE_KEY = 'own/replication/dr/trial';
 
 export class HostProbe {
-  readonly #dr: Source;
+  readonly #dr: ProbeContext;
   readonly #host: OperationsDeps;
   readonly #jobs: Jobs;
-  #period: Period = { mode: 'disabled' };
+  #period: ModeProbeState = { mode: 'disabled' };
   #portHolders = 0;
   /** By the UUID of the device. */
   readonly #auditProbes = new SingleFlight<string | undefined>();
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
 
-  constructor(dr: Source, host: OperationsDeps, jobs: Jobs) {
+  constructor(dr: ProbeContext, host: OperationsDeps, jobs: Jobs) {
     this.#host = host;
     this.#dr = dr;
     this.#jobs = jobs;
@@ -128,13 +128,13 @@ export class HostProbe {
     }
   }
 
-  #currentPeriod(): Period {
+  #currentPeriod(): ModeProbeState {
     const { mode } = this.#dr.state.row();
     if (this.#period.mode !== mode) this.#period = { mode };
     return this.#period;
   }
 
-  async #probe(period: Period, writes: boolean): Promise<ProbeResults> {
+  async #probe(period: ModeProbeState, writes: boolean): Promise<ProbeResults> {
     const { deps, state } = this.#dr;
     const before = period.results;
     // A cluster that serves clients has its audit devices open.
@@ -146,7 +146,7 @@ export class HostProbe {
       writes || before?.commit === 'failed' ? testWrite(deps) : before?.commit,
       serves || keyringOpensWithRootKey(deps).catch(() => true),
     ]);
-    if (lacksGeneralDevice(audit)) this.#host.auditProbeFailed?.();
+    if (allUnfilteredDevicesFail(audit)) this.#host.auditProbeFailed?.();
     period.results = { audit, host, commit, keyringOpens, time: deps.env.clock.now() };
     return period.results;
   }

@@ -17,11 +17,14 @@ import { warn } from './check.ts';
 import { ROOT_KEY_SUBJECT, rootKeyChecks } from './root-key-check.ts';
 import { type StrandedRekeySearch, upgradeNotice } from './stranded-rekey.ts';
 
-type Source = DrContext & Pick<Dr, 'guard' | 'keys'>;
+type KeyCheckContext = DrContext & Pick<Dr, 'guard' | 'keys'>;
 
 const CHECKS_MAX = 20;
 
-export async function keyMaterialChecks(dr: Source, rekeys: StrandedRekeySearch): Promise<readonly Check[]> {
+export async function keyMaterialChecks(
+  dr: KeyCheckContext,
+  rekeys: StrandedRekeySearch,
+): Promise<readonly Check[]> {
   return [
     ...(await sharesChecks(dr)),
     ...(await rekeys.checks()),
@@ -35,7 +38,7 @@ export async function keyMaterialChecks(dr: Source, rekeys: StrandedRekeySearch)
  * unresolved lost rekey, or says which shares are valid now.
  */
 export async function sharesNoticeOf(
-  dr: Source,
+  dr: KeyCheckContext,
   rekeys: StrandedRekeySearch,
   started: number,
 ): Promise<string | undefined> {
@@ -54,7 +57,7 @@ export async function sharesNoticeOf(
  * Warns of a rekey that the new primary lacks. Both the cluster whose rejoin stopped for that reason and the primary that it
  * notified report it.
  */
-async function lostRekeyChecks(dr: Source): Promise<readonly Check[]> {
+async function lostRekeyChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   const { barrier } = dr.deps;
   if (dr.state.role() !== 'primary') {
     const conflict = await currentConflict(dr);
@@ -72,7 +75,7 @@ async function lostRekeyChecks(dr: Source): Promise<readonly Check[]> {
     );
 }
 
-async function unprotectedChecks(dr: Source): Promise<readonly Check[]> {
+async function unprotectedChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   const shown = new Set<string>();
   for (const name of dr.keys.unprotected())
     shown.add(await dr.deps.barrier.read((tx) => publicPath(tx, name)));
@@ -97,7 +100,7 @@ async function unprotectedChecks(dr: Source): Promise<readonly Check[]> {
   ];
 }
 
-async function sharesChecks(dr: Source): Promise<readonly Check[]> {
+async function sharesChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   const lost = await lostRekeyChecks(dr);
   const lacking = await dr.keys.lackedBy(SHARES_ID);
   if (lacking === undefined || lost.length > 0) return lost;
@@ -110,7 +113,7 @@ async function sharesChecks(dr: Source): Promise<readonly Check[]> {
   return [warn('keys', 'sys/rekey', reason, remedy)];
 }
 
-async function rotationChecks(dr: Source): Promise<readonly Check[]> {
+async function rotationChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   const own = await rootKeyChecks(dr.deps.barrier, dr.state.view().awaitedRootKey);
   const lacking = await dr.keys.lackedBy(ROOT_KEY_ID);
   if (lacking === undefined || own.length > 0) return own;

@@ -117,11 +117,13 @@ export class PluginBinaries {
     const catalog = this.#catalog;
     if (!catalog?.entries.length) return undefined;
     const { config, otherNodes, raft } = this.#deps;
-    const heard = (otherNodes?.() ?? []).filter(({ id }) => raft?.nodeIds().includes(id) ?? true);
-    const unheard = raft?.nodeIds().filter((id) => id !== raft.nodeId && !heard.some((one) => one.id === id));
+    const reportingNodes = (otherNodes?.() ?? []).filter(({ id }) => raft?.nodeIds().includes(id) ?? true);
+    const silentNodeIds = raft
+      ?.nodeIds()
+      .filter((id) => id !== raft.nodeId && !reportingNodes.some((one) => one.id === id));
     const findings = [
       ...findingOf(catalog, this.#unused, config.apiAddress || 'the active node', this.report()),
-      ...heard.flatMap(({ apiAddress, hostname, lastEchoAgoMs, plugins }) =>
+      ...reportingNodes.flatMap(({ apiAddress, hostname, lastEchoAgoMs, plugins }) =>
         findingOf(
           catalog,
           this.#unused,
@@ -129,7 +131,7 @@ export class PluginBinaries {
           lastEchoAgoMs > REPORT_MS_MAX ? undefined : plugins,
         ),
       ),
-      ...(unheard ?? []).flatMap((id) => findingOf(catalog, this.#unused, id, undefined)),
+      ...(silentNodeIds ?? []).flatMap((id) => findingOf(catalog, this.#unused, id, undefined)),
     ];
     return { catalog: catalog.id, findings: findings.slice(0, PLUGIN_NODES_MAX) };
   }

@@ -72,7 +72,7 @@ function lagCheck({ applied, settings, state }: SourceView, now: number): Check 
   return warn('lag', '', reason, state === 'following' ? slow : 'See the check "link".');
 }
 
-function credentialCheck(life: CredentialLifetime, now: number): Check {
+function credentialCheck(lifetime: CredentialLifetime, now: number): Check {
   const passed = (reason: string) => go('link', 'credential', reason);
   const warned = (reason: string) =>
     warn(
@@ -81,16 +81,16 @@ function credentialCheck(life: CredentialLifetime, now: number): Check {
       reason,
       'Give "holdfast operator dr source configure -dr-token=-" a periodic token with the default policy, or an AppRole.',
     );
-  if (life.kind === 'approle') return passed('This cluster logs in to the source with AppRole.');
-  if (life.kind === 'everlasting') return passed('The token for the source does not expire.');
-  if (life.expires === undefined)
+  if (lifetime.kind === 'approle') return passed('This cluster logs in to the source with AppRole.');
+  if (lifetime.kind === 'everlasting') return passed('The token for the source does not expire.');
+  if (lifetime.expires === undefined)
     return warned('The token for the source may not look itself up, so its expiry is unknown.');
-  const at = utc(life.expires, now);
-  if (life.expires <= now) return warned(`The token for the source expired at ${at}.`);
-  if (life.kind === 'periodic') return passed('The token for the source is periodic, and is renewed.');
+  const at = utc(lifetime.expires, now);
+  if (lifetime.expires <= now) return warned(`The token for the source expired at ${at}.`);
+  if (lifetime.kind === 'periodic') return passed('The token for the source is periodic, and is renewed.');
   const renewal =
-    life.kind === 'fixed' ? 'It cannot be renewed' : 'It is renewed, but only up to its maximum TTL';
-  return (life.expires - now < CREDENTIAL_MS_MIN ? warned : passed)(
+    lifetime.kind === 'fixed' ? 'It cannot be renewed' : 'It is renewed, but only up to its maximum TTL';
+  return (lifetime.expires - now < CREDENTIAL_MS_MIN ? warned : passed)(
     `The token for the source expires at ${at}. ${renewal}.`,
   );
 }

@@ -17,7 +17,7 @@ import { utc } from '../../skeleton/words.ts';
 import { go, stop, warn } from './check.ts';
 import { CENSUS_FORMAT, type FormatCensus } from './format-census.ts';
 
-type Other = {
+type PeerVersion = {
   readonly role: 'primary' | 'secondary';
   readonly id: string;
   readonly software: string;
@@ -44,21 +44,21 @@ export async function secondaryVersionChecks(
   for (const { id, software, apiLevel, abilities, connected, lastHeardMonotonic } of dr.state.sessions()) {
     const silentMs = monotonic - lastHeardMonotonic;
     const unreachableSince = connected && silentMs <= SILENT_MS_MAX ? undefined : utc(now - silentMs, now);
-    const other: Other = { role: 'secondary', id, software, apiLevel, unreachableSince };
+    const other: PeerVersion = { role: 'secondary', id, software, apiLevel, unreachableSince };
     const census = abilities.format < CENSUS_FORMAT ? await formats.result() : undefined;
     const gaps = await barrier.read(async (tx) => [
-      ...gapsOf(abilities, await inUse(tx)),
+      ...unsupportedFeatures(abilities, await inUse(tx)),
       ...(await formatGap(tx, census?.keys ?? [])),
     ]);
     if (gaps.length > 0) {
-      const reason = `${runs(other)}, which cannot serve ${gaps.join('; ')}. After a promotion those requests would fail.`;
+      const reason = `${describePeerVersion(other)}, which cannot serve ${gaps.join('; ')}. After a promotion those requests would fail.`;
       checks.push(stop('version', id, reason, `Upgrade the secondary to ${mine}. It has all the data.`));
-    } else if (census === undefined) checks.push(comparison(config, other));
+    } else if (census === undefined) checks.push(compareVersionsCheck(config, other));
     else {
       const use = census.complete
         ? 'No entry is in that format now'
         : 'Whether an entry is in that format is not known yet';
-      const reason = `${runs(other)}, and this cluster runs ${mine}. It cannot read format ${CENSUS_FORMAT}. ${use}.`;
+      const reason = `${describePeerVersion(other)}, and this cluster runs ${mine}. It cannot read format ${CENSUS_FORMAT}. ${use}.`;
       checks.push(warn('version', id, reason, UPGRADE));
     }
   }
@@ -72,14 +72,14 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
   const facts = servingFacts(dr);
   const { contact, primaryAbilities, primaryApiLevel: apiLevel } = facts.view;
   const mine = buildOf(config);
-  const gaps = used === undefined ? [] : gapsOf(ABILITIES, used);
+  const gaps = used === undefined ? [] : unsupportedFeatures(ABILITIES, used);
   if (gaps.length > 0) {
     const reason = `This cluster runs ${mine}, which cannot serve ${gaps.join('; ')}. After a promotion those requests would fail.`;
     return stop('version', '', reason, 'Upgrade this cluster. It has all the data.');
   }
   if (contact?.software === undefined) return go('version', '', `This cluster runs ${mine}.`);
   const unreachableSince = isPrimaryReachable(facts) ? undefined : utc(contact.time, facts.now);
-  const check = comparison(config, {
+  const check = compareVersionsCheck(config, {
     role: 'primary',
     id: '',
     software: contact.software,
@@ -87,7 +87,7 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
     unreachableSince,
   });
   if (primaryAbilities === undefined) return check;
-  const theirs = used === undefined ? [] : gapsOf(primaryAbilities, used);
+  const theirs = used === undefined ? [] : unsupportedFeatures(primaryAbilities, used);
   const more = [
     ...(theirs.length === 0 ? [] : [`The primary cannot serve ${theirs.join('; ')}.`]),
     ...(primaryAbilities.format > ABILITIES.format
@@ -99,15 +99,15 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
   return more.length === 0 ? check : warn('version', '', [check.reason, ...more].join(' '), UPGRADE);
 }
 
-function runs({ role, software, unreachableSince }: Other): string {
+function describePeerVersion({ role, software, unreachableSince }: PeerVersion): string {
   return unreachableSince === undefined
     ? `The ${role} runs ${software}`
     : `At the last contact, ${unreachableSince}, the ${role} ran ${software}`;
 }
 
-function comparison(config: ReplicationConfig, other: Other): Check {
+function compareVersionsCheck(config: ReplicationConfig, other: PeerVersion): Check {
   const mine = buildOf(config);
-  const both = `${runs(other)}, and this cluster runs ${mine}.`;
+  const both = `${describePeerVersion(other)}, and this cluster runs ${mine}.`;
   if (other.software !== mine) return warn('version', other.id, both, UPGRADE);
   if (other.apiLevel !== undefined && other.apiLevel !== config.apiLevel) {
     const reason = `The ${other.role} reported the Vault API level ${other.apiLevel}, and this cluster reports ${config.apiLevel}. A failover would change the fields that Terraform sends.`;
@@ -116,7 +116,7 @@ function comparison(config: ReplicationConfig, other: Other): Check {
   return go('version', other.id, other.unreachableSince === undefined ? `Both clusters run ${mine}.` : both);
 }
 
-function gapsOf({ format, types }: Abilities, used: InUse): readonly string[] {
+function unsupportedFeatures({ format, types }: Abilities, used: InUse): readonly string[] {
   const lacking = used.types.filter((type) => !types.includes(type));
   return [
     ...(lacking.length === 0 ? [] : [`the mounts of type ${lacking.join(', ')}`]),

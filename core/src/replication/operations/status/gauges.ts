@@ -25,22 +25,27 @@ import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 
-type Source = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
-type PublicName = Pick<Hooks, 'isReachedByClients'>;
+type GaugeContext = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
+type PublicAddressHooks = Pick<Hooks, 'isReachedByClients'>;
 
 /** A load balancer needs a moment to follow a role change, and a busy host can miss one deadline. */
 const PUBLIC_RETRY_MS = 1000;
 
 export class Gauges {
-  readonly #dr: Source;
+  readonly #dr: GaugeContext;
   readonly #readiness: ReadinessChecker;
   readonly #history: ClusterHistory;
   readonly #jobs: Jobs;
   readonly #announce: (sample: ReadinessSample) => void;
-  readonly #hooks: PublicName;
+  readonly #hooks: PublicAddressHooks;
   #couldTakeOver = true;
 
-  constructor(dr: Source, readiness: ReadinessChecker, history: ClusterHistory, hooks: PublicName) {
+  constructor(
+    dr: GaugeContext,
+    readiness: ReadinessChecker,
+    history: ClusterHistory,
+    hooks: PublicAddressHooks,
+  ) {
     this.#hooks = hooks;
     this.#dr = dr;
     this.#readiness = readiness;

@@ -20,7 +20,7 @@ import { NodeProbe } from './node-probe.ts';
 import type { StatusReader } from './reader.ts';
 import { topologyOf } from './topology.ts';
 
-type Source = SnapshotSource & Pick<Dr, 'source'>;
+type LocatorContext = SnapshotSource & Pick<Dr, 'source'>;
 
 /** One query of all peers. `expiresMonotonic` is infinite while it is in flight. */
 type Round = {
@@ -35,13 +35,18 @@ const CACHED_MS = 1000;
 
 export class PrimaryLocator {
   readonly nodes: NodeProbe;
-  readonly #dr: Source;
+  readonly #dr: LocatorContext;
   readonly #outside: OperationsDeps['outside'];
   readonly #peers: PeerRegistry;
   readonly #status: StatusReader;
   #round: Round | undefined;
 
-  constructor(dr: Source, outside: OperationsDeps['outside'], peers: PeerRegistry, status: StatusReader) {
+  constructor(
+    dr: LocatorContext,
+    outside: OperationsDeps['outside'],
+    peers: PeerRegistry,
+    status: StatusReader,
+  ) {
     this.nodes = new NodeProbe(dr.deps.env, outside);
     this.#outside = outside;
     this.#dr = dr;
@@ -115,12 +120,15 @@ export class PrimaryLocator {
   }
 }
 
-async function observeSource(dr: Source, source: Peer): Promise<ObservedCluster> {
+async function observeSource(dr: LocatorContext, source: Peer): Promise<ObservedCluster> {
   const seen = await dr.source.sharedProbe(dr.state.signal());
-  const sighting = observedClusterOf(clusterView(source), seen.kind === 'sealed' ? 'sealed' : undefined);
+  const observedCluster = observedClusterOf(
+    clusterView(source),
+    seen.kind === 'sealed' ? 'sealed' : undefined,
+  );
   return isUnsealed(seen)
-    ? { ...sighting, api_address: seen.address, state: 'serving', serves: true }
-    : sighting;
+    ? { ...observedCluster, api_address: seen.address, state: 'serving', serves: true }
+    : observedCluster;
 }
 
 /**

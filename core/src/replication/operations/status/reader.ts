@@ -17,7 +17,7 @@ import type { ReadinessChecker } from '../readiness/checker.ts';
 import { drStatus } from './dr-status.ts';
 import { safetyStatus } from './safety-status.ts';
 
-type Source = SnapshotSource & Pick<Dr, 'guard' | 'grantor' | 'witness'>;
+type StatusContext = SnapshotSource & Pick<Dr, 'guard' | 'grantor' | 'witness'>;
 type Parts = {
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
@@ -28,10 +28,10 @@ type Parts = {
 const NOTHING_STORED = { knownSecondaries: [], promotion: undefined, lastCheck: undefined } as const;
 
 export class StatusReader {
-  readonly #dr: Source;
+  readonly #dr: StatusContext;
   readonly #parts: Parts;
 
-  constructor(dr: Source, parts: Parts) {
+  constructor(dr: StatusContext, parts: Parts) {
     this.#dr = dr;
     this.#parts = parts;
   }

@@ -36,7 +36,7 @@ type Route = (signal: Signal) => Promise<Connection>;
  * has a certificate of a retired CA. So with a retired CA, only peers whose public key fingerprint is in `pins` are accepted.
  */
 type Credentials = { readonly material: TlsMaterial; readonly pins?: readonly string[] };
-type Found = PeerResponses['introduce'] & { readonly route: Route };
+type DiscoveredPrimary = PeerResponses['introduce'] & { readonly route: Route };
 
 /** After the first response, a cluster with a newer epoch has this long to respond. */
 const NEWER_EPOCH_WAIT_MS = 250;
@@ -49,8 +49,9 @@ export async function enroll(
   signal: Signal,
 ): Promise<Link> {
   const agreed = request.automatic?.link;
-  const was = dr.state.row();
-  if (agreed !== undefined && was.mode !== 'disabled') return verifyLink(dr, was, agreed, undefined);
+  const previousRow = dr.state.row();
+  if (agreed !== undefined && previousRow.mode !== 'disabled')
+    return verifyLink(dr, previousRow, agreed, undefined);
   const token = request.connect.token || (await requestActivationToken(dr, peers, request, signal));
   const { setId, link } = await resolveToken(dr, { ...request.connect, token });
   const row = dr.state.row();
@@ -88,13 +89,17 @@ async function requestActivationToken(
 }
 
 /** Calls every known address with every credential, and picks the newest epoch that responds. */
-export async function findPrimary(dr: DrContext, peers: readonly Peer[], parent: Signal): Promise<Found> {
+export async function findPrimary(
+  dr: DrContext,
+  peers: readonly Peer[],
+  parent: Signal,
+): Promise<DiscoveredPrimary> {
   const { deps } = dr;
   const addresses = addressesToTry(dr.state.row(), peers);
   const routes = routesTo(dr, addresses, await credentials(dr));
   const epochMin = servingClusterOf(servingFacts(dr))?.epoch ?? 0;
   const scope = createScope(parent);
-  const found: Found[] = [];
+  const found: DiscoveredPrimary[] = [];
   const calls = routes.map(async (route) => {
     const response = await callPeer(deps, await route(scope.signal), { kind: 'introduce' }, scope.signal);
     if (response.epoch < epochMin) throw new Fault('it has not learned of the newer primary');

@@ -54,7 +54,7 @@ type UiStep = ReportStep & { readonly line: string };
 const LOST_WRITES_PAGE = 'replication/dr/recovery';
 const AUTO_FAILOVER_PAGE = 'dr/auto-failover';
 
-const NOTHING: MissingWrites = {
+const NOTHING_MISSING: MissingWrites = {
   exact: true,
   records: 0,
   from_index: null,
@@ -76,7 +76,7 @@ export function reportOf(run: WorkflowRun, present: CurrentState): Report {
   const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;
   const missing = state === 'done' ? missingOf(run, present) : null;
-  const next = nextOf(run, present, missing).map(
+  const next = nextStepsOf(run, present, missing).map(
     (step): UiStep => (typeof step === 'string' ? { line: step, text: step } : step),
   );
   const report = {
@@ -146,7 +146,7 @@ function missingOf(run: WorkflowRun, { interruption, outdated }: CurrentState): 
   if (promotion?.source !== undefined) {
     const { requested, writtenAfter, summary } = promotion.source;
     return {
-      ...NOTHING,
+      ...NOTHING_MISSING,
       exact: false,
       records: writtenAfter === 'no' ? 0 : null,
       complete_until: rfc3339(requested),
@@ -158,12 +158,12 @@ function missingOf(run: WorkflowRun, { interruption, outdated }: CurrentState): 
     return lossOf(run, promotion);
   if (stranded.length === 0)
     return interruption && !outdated
-      ? { ...NOTHING, summary: `No WAL entry is missing. ${interruption.reason}` }
-      : NOTHING;
+      ? { ...NOTHING_MISSING, summary: `No WAL entry is missing. ${interruption.reason}` }
+      : NOTHING_MISSING;
   const records = stranded.reduce((sum, set) => sum + set.records, 0);
   const ids = stranded.map(({ id }) => id);
   return {
-    ...NOTHING,
+    ...NOTHING_MISSING,
     exact: stranded.every(({ complete }) => complete),
     records,
     from_index: Math.min(...stranded.map(({ from }) => from)),
@@ -177,7 +177,7 @@ function lossOf(run: WorkflowRun, { lastIndex, announcedIndex, forced }: Promoti
   const other = clusterNameOf(run.other);
   const exact = run.formerEnd !== undefined;
   const end = run.formerEnd ?? announcedIndex;
-  const base = { ...NOTHING, exact, complete_until: timeOrNull(run.completeUntil) };
+  const base = { ...NOTHING_MISSING, exact, complete_until: timeOrNull(run.completeUntil) };
   if (forced || end === undefined) {
     return {
       ...base,
@@ -206,14 +206,14 @@ function lossOf(run: WorkflowRun, { lastIndex, announcedIndex, forced }: Promoti
   };
 }
 
-function nextOf(
+function nextStepsOf(
   run: WorkflowRun,
   present: CurrentState,
   missing: MissingWrites | null,
 ): readonly (string | UiStep)[] {
   const { state, outdated, absent, shortfall, shares } = present;
   const command = (words: string) => `"holdfast operator dr ${words}"`;
-  const on = (
+  const linkedStep = (
     cluster: Peer | undefined,
     path: string,
     label: string,
@@ -225,14 +225,14 @@ function nextOf(
   };
   if (state === 'waiting' || state === 'interrupted') {
     const again = run.automatic
-      ? on(
+      ? linkedStep(
           run.self,
           AUTO_FAILOVER_PAGE,
           'Open automatic failover',
           'It continues by itself, unless automatic failover reports that it has stopped.',
           `It continues by itself, unless ${command('auto-failover status')} shows that it has stopped.`,
         )
-      : on(
+      : linkedStep(
           run.self,
           `dr/${run.workflow}`,
           'Continue',
@@ -270,7 +270,7 @@ function nextOf(
         `The DR secondary "${id}" follows by itself once it is up and unsealed. If it does not, ${command('auto-failover status')} there gives the reason. If it is gone for good, revoke it.`,
     ),
     ...absent.map((peer) =>
-      on(
+      linkedStep(
         peer,
         'dr/follow',
         `Rejoin ${clusterNameOf(peer)}`,
@@ -279,7 +279,7 @@ function nextOf(
       ),
     ),
     lost &&
-      on(
+      linkedStep(
         primary,
         LOST_WRITES_PAGE,
         'Review revived credentials',
@@ -287,7 +287,7 @@ function nextOf(
         `Revoke the revived credentials with ${command('revived -revoke')} on ${clusterNameOf(primary)}.`,
       ),
     lost &&
-      on(
+      linkedStep(
         primary,
         LOST_WRITES_PAGE,
         'Review lost writes',
@@ -295,7 +295,7 @@ function nextOf(
         `List the missing writes with ${command('put-back')} on ${clusterNameOf(primary)}.`,
       ),
     lost &&
-      on(
+      linkedStep(
         primary,
         LOST_WRITES_PAGE,
         'Put back lost writes',
@@ -303,7 +303,7 @@ function nextOf(
         `Put them back with ${command('put-back -all')}, or by path, and resolve any conflicts.`,
       ),
     lost &&
-      on(
+      linkedStep(
         former,
         'dr-secondary/stranded',
         `Open the stranded sets of ${clusterNameOf(former)}`,
@@ -311,7 +311,7 @@ function nextOf(
         `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
       ),
     cooldown &&
-      on(
+      linkedStep(
         primary,
         AUTO_FAILOVER_PAGE,
         'End the cooldown',
@@ -319,7 +319,7 @@ function nextOf(
         `${cooldown} To end this cooldown, run ${command('auto-failover resume')} on ${clusterNameOf(primary)}.`,
       ),
     run.workflow === 'follow' &&
-      on(
+      linkedStep(
         run.self,
         'dr/switchover',
         `Switch over to ${clusterNameOf(run.self)}`,

@@ -12,7 +12,7 @@ import {
   parseClusterAddrs,
   publicKeyResponse,
   refuseConnection,
-  tokenToSpend,
+  requireActivationToken,
 } from '../../skeleton/commands.ts';
 import { hasAutoSeal } from '../../skeleton/own-seal.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
@@ -50,7 +50,7 @@ export async function enableSecondary(
   const { deps } = roles;
   await roles.command('enable-secondary', async (change) => {
     if (deps.dr.mode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
-    const token = await tokenToSpend(deps, options, roles.signal());
+    const token = await requireActivationToken(deps, options, roles.signal());
     await deps.barrier.read((tx) => deps.versionGate.check(tx, FEATURE));
     const activated = await resolveActivation(deps, ENROLMENT, { ...options, token });
     const member = { ...activated, memberId: uuid(deps.env.entropy) };

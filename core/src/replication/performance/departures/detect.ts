@@ -53,12 +53,12 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
   const held = await heldMounts(tx);
   const suspects = await sharedMountsIn(tx, commit.partial ? held : difference(held, commit.held), pace);
   const leaving: Leaving[] = suspects.map((mount) => ({ mount, stage: 'suspected' }));
-  const ordered = new Set(
+  const deletionKeys = new Set(
     commit.writes.flatMap(({ key, value }) => (value && key.startsWith(SHARED_DELETIONS) ? key : [])),
   );
   for (const { mount, stage } of [...leaving, ...(await leavingTable(deps, commit.writes))]) {
     const { table, uuid, namespace } = mount;
-    const isDisabled = ordered.has(SHARED_DELETIONS + uuid);
+    const isDisabled = deletionKeys.has(SHARED_DELETIONS + uuid);
     if (!includesMount(held, uuid)) {
       // An allow list drops a disabled mount before the table does, and a filtered namespace may have local mounts.
       const earlier = isDisabled ? await findDeparture(tx, uuid) : undefined;
@@ -94,8 +94,8 @@ export async function droppedUnintentionally(
     !(filter.undecided || (await hasRevision(tx, filter.id, filter.revision)))
   )
     return mountSet('only', []);
-  const passed = (await findFilter(tx, filter.id))?.mounts ?? ALL_MOUNTS;
-  return intersection(passed, difference(await heldMounts(tx), held));
+  const allowedMounts = (await findFilter(tx, filter.id))?.mounts ?? ALL_MOUNTS;
+  return intersection(allowedMounts, difference(await heldMounts(tx), held));
 }
 
 /**
@@ -115,8 +115,8 @@ function writtenUnheld({ writes, held }: ReplicatedCommit): Departure[] {
 
 /** Compares the entries of the mount tables that `writes` replace with every version of them in `writes`. */
 async function leavingTable(deps: Deps, writes: readonly StoredWrite[]): Promise<readonly Leaving[]> {
-  const ofTables = writes.filter(({ key }) => partOfKey(key) !== undefined);
-  if (ofTables.length === 0) return [];
+  const tableWrites = writes.filter(({ key }) => partOfKey(key) !== undefined);
+  if (tableWrites.length === 0) return [];
   const pace = paceOf(deps.env);
   const stored = deps.barrier.ledger.begin();
   const keyring =
@@ -129,17 +129,17 @@ async function leavingTable(deps: Deps, writes: readonly StoredWrite[]): Promise
     const plaintext = value && open(key, value);
     return plaintext === undefined ? [] : mountsIn(key, plaintext);
   };
-  const last = new Map(ofTables.map((write) => [write.key, write]));
+  const last = new Map(tableWrites.map((write) => [write.key, write]));
   const before = new Map<string, MountEntry>();
   for (const key of last.keys()) {
     for (const mount of await mountsAt(key, await stored.get(key))) before.set(mount.uuid, mount);
   }
   const [staying, moved] = [new Set<string>(), new Set<string>()];
-  for (const write of ofTables) {
+  for (const write of tableWrites) {
     for (const mount of await mountsAt(write.key, write.value)) {
       const { uuid } = mount;
-      const was = before.get(uuid);
-      if (was === undefined || slotOf(was) !== slotOf(mount)) moved.add(uuid);
+      const previous = before.get(uuid);
+      if (previous === undefined || slotOf(previous) !== slotOf(mount)) moved.add(uuid);
       else if (last.get(write.key) === write) staying.add(uuid);
     }
   }

@@ -45,13 +45,13 @@ export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): 
   if (!awaitsRevocation(departure)) return 'next';
   const { hooks } = deps;
   const { paths, stage, uuid, namespaceIds = [] } = departure;
-  const fate = await departureOutcomeOf(tx, departure, deps.isVerified);
-  if (fate.kind === 'absent' || fate.kind === 'undecided') {
+  const outcome = await departureOutcomeOf(tx, departure, deps.isVerified);
+  if (outcome.kind === 'absent' || outcome.kind === 'undecided') {
     if (departure.table === 'auth')
       for (const path of paths) await suspendTokens(tx, path, ownerOf(departure));
-    if (fate.kind === 'undecided' || (await retainData(tx, deps, departure))) return 'next';
+    if (outcome.kind === 'undecided' || (await retainData(tx, deps, departure))) return 'next';
   }
-  const mount = fate.kind === 'held' ? fate.mount : undefined;
+  const mount = outcome.kind === 'held' ? outcome.mount : undefined;
   const stays =
     mount &&
     stage === 'suspected' &&

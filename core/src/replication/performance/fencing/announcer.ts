@@ -23,7 +23,7 @@ type Parts = {
   /** True while the former primary follows this cluster. */
   readonly isFollowing?: () => boolean;
   /** Receives this cluster's fencing state after each response. */
-  readonly answered?: (standing: FencingState) => void;
+  readonly answered?: (fencingState: FencingState) => void;
 };
 
 export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, answered }: Parts): void {
@@ -45,8 +45,8 @@ export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, a
       const { claim, keyProofs } = welcome;
       if (!provesKey(deps.barrier, rotationOf(deps.barrier), claim.proof, keyProofs))
         return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };
-      const standing = await fencer.learn(welcome.claim);
-      answered?.(standing);
+      const fencingState = await fencer.learn(welcome.claim);
+      answered?.(fencingState);
       return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };
     },
   });

@@ -74,18 +74,21 @@ export function keepLostFilter(deps: Deps, lost: PathsFilter): Promise<void> {
   return deps.barrier.transact(async (tx) => {
     if (await isKnownFilter(tx, lost)) return;
     await noteLostFilter(tx, lost);
-    await withhold(deps, tx, lost);
+    await narrowFilter(deps, tx, lost);
   });
 }
 
 /** Whether this primary has had this revision of the filter, or has already merged it. */
 export async function isKnownFilter(tx: ReadTx, filter: PathsFilter): Promise<boolean> {
-  return (await hasRevision(tx, filter.id, revisionOf(filter))) || hasRevision(tx, filter.id, markOf(filter));
+  return (
+    (await hasRevision(tx, filter.id, revisionOf(filter))) ||
+    hasRevision(tx, filter.id, lostFilterMarker(filter))
+  );
 }
 
 /** Records that a lost filter was handled, so that it is not merged again. */
 export async function noteLostFilter(tx: Tx, lost: PathsFilter): Promise<void> {
-  await addRevision(tx, lost.id, markOf(lost));
+  await addRevision(tx, lost.id, lostFilterMarker(lost));
 }
 
 /** The filters that await an operator's decision. */
@@ -95,23 +98,23 @@ export async function undecidedFilters(tx: ReadTx): Promise<readonly PathsFilter
 
 function keepAppliedFilter(deps: Deps, applied: PathsFilter): Promise<void> {
   return deps.barrier.transact(async (tx) => {
-    if (await addRevision(tx, applied.id, revisionOf(applied))) await withhold(deps, tx, applied);
+    if (await addRevision(tx, applied.id, revisionOf(applied))) await narrowFilter(deps, tx, applied);
   });
 }
 
 /** The marker of a lost filter. It differs from the revision, because the report of the filter's own secondary may withhold more. */
-function markOf(lost: PathsFilter): string {
+function lostFilterMarker(lost: PathsFilter): string {
   return revisionFrom(revisionOf(lost));
 }
 
-async function withhold({ env, recordEvent }: Deps, tx: Tx, lost: PathsFilter): Promise<void> {
-  const here = (await findFilter(tx, lost.id)) ?? openFilter(lost.id);
-  const merged = await mergeFilters(tx, here, lost, paceOf(env));
-  if (sameRule(merged, here)) {
-    if (merged.disabled.join() !== here.disabled.join()) await storeFilter(tx, { ...here, ...merged });
+async function narrowFilter({ env, recordEvent }: Deps, tx: Tx, lost: PathsFilter): Promise<void> {
+  const current = (await findFilter(tx, lost.id)) ?? openFilter(lost.id);
+  const merged = await mergeFilters(tx, current, lost, paceOf(env));
+  if (sameRule(merged, current)) {
+    if (merged.disabled.join() !== current.disabled.join()) await storeFilter(tx, { ...current, ...merged });
     return;
   }
-  await reviseFilter(tx, { ...merged, undecided: undecidedFrom(here, env.clock.now()) });
+  await reviseFilter(tx, { ...merged, undecided: undecidedFrom(current, env.clock.now()) });
   tx.afterCommit(() => {
     const text = `${PERFORMANCE_TEXT.filterUndecided(lost.id)} ${PERFORMANCE_TEXT.decideFilter}`;
     env.log.named('replication').write('warn', text);

@@ -41,13 +41,13 @@ export async function awaitDrDurability(
 export async function isReplicatedToDr({ dr, barrier }: PerformanceDeps): Promise<boolean> {
   if (dr.mode() !== 'primary') return true;
   const { index } = barrier.ledger.head();
-  const heirs = (await dr.members()).filter(({ isSecondary }) => isSecondary);
-  const holds = () =>
-    heirs.every(({ clusterId }) =>
+  const drMembers = (await dr.members()).filter(({ isSecondary }) => isSecondary);
+  const allHaveIndex = () =>
+    drMembers.every(({ clusterId }) =>
       dr.secondaries().some((one) => one.clusterId === clusterId && one.durable >= index),
     );
-  if (!holds() && dr.isFollowed()) await dr.until(holds, 2 * HEARTBEAT_MS);
-  return holds();
+  if (!allHaveIndex() && dr.isFollowed()) await dr.until(allHaveIndex, 2 * HEARTBEAT_MS);
+  return allHaveIndex();
 }
 
 /** The warning for a restriction that is written while every DR secondary is disconnected. */

@@ -41,8 +41,8 @@ export async function awaitFilterDurability(
   const activated = enrolled.filter(({ usedBy }) => usedBy !== undefined).map((one) => one.id);
   if (filter === undefined || isOpen(filter)) return [];
   const drSecondaries = (await dr.members()).filter(({ isSecondary }) => isSecondary);
-  const hasIt = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
-  const willHaveIt = (secondary: string) => (role.session(secondary)?.heartbeat?.stagedIndex ?? -1) >= index;
+  const hasApplied = (secondary: string) => (role.session(secondary)?.applied ?? -1) >= index;
+  const hasStaged = (secondary: string) => (role.session(secondary)?.heartbeat?.stagedIndex ?? -1) >= index;
   const behind = () => {
     const pausesFrom = role.absences.recordedAt(id) ?? index;
     const safe = dr
@@ -55,11 +55,11 @@ export async function awaitFilterDurability(
   const unconfirmed = () => [
     ...behind().map(({ name }) => `DR secondary "${name}"`),
     ...activated
-      .filter((other) => other !== id && !hasIt(other) && !willHaveIt(other))
+      .filter((other) => other !== id && !hasApplied(other) && !hasStaged(other))
       .map((other) => `performance secondary "${other}"`),
   ];
   const isSafe = () =>
-    (hasIt(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || unconfirmed().length === 0;
+    (hasApplied(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || unconfirmed().length === 0;
   await dr.until(isSafe, WAIT_MS_MAX);
   if (isSafe()) return [];
   const missing = unconfirmed().join(', ');

@@ -48,7 +48,7 @@ import type { ChangeSource } from './source.ts';
 const BATCH_WRITES_MAX = RECORD_OPS_MAX / 2;
 
 /** The mounts that were last announced to the secondary. */
-type Offer = {
+type AnnouncedMounts = {
   readonly revision: string | undefined;
   readonly filter: MountSet;
   readonly held: MountSet;
@@ -63,7 +63,7 @@ export class FilteredFeed implements Feed<Frame> {
   readonly #source: ChangeSource;
   readonly #session: Session<Frame>;
   readonly #hello: Hello;
-  #offer: Offer | undefined;
+  #offer: AnnouncedMounts | undefined;
 
   constructor(deps: PerformanceDeps, source: ChangeSource, session: Session<Frame>, hello: Hello) {
     this.#deps = deps;
@@ -222,7 +222,7 @@ export class FilteredFeed implements Feed<Frame> {
   }
 
   /** Reads the filter, and announces it if it has changed. The caller runs inside `shipper.inOrder`. */
-  async #currentOffer(): Promise<Offer> {
+  async #currentOffer(): Promise<AnnouncedMounts> {
     const { stored, held } = await this.#deps.barrier.read(async (tx) => ({
       stored: await findFilter(tx, this.#hello.secondaryId),
       held: await heldMounts(tx),
@@ -240,7 +240,7 @@ export class FilteredFeed implements Feed<Frame> {
     return offer;
   }
 
-  #snapshot({ mounts }: Offer) {
+  #snapshot({ mounts }: AnnouncedMounts) {
     return this.#source.indexOf(mounts).snapshot();
   }
 

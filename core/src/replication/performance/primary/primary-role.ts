@@ -75,7 +75,7 @@ export class PerformancePrimaryRole {
       fencer: parts.fencer,
       addresses: () => this.addresses(),
       successors: () => this.#drAddresses.list(),
-      reported: (standing) => this.#endIfFenced(standing),
+      reported: (fencingState) => this.#endIfFenced(fencingState),
       connected: (hello, follow) => this.#connected(hello, follow),
       pinged: (hello, ping) => this.#pinged(hello, ping),
       disconnected: () => this.#recordAbsences(),
@@ -195,7 +195,7 @@ export class PerformancePrimaryRole {
   #announce(link: PrimaryLink, formerMemberId: string | undefined): void {
     const isFollowing = () =>
       this.server.sessions.allConnected().some(({ hello }) => hello.memberId === formerMemberId);
-    const answered = (standing: FencingState) => this.#endIfFenced(standing);
+    const answered = (fencingState: FencingState) => this.#endIfFenced(fencingState);
     announceEpoch(this.#scope, { deps: this.#deps, fencer: this.#parts.fencer, link, isFollowing, answered });
   }
 

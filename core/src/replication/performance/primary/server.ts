@@ -18,7 +18,7 @@ import type { WalFollower } from '../../sync/retention.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { FencingState, SharedDataFencer } from '../fencing/fencer.ts';
 import { keepReportedFilters } from '../filters/lost-filters.ts';
-import { ownMember, remembered, type SetMember } from '../members.ts';
+import { ownMember, type SetMember, withoutLinkState } from '../members.ts';
 import { type Issuer, type PerformancePort, performancePort } from '../protocol/cluster-port.ts';
 import type { Announce, Channel, Follow, Hello, Ping, Welcome } from '../protocol/frames.ts';
 import { greetingOf } from '../protocol/greeting.ts';
@@ -38,7 +38,7 @@ import { isReplicatedToDr } from './dr-durability.ts';
 export type ServerParts = Pick<SenderParts, 'source' | 'addresses' | 'successors'> & {
   readonly fencer: SharedDataFencer;
   /** Called when a peer was sent this fencing state in place of a welcome. */
-  reported(standing: FencingState): void;
+  reported(fencingState: FencingState): void;
   /** Completes before the session sends anything. */
   connected(hello: Hello, follow: Follow): Promise<void>;
   pinged(hello: Hello, ping: Ping): Promise<void>;
@@ -98,7 +98,7 @@ export class PerformanceServer {
       const { secondaryId, clusterName, apiAddress } = hello;
       const member = { secondaryId, clusterName, apiAddress, connected, lagSeconds: null, drSecondaries };
       const lagSeconds = lagMs === undefined ? null : Math.round(lagMs / 1000);
-      return { ...(connected ? member : remembered(member)), connected, lagSeconds };
+      return { ...(connected ? member : withoutLinkState(member)), connected, lagSeconds };
     });
     return [ownMember(this.#deps, ''), ...secondaries];
   }
@@ -109,9 +109,9 @@ export class PerformanceServer {
   }
 
   async #greet(channel: Channel, first: Hello | Announce, pin: string, signal: Signal): Promise<void> {
-    const standing = await this.#parts.fencer.onPeerFrame(first, pin);
-    if (standing.isPrimary && first.kind === 'hello') return this.#serve(channel, first, pin, signal);
-    await sendLast(channel, standing.report).finally(() => this.#parts.reported(standing));
+    const fencingState = await this.#parts.fencer.onPeerFrame(first, pin);
+    if (fencingState.isPrimary && first.kind === 'hello') return this.#serve(channel, first, pin, signal);
+    await sendLast(channel, fencingState.report).finally(() => this.#parts.reported(fencingState));
   }
 
   async #serve(channel: Channel, hello: Hello, pin: string, signal: Signal): Promise<void> {

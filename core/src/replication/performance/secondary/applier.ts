@@ -63,7 +63,7 @@ type CommitHooks = {
 };
 
 /** Throws MalformedFrame if a write is outside the data that performance replication shares. */
-export function mustBeSetEntries(writes: readonly StoredWrite[]): void {
+export function assertSharedEntries(writes: readonly StoredWrite[]): void {
   if (!writes.every(({ key }) => isSetKey(key))) throw new MalformedFrame('an entry is not of the set');
 }
 
@@ -177,7 +177,7 @@ export class Applier {
 
   /** Adds the writes of one frame. They join the waiting ones if both fit in one commit. */
   async add(writes: readonly StoredWrite[]): Promise<void> {
-    mustBeSetEntries(writes);
+    assertSharedEntries(writes);
     if (writes.length === 0) return;
     const bytes = bytesOf(writes);
     if (!this.#hasCapacity(writes.length, bytes)) await this.flush();

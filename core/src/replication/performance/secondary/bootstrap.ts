@@ -105,16 +105,20 @@ export class PerformanceBootstrap extends Bootstrap {
     const { barrier } = this.#deps;
     const resumed = this.staged.ledger && this.#copied;
     const staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
-    const beside = barrier.over(staged);
+    const stagedBarrier = barrier.over(staged);
     try {
-      if (resumed) await beside.unseal(rootKey);
-      await this.#copyDifferences(beside, resumed ?? (await this.#copyRows(beside, rootKey, signal)), signal);
+      if (resumed) await stagedBarrier.unseal(rootKey);
+      await this.#copyDifferences(
+        stagedBarrier,
+        resumed ?? (await this.#copyRows(stagedBarrier, rootKey, signal)),
+        signal,
+      );
       return staged;
     } catch (error) {
       await this.staged.discard();
       throw error;
     } finally {
-      beside.seal();
+      stagedBarrier.seal();
     }
   }
 
@@ -144,9 +148,9 @@ export class PerformanceBootstrap extends Bootstrap {
     this.#problem = messageOf(error);
   }
 
-  async #copyRows(beside: BarrierControl, rootKey: Bytes, signal: Signal): Promise<RowCopyState> {
+  async #copyRows(stagedBarrier: BarrierControl, rootKey: Bytes, signal: Signal): Promise<RowCopyState> {
     const deps = this.#deps;
-    const [{ barrier }, { ledger }, { setId }] = [deps, beside, this.#row];
+    const [{ barrier }, { ledger }, { setId }] = [deps, stagedBarrier, this.#row];
     // The embedded store stages a folder, which is deleted whole.
     const hasDiscarded =
       barrier.ledger.fileCopies() === undefined && (await barrier.transact(noteStagedRows));
@@ -166,16 +170,18 @@ export class PerformanceBootstrap extends Bootstrap {
     await ledger.settle(ledger.head());
 
     const prepare = async (tx: Tx) => {
-      beside.followSet(tx);
+      stagedBarrier.followSet(tx);
       storeHeldMounts(tx, mountSet('only', []));
       storeSplit(tx);
       storeAppliedFilter(tx, copied.filter);
       if (hasDiscarded) await noteStagedRows(tx);
     };
-    await beside.initialize(rootKey, prepare, deps.identity(setId).clusterId);
+    await stagedBarrier.initialize(rootKey, prepare, deps.identity(setId).clusterId);
     const { keyring, progress } = copied;
     if (keyring !== undefined)
-      await beside.replicate([{ key: SET_KEYRING_KEY, value: keyring }], (tx) => storeProgress(tx, progress));
+      await stagedBarrier.replicate([{ key: SET_KEYRING_KEY, value: keyring }], (tx) =>
+        storeProgress(tx, progress),
+      );
     return copied;
   }
 

@@ -70,7 +70,7 @@ type Target = {
   readonly synced?: () => void;
 };
 
-type Offer = {
+type AnnouncedMounts = {
   readonly mounts: MountSet;
   readonly selection: Selection;
   /** The Merkle index of all shared data here, except the mounts that the primary itself lacks. */
@@ -85,12 +85,12 @@ type Stage =
   /** The primary has not named its mounts yet, or has said that it will not. */
   | { readonly kind: 'waiting' | 'paused' }
   /** Until the first mark, the stored position may be in another WAL than this primary's. */
-  | { readonly kind: 'offered'; readonly offer: Offer }
-  | { readonly kind: 'unverified'; readonly offer: Offer }
-  | { readonly kind: 'syncing'; readonly offer: Offer; readonly copy: DifferenceCopy }
+  | { readonly kind: 'offered'; readonly offer: AnnouncedMounts }
+  | { readonly kind: 'unverified'; readonly offer: AnnouncedMounts }
+  | { readonly kind: 'syncing'; readonly offer: AnnouncedMounts; readonly copy: DifferenceCopy }
   /** The staged writes are complete, and stay so with each further change. */
-  | { readonly kind: 'committing'; readonly offer: Offer }
-  | { readonly kind: 'verified'; readonly offer: Offer; readonly check: Check };
+  | { readonly kind: 'committing'; readonly offer: AnnouncedMounts }
+  | { readonly kind: 'verified'; readonly offer: AnnouncedMounts; readonly check: Check };
 
 const NEXT_STAGES: { readonly [K in Stage['kind']]: readonly Stage['kind'][] } = {
   waiting: ['paused', 'offered'],
@@ -127,7 +127,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   #stage: Stage = { kind: 'waiting' };
   #isRotating = false;
   /** Mounts that an allow list dropped without an operator's change, perhaps only because the primary lost their creation. */
-  #unordered = mountSet('only', []);
+  #unintendedDrops = mountSet('only', []);
 
   constructor(contact: Contact, target: Target) {
     super(contact);
@@ -193,7 +193,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     return this.#matched?.root === root ? this.#matched.unfilteredRoot : undefined;
   }
 
-  get #offer(): Offer | undefined {
+  get #offer(): AnnouncedMounts | undefined {
     return 'offer' in this.#stage ? this.#stage.offer : undefined;
   }
 
@@ -211,7 +211,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     return hasMark ? this.#parts.applier.progress.position?.index : undefined;
   }
 
-  #offered(): Offer {
+  #offered(): AnnouncedMounts {
     if (this.#offer === undefined) throw new MalformedFrame('data came before the mounts');
     return this.#offer;
   }
@@ -379,7 +379,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   #strandedMounts(): MountSet {
-    return union(this.#replacedMounts(), this.#unordered);
+    return union(this.#replacedMounts(), this.#unintendedDrops);
   }
 
   #advance(mark: Mark): void {
@@ -408,7 +408,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     else this.#enter('offer' in stage ? { ...stage, offer } : { kind: 'offered', offer });
     if (filter.kind !== 'only') return;
     await applier.flush();
-    this.#unordered = await barrier.read((tx) => unintendedDepartures(tx, paceOf(deps.env)));
+    this.#unintendedDrops = await barrier.read((tx) => unintendedDepartures(tx, paceOf(deps.env)));
   }
 
   async #takeCheck(check: Check): Promise<void> {
@@ -435,7 +435,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   /** The reader keeps staging while this reads the staged writes, and waits for another root key or for the seal. */
-  async #commitStaged(offer: Offer): Promise<void> {
+  async #commitStaged(offer: AnnouncedMounts): Promise<void> {
     const { applier } = this.#parts;
     await this.#mutex.run(async () => {
       await this.#flush();
@@ -468,7 +468,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   /** `snapshot` gives the state here at the mark of `check`. If that is the primary's, the staged writes are complete. */
-  #beginMerkleSync(offer: Offer, check: Check, snapshot: () => Promise<IndexSnapshot>): void {
+  #beginMerkleSync(offer: AnnouncedMounts, check: Check, snapshot: () => Promise<IndexSnapshot>): void {
     const { deps, barrier, applier } = this.#parts;
     let mine: IndexSnapshot | undefined;
     const target: DifferenceTarget = {
@@ -501,7 +501,7 @@ export class ChangeReceiver extends PerformanceReceiver {
     });
   }
 
-  async #copyDifferences(offer: Offer, copy: DifferenceCopy): Promise<void> {
+  async #copyDifferences(offer: AnnouncedMounts, copy: DifferenceCopy): Promise<void> {
     const { applier } = this.#parts;
     if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
     if (offer.rounds === 1 && this.connected.welcome.measures) {

@@ -17,7 +17,7 @@ import { mountOfKey } from '../filters/selection.ts';
 import type { Frame, Mark } from '../protocol/frames.ts';
 import { NO_EPOCH, NO_PROGRESS, type SecondaryProgress } from '../rows.ts';
 import { historyContains } from '../stranded/history.ts';
-import { mustBeSetEntries } from './applier.ts';
+import { assertSharedEntries } from './applier.ts';
 import type { FollowedPosition } from './connect.ts';
 import { type Contact, PerformanceReceiver } from './receiver.ts';
 
@@ -118,7 +118,7 @@ export class RowReceiver extends PerformanceReceiver {
         return session.respond(() => session.send({ kind: 'stranded-answer', rows: [] }));
       }
       case 'entries-answer':
-        mustBeSetEntries(frame.entries);
+        assertSharedEntries(frame.entries);
         copied.note(frame.entries);
         break;
       case 'pong':

@@ -87,9 +87,9 @@ export class StrandedWriteSaver {
     const role = await barrier.read(loadRole);
     const keyring = await barrier.read(keptKeyring);
     if (role.mode !== 'secondary' || keyring === undefined) return;
-    const turn = paceOf(env);
+    const yieldSlice = paceOf(env);
     const pace: Pace = async () => {
-      await turn();
+      await yieldSlice();
       if (signal.aborted) throw signal.reason;
     };
     const isKept = keptKeys(mounts);

@@ -74,13 +74,13 @@ export async function exportStranded(
         add({ index, time, key, action: value === undefined ? 'delete' : 'put' }, value);
       }
     }
-    let passed = set.to + 1;
+    let position = set.to + 1;
     for await (const entry of replacedIn(rowsIn(tx), set)) {
-      if (passed >= page.from) {
-        if (full()) return { records, next: passed };
+      if (position >= page.from) {
+        if (full()) return { records, next: position };
         add({ index: undefined, time: undefined, key: entry.key, action: 'replaced' }, entry.value);
       }
-      passed += 1;
+      position += 1;
     }
     return { records, next: undefined };
   });

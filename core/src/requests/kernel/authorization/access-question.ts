@@ -103,10 +103,10 @@ function parametersOf(
   request: CheckedRequest,
 ): readonly Parameter[] {
   const { fields } = endpoint;
-  const readings = new Map<string, FieldReader | undefined>();
+  const readers = new Map<string, FieldReader | undefined>();
   const parameter = (name: string, value: unknown, isIndirect = false): Parameter => {
-    if (!readings.has(name)) readings.set(name, readingOf(endpoint, name.toLowerCase()));
-    return { name, value, isIndirect, reading: readings.get(name) };
+    if (!readers.has(name)) readers.set(name, fieldReaderOf(endpoint, name.toLowerCase()));
+    return { name, value, isIndirect, reading: readers.get(name) };
   };
   const given = Object.entries(request.body).map(([name, value]): Parameter => {
     if (endpoint.freeForm) return { name, value };
@@ -162,7 +162,7 @@ function takesFromQuery(operation: OperationName, field: Field | undefined): boo
   return (operation !== 'update' && operation !== 'patch') || field?.in === 'query';
 }
 
-function readingOf({ backend, fields }: Endpoint, name: string): FieldReader | undefined {
+function fieldReaderOf({ backend, fields }: Endpoint, name: string): FieldReader | undefined {
   const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
   if (field === undefined) return undefined;
   const current = currentName(fields, name);

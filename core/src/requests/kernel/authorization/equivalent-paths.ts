@@ -43,7 +43,7 @@ const PATH_ALIASES_BY_BACKEND: Readonly<Record<string, typeof PATH_ALIASES>> = {
 };
 
 /** Operations that perform other operations. `{field}` is a name in the body. */
-export const PERFORMED: ReadonlyMap<string, readonly string[]> = new Map([
+export const IMPLIED_OPERATIONS: ReadonlyMap<string, readonly string[]> = new Map([
   [`${DR}/failover`, [`${DR}/secondary/promote`]],
   [`${DR}/switchover`, [`${DR}/secondary/promote`, `${DR}/primary/demote`]],
   [`${DR}/follow`, [`${DR}/secondary/update-primary`, `${DR}/primary/demote`]],
@@ -90,12 +90,12 @@ export function equivalentPaths(
   if (backend === 'aws') return otherAwsPath(own);
   if (backend === 'transit' && endpoint.path === 'restore') return namedRestore(own.path, nameIn('name'));
   if (backend === 'sys' && endpoint.path === 'plugins/catalog/{type}') return typedPluginPaths(own.path);
-  const secondNames =
+  const aliases =
     backend === 'sys' || backend === 'identity' ? PATH_ALIASES : pathAliasesOf(endpoint, own.path);
-  if (secondNames === undefined) return NONE;
+  if (aliases === undefined) return NONE;
   const found: EquivalentPath[] = [];
   let mainPath = own.path;
-  for (const [second, main] of secondNames) {
+  for (const [second, main] of aliases) {
     if (isAtOrBelow(own.path, second)) {
       found.push({ ...renamed(own, second, main), literalMin: 0 });
       mainPath = main + own.path.slice(second.length);
@@ -103,7 +103,7 @@ export function equivalentPaths(
       found.push({ ...renamed(own, main, second), literalMin: second.length + 2 });
     }
   }
-  for (const performed of PERFORMED.get(mainPath) ?? []) {
+  for (const performed of IMPLIED_OPERATIONS.get(mainPath) ?? []) {
     const [folder = '', field] = performed.split(/[{}]/);
     const name = field === undefined ? '' : nameIn(field);
     if (field === undefined || name !== '') found.push(named(folder, name, backend === 'identity'));

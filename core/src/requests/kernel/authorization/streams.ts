@@ -86,17 +86,17 @@ function confirmedFeed(feed: Feed, { env }: TokenDeps, confirm: () => Promise<vo
 
 /** Throws Refusal 403 if the request would no longer be allowed. It spends no use of the token. */
 async function confirmCaller(
-  { core, request, target, caller, policyInput: asked }: Pass,
+  { core, request, target, caller, policyInput: accessRequest }: Pass,
   deps: TokenDeps,
 ): Promise<void> {
-  assert(caller !== undefined && asked !== undefined, 'a stream was authorized by a token');
+  assert(caller !== undefined && accessRequest !== undefined, 'a stream was authorized by a token');
   if (core.nodeState() === 'standby' && core.barrier.ledger.member?.isStale())
     throw new Refusal(503, STALE_STORE);
   await core.store.read(async (tx) => {
     const token = await currentToken(tx, deps, caller);
     if (token === undefined) throw invalidToken();
     const { acl } = await callerOf(inNamespace(tx, request.namespace), core.memory, token, '', core.env);
-    const { allowed, sudo } = acl.decide(asked);
+    const { allowed, sudo } = acl.decide(accessRequest);
     if (!allowed || (target.declaration.access === 'sudo' && !sudo)) throw deniedByPolicy();
   });
 }

@@ -66,9 +66,12 @@ export function createExternalRunner(
     { isReadOnly, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
   ) => {
     if (owner.aborted) throw roleChangeRefusal();
-    const kept = withConnectionOwner(deps.outside, { owner: ownerOfMount(instance), until: deps.role });
-    const whole = outsideOf(
-      { outside: kept, sharesCredentials },
+    const ownedOutside = withConnectionOwner(deps.outside, {
+      owner: ownerOfMount(instance),
+      until: deps.role,
+    });
+    const unguardedOutside = outsideOf(
+      { outside: ownedOutside, sharesCredentials },
       asServer ?? instance.namespace === undefined,
     );
     const scope = createScope(owner);
@@ -80,8 +83,11 @@ export function createExternalRunner(
       return change();
     };
     const outside = isReadOnly
-      ? whole
-      : [guardDatabases, guardAws, guardDirectories].reduce((all, guard) => guard(all, admit), whole);
+      ? unguardedOutside
+      : [guardDatabases, guardAws, guardDirectories].reduce(
+          (all, guard) => guard(all, admit),
+          unguardedOutside,
+        );
     const coverage = { isCovered, hasActed: () => endCall !== undefined };
     const store = storeInNamespace(deps.reachStore(deps.store, coverage), instance.namespace);
     // A call for a root namespace mount may use the server's credentials. If the mount moves into a namespace meanwhile, the call

@@ -15,7 +15,7 @@ export type InFlightRequest = {
 
 export interface InFlight {
   enter(request: Request): InFlightRequest;
-  leave(work: InFlightRequest): void;
+  leave(entry: InFlightRequest): void;
   count(): number;
   /** Returns the requests by ID, in the format of sys/in-flight-req. */
   list(): Json;
@@ -34,23 +34,23 @@ export interface WorkerRequests {
 export function createInFlight(clock: Pick<Clock, 'now'>, workers?: WorkerRequests): InFlight {
   // An array, not a Set: each hash table that a Set outgrows keeps its elements and points to the next table. Once one of them is
   // in V8's old generation, later requests are promoted too, with their bodies and responses.
-  const works: InFlightRequest[] = [];
+  const entries: InFlightRequest[] = [];
   return {
     enter(request) {
-      const work = { request, begun: clock.now(), clientId: () => '', at: works.length };
-      works.push(work);
-      return work;
+      const entry = { request, begun: clock.now(), clientId: () => '', at: entries.length };
+      entries.push(entry);
+      return entry;
     },
-    leave(work) {
-      const last = works.pop();
-      if (last === undefined || last === work) return;
-      last.at = work.at;
-      works[work.at] = last;
+    leave(entry) {
+      const last = entries.pop();
+      if (last === undefined || last === entry) return;
+      last.at = entry.at;
+      entries[entry.at] = last;
     },
-    count: () => works.length + (workers?.countInFlight() ?? 0),
+    count: () => entries.length + (workers?.countInFlight() ?? 0),
     list: () =>
       Object.fromEntries(
-        works.map(({ request, begun, clientId }) => [
+        entries.map(({ request, begun, clientId }) => [
           request.id,
           {
             start_time: new Date(begun).toISOString(),

@@ -23,7 +23,7 @@ import type { Pass } from '../matrix/pass.ts';
 import { isOperatorPath } from './operator-paths.ts';
 import { Stalls, type Wait } from './stalls.ts';
 
-const WHAT = {
+const RESOURCE_NAMES = {
   requests: 'requests in flight',
   request_bodies: 'memory for request bodies',
   calls: 'requests that wait for an external system or for long work',
@@ -42,7 +42,7 @@ const STALLED = new OverShare(
  */
 export const HELD: Error = new Error('the request is held back');
 
-type Pools = Readonly<Record<keyof typeof WHAT, Shares>> & {
+type Pools = Readonly<Record<keyof typeof RESOURCE_NAMES, Shares>> & {
   /** The number of slots handed out without regard to the tenant, so that a lightly loaded node never has to determine an owner. */
   unowned: number;
   readonly releaseUnowned: Release;
@@ -118,7 +118,7 @@ export function countOverShare(
 
 function take(
   { core, request }: Pass,
-  resource: keyof typeof WHAT,
+  resource: keyof typeof RESOURCE_NAMES,
   inNamespace: Owner,
   amount = 1,
 ): Release | undefined {
@@ -129,7 +129,7 @@ function take(
     resource,
     // Released versions answer a burst of large bodies with 503, which clients retry.
     resource === 'request_bodies' ? 503 : 429,
-    `this mount or its namespace has used its share of ${WHAT[resource]}; try again`,
+    `this mount or its namespace has used its share of ${RESOURCE_NAMES[resource]}; try again`,
   );
 }
 

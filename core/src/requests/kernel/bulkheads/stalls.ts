@@ -48,7 +48,7 @@ const PROBE_INTERVAL_MS = 1000;
  * A short silence stalls a path only with this many waiting calls: more than the users who wait for an MFA push at one time. The
  * silence is longer than a burst of clients takes to arrive.
  */
-const CROWD = 100;
+const STALL_WAITERS_MIN = 100;
 const SILENCE_MS = 2000;
 const HOLD_AFTER_MS = 500;
 /** Maximum hold time. It is longer than the retry of an AWS call whose first connection is dead. */
@@ -77,7 +77,8 @@ export class Stalls {
       ended: undefined,
     };
     const silentMs = now - path.answeredAt;
-    if (wait !== 'work' && path.waiting >= CROWD && silentMs >= SILENCE_MS) this.#stall(path, mount);
+    if (wait !== 'work' && path.waiting >= STALL_WAITERS_MIN && silentMs >= SILENCE_MS)
+      this.#stall(path, mount);
     const isSurplus = path.waiting >= WAITING_MAX && now - path.admittedAt < PROBE_INTERVAL_MS;
     if (isSurplus && path.isStalled) return undefined;
     this.#paths.set(name, path);

@@ -50,13 +50,13 @@ export function hasConsistencyHeaders({ config, replication }: Core): boolean {
 /** Whether the client demands the active node. Throws Refusal 400, as Vault does, if the configuration forbids that. */
 export function wantsActiveNode({ config }: Core, { headers }: Request): boolean {
   const forward = headers['x-vault-forward'] ?? '';
-  const wish =
+  const forwardingHeader =
     forward !== ''
       ? 'X-Vault-Forward'
       : headers['x-vault-inconsistent'] === 'forward-active-node' &&
         'X-Vault-Inconsistent=forward-active-node';
-  if (wish && !config.forwardsViaHeader)
-    throw badRequest(`forwarding via header ${wish} disabled in configuration`);
+  if (forwardingHeader && !config.forwardsViaHeader)
+    throw badRequest(`forwarding via header ${forwardingHeader} disabled in configuration`);
   return forward === 'active-node';
 }
 

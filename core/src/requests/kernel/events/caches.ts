@@ -26,11 +26,11 @@ export function cacheNeedsOf(
   type: string,
   namespaces: readonly string[],
 ): Pick<Interest, 'catchUp' | 'cachesVersions'> {
-  const { [CATCH_UP_HEADER]: asked, 'user-agent': userAgent } = headers;
-  if (asked === 'latest' || asked === 'versions')
-    return { catchUp: asked, cachesVersions: asked === 'versions' };
-  if (asked === 'none') return {};
-  if (asked !== undefined) throw badRequest('X-Holdfast-Catch-Up must be "latest", "versions" or "none"');
+  const { [CATCH_UP_HEADER]: requested, 'user-agent': userAgent } = headers;
+  if (requested === 'latest' || requested === 'versions')
+    return { catchUp: requested, cachesVersions: requested === 'versions' };
+  if (requested === 'none') return {};
+  if (requested !== undefined) throw badRequest('X-Holdfast-Catch-Up must be "latest", "versions" or "none"');
   if (OPERATOR.test(userAgent ?? '')) return { catchUp: 'latest' };
   // The first subscription of a Vault Proxy. For its later ones the edge sets the header.
   return { cachesVersions: isGoClient(userAgent) && type === 'kv*' && namespaces.join() === '*' };

@@ -59,7 +59,7 @@ export class CatchUps {
   readonly #fail: (error: unknown) => void;
   /** Waiting jobs by tenant, in round-robin order. */
   readonly #waiting = new Map<string | undefined, Set<Job>>();
-  /** Jobs that have not begun, by `likenessOf`. The longer the backlog, the more subscriptions join each. */
+  /** Jobs that have not begun, by `sharingKeyOf`. The longer the backlog, the more subscriptions join each. */
   readonly #gathering = new Map<string | undefined, Job>();
   readonly #recent: RecentChanges;
   readonly #throttle: Throttle;
@@ -75,12 +75,12 @@ export class CatchUps {
   }
 
   add(member: Member, kind: CatchUpKind): void {
-    const likeness = likenessOf(member);
-    const members = this.#gathering.get(likeness)?.members;
+    const sharingKey = sharingKeyOf(member);
+    const members = this.#gathering.get(sharingKey)?.members;
     if (members !== undefined && members.size < MEMBERS_MAX) members.add(member);
     else {
       const job = this.#begin(member, [member], kind);
-      if (likeness !== undefined) this.#gathering.set(likeness, job);
+      if (sharingKey !== undefined) this.#gathering.set(sharingKey, job);
     }
   }
 
@@ -116,8 +116,8 @@ export class CatchUps {
   #takeOpen(jobs: Set<Job>): Job | undefined {
     for (const job of jobs) {
       jobs.delete(job);
-      const likeness = likenessOf(job.first);
-      if (this.#gathering.get(likeness) === job) this.#gathering.delete(likeness);
+      const sharingKey = sharingKeyOf(job.first);
+      if (this.#gathering.get(sharingKey) === job) this.#gathering.delete(sharingKey);
       for (const member of job.members) if (!member.isOpen()) job.members.delete(member);
       if (job.members.size > 0) return job;
     }
@@ -248,7 +248,7 @@ export class CatchUps {
  * Returns a key that is equal for subscriptions that can share a job. Undefined with a filter, which can end its own
  * subscription.
  */
-function likenessOf({ request, filter, catchUp }: Member): string | undefined {
+function sharingKeyOf({ request, filter, catchUp }: Member): string | undefined {
   if (filter !== NO_FILTER) return undefined;
   const { token, remoteAddress, namespace, listener, path, query, body, wrapTtlMs } = request;
   return JSON.stringify([

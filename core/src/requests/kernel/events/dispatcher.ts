@@ -216,9 +216,9 @@ export class Dispatcher {
       // Yield, so that the writers get their responses first, and the barrier loads any key that the commit added.
       await env.timers.sleep(this.#isBusy && this.isOpen ? BATCH_MS : 0, signal);
       const round: Round = { pace: adaptivePace(env) };
-      const taken = this.#queue.splice(0).reverse();
+      const batch = this.#queue.splice(0).reverse();
       await this.#audience.refresh(round.pace);
-      for (this.#current = taken.pop(); this.#current && !signal.aborted; this.#current = taken.pop()) {
+      for (this.#current = batch.pop(); this.#current && !signal.aborted; this.#current = batch.pop()) {
         await this.#dispatch(this.#current, round);
         this.#bytes -= this.#current.bytes;
       }

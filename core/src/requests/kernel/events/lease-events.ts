@@ -11,7 +11,7 @@ import { type Namespace, namespacePath, namespaceSuffixOf, relativeTo } from '..
 import type { Event } from '../../../model/events/event.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
 import { namespaceById } from '../../../model/namespaces/registry.ts';
-import { ENDED_LEASE_PREFIX, LEASE_PREFIX, OF_TOKEN } from '../../../model/tokens/keys.ts';
+import { ENDED_LEASE_PREFIX, LEASE_PREFIX, TOKEN_LEASE_ID_PATTERN } from '../../../model/tokens/keys.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import type { EventOrigin } from './engine-event.ts';
 
@@ -34,7 +34,9 @@ export const LEASE_EVENT_TYPES: readonly string[] = Object.keys(OPERATIONS).map(
 const UNHELD_MAX = 100_000;
 
 export function isSecretLeaseKey(key: string): boolean {
-  return key.startsWith(LEASE_PREFIX) ? !OF_TOKEN.test(key) : key.startsWith(ENDED_LEASE_PREFIX);
+  return key.startsWith(LEASE_PREFIX)
+    ? !TOKEN_LEASE_ID_PATTERN.test(key)
+    : key.startsWith(ENDED_LEASE_PREFIX);
 }
 
 /** Follows the writes in commit order. A lease ends once, however many writes its revocation takes. */

@@ -128,10 +128,12 @@ async function namespacesWithPolicies(
   { request, namespaces }: Interest,
 ): Promise<readonly (Namespace | undefined)[] | undefined> {
   if (namespaces.length === 0 || token.entityId === '' || token.noIdentityPolicies) return [];
-  const person = { ...(await identityOfLogin(tx, token)), namespace: token.namespace };
-  const survey = await surveyMemberships(tx, person, paceOf(env), GROUP_NAMESPACES_MAX).catch(unlessRefused);
-  if (!survey?.isComplete || survey.memberships.length > GROUP_NAMESPACES_MAX) return undefined;
-  return [token, ...survey.memberships]
+  const identity = { ...(await identityOfLogin(tx, token)), namespace: token.namespace };
+  const groupSearch = await surveyMemberships(tx, identity, paceOf(env), GROUP_NAMESPACES_MAX).catch(
+    unlessRefused,
+  );
+  if (!groupSearch?.isComplete || groupSearch.memberships.length > GROUP_NAMESPACES_MAX) return undefined;
+  return [token, ...groupSearch.memberships]
     .map(({ namespace }) => namespace)
     .filter((other) => other?.id !== request.namespace?.id && isWithin(other, request.namespace));
 }

@@ -44,8 +44,8 @@ export function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Pr
   const { operation, path, body, query, wrapTtlMs, mountUuid, caller, client } = message;
   const { secondaryId, mounts } = call;
   const forwarded: Forwarded = { kind: 'request', secondaryId, mounts, mountUuid, caller, client };
-  const asked = { operation, path, body, query, wrapTtlMs };
-  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...asked, forwarded }));
+  const requestFields = { operation, path, body, query, wrapTtlMs };
+  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...requestFields, forwarded }));
 }
 
 export function serveIdentityCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
@@ -57,14 +57,14 @@ export function serveIdentityCall(core: Core, call: PeerCall, handle: Handle): P
     mounts: call.mounts,
     change,
   };
-  const asked = {
+  const requestFields = {
     operation: 'update',
     path: IDENTITY_PATH,
     body: change,
     query: {},
     wrapTtlMs: undefined,
   } as const;
-  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...asked, forwarded }));
+  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...requestFields, forwarded }));
 }
 
 /** Sets the caller to the one that the secondary has authenticated. */

@@ -32,9 +32,9 @@ export function createRelay(
   return {
     async request(relayed) {
       const { status, body } = await handle(requestOf(relayed));
-      const said: { data?: Json; errors?: string[] } = body.length === 0 ? {} : JSON.parse(text(body));
-      if (status >= 400) throw new Refusal(status, said.errors ?? []);
-      return said.data ?? {};
+      const parsed: { data?: Json; errors?: string[] } = body.length === 0 ? {} : JSON.parse(text(body));
+      if (status >= 400) throw new Refusal(status, parsed.errors ?? []);
+      return parsed.data ?? {};
     },
     record: (relayed) =>
       audit.localRecord({ request: requestOf(relayed), caller: undefined, mount: SYSTEM_MOUNT }),

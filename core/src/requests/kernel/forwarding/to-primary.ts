@@ -40,11 +40,11 @@ export async function describe(pass: Pass): Promise<void> {
     target.declaration.access === 'login'
       ? undefined
       : pass.caller && (await describeCaller(tx, pass.caller));
-  const asked = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };
+  const requestFields = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };
   const client = await target.delegate?.describeClient(contextOf(pass));
   const message: RequestMessage = {
     ...originOf(request),
-    ...asked,
+    ...requestFields,
     mountUuid: target.mount.uuid,
     caller,
     client,

@@ -17,8 +17,8 @@ const UNMARKED = /^(?:cubbyhole|sys\/raw)\//;
 const BACKUP_CONFIG = /^sys\/(?:replication\/dr\/backup|storage\/raft\/snapshot-auto)\/config\//;
 
 /** Records that a client revoked or deleted `item`, if the cluster may have stranded sets. */
-export async function markEnded(core: Core, whole: Tx, item: EndedItem): Promise<void> {
-  const tx = inNamespace(whole, undefined);
+export async function markEnded(core: Core, outerTx: Tx, item: EndedItem): Promise<void> {
+  const tx = inNamespace(outerTx, undefined);
   if (!(await mayHaveStrandedSets({ tx, epochs: core.epochs }))) return;
   const { ledger } = core.barrier;
   await putEnded(tx, core.env, item, ledger.head());

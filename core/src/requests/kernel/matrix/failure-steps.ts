@@ -45,12 +45,12 @@ async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Prom
  * for the plugin.
  */
 async function abandonSecret(pass: Pass, refusal: Refusal): Promise<Refusal> {
-  const { core, target, request, forwarding, callResult: finding, leaseId } = pass;
+  const { core, target, request, forwarding, callResult, leaseId } = pass;
   const lease = forwarding?.kind === 'answered' ? forwarding.response.lease : undefined;
-  if (target.delegate === undefined || (finding ?? lease) === undefined) return refusal;
+  if (target.delegate === undefined || (callResult ?? lease) === undefined) return refusal;
   if (pass.phase !== 'committed' || leaseId === '') {
     const instance = core.mounts.of(target.mount);
-    if (lease === undefined) void target.delegate.abandon(instance, finding);
+    if (lease === undefined) void target.delegate.abandon(instance, callResult);
     else void target.delegate.abandonIssued(instance, target.mount, request, lease.internal);
   } else {
     const id = namespacePath(request.namespace) + leaseId;

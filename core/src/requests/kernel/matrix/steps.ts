@@ -338,14 +338,14 @@ function leaseOrigin({ core, request, caller, target }: Pass) {
 
 /** Stores the lease of a secret before the secret is created. The lease expires unless it is confirmed. */
 async function intend(pass: Pass): Promise<void> {
-  const makes = handlerOf(pass).externalSteps?.leaseData;
-  if (makes === undefined) return;
+  const leaseDataOf = handlerOf(pass).externalSteps?.leaseData;
+  if (leaseDataOf === undefined) return;
   pass.intent = await registerLease(txOf(pass), tokenDeps(pass.core), {
     ...leaseOrigin(pass),
     ttlMs: UNCONFIRMED_MS,
     maxTtlMs: 0,
     renewable: false,
-    internal: makes(pass.callInput),
+    internal: leaseDataOf(pass.callInput),
     unconfirmed: true,
   });
 }
@@ -461,16 +461,16 @@ async function wrapLate(pass: Pass): Promise<void> {
 }
 
 async function wrap(pass: Pass): Promise<void> {
-  const { request, response, core, envelope: whole } = pass;
+  const { request, response, core, envelope: unwrapped } = pass;
   const forced = response?.wrap;
-  const asked = request.wrapTtlMs || forced?.ttlMs;
-  if (asked === undefined || whole === undefined) return;
-  const ttlMs = Math.min(asked, forced?.ttlMs ?? asked);
+  const requestedTtlMs = request.wrapTtlMs || forced?.ttlMs;
+  if (requestedTtlMs === undefined || unwrapped === undefined) return;
+  const ttlMs = Math.min(requestedTtlMs, forced?.ttlMs ?? requestedTtlMs);
   checkWrapTtl(ttlMs);
   const wrappedAccessor = pass.auth?.accessor ?? response?.wrappedAccessor;
   const write = (tx: Tx) =>
     wrapResponse(tx, tokenDeps(core), {
-      envelope: whole,
+      envelope: unwrapped,
       ttlMs,
       format: forced?.format ?? request.wrapFormat,
       creationPath: request.path,

@@ -99,13 +99,13 @@ export class Instance implements MountInstance {
 
   memory<T>(slot: Slot<T>): T {
     const state = this.#state;
-    return state.kind === 'ended' ? slot.create() : keptBy(state).memory.of(slot);
+    return state.kind === 'ended' ? slot.create() : cachesOf(state).memory.of(slot);
   }
 
   pool<T>(slot: PoolSlot<T>): T {
     const state = this.#state;
     if (state.kind === 'ended') return slot.create();
-    keptBy(state).pools.add(slot);
+    cachesOf(state).pools.add(slot);
     return state.pools.of(slot);
   }
 
@@ -288,7 +288,7 @@ function idOf({ storage, mountType, namespace }: LeaseOrigin): TypedId {
   return { ...parseMountPrefix(storage), type: mountType, namespace };
 }
 
-function keptBy(state: Running): NonNullable<Running['kept']> {
+function cachesOf(state: Running): NonNullable<Running['kept']> {
   state.kept ??= { memory: new Memory(), pools: new Set() };
   return state.kept;
 }

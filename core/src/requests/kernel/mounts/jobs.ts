@@ -73,8 +73,8 @@ export async function runRound(
     try {
       const access = await accessTo(deps, mount);
       if (access === 'none' || (access === 'read' && job.runs === undefined)) continue;
-      const asked = await runStep(deps, job, { mount, isWritable: access === 'write' });
-      if (typeof asked === 'number') pauseMs = Math.min(pauseMs, asked);
+      const requestedPauseMs = await runStep(deps, job, { mount, isWritable: access === 'write' });
+      if (typeof requestedPauseMs === 'number') pauseMs = Math.min(pauseMs, requestedPauseMs);
     } catch (failure) {
       failed ??= { failure };
     }
@@ -95,17 +95,21 @@ async function runStep(
   if (long.held(owner) > 0 || long.available(owner) === 0) return undefined;
   const step = runTask<unknown>(deps, job, facts, job.step);
   const waiting = createScope(scope.signal);
-  const goOn = () => {
+  const continueInBackground = () => {
     scope.run(
       async () => {
-        const asked = await step.finally(long.add(owner));
-        if (typeof asked === 'number' && asked < job.intervalMs) mounts.wakeJobs(facts.mount);
+        const requestedPauseMs = await step.finally(long.add(owner));
+        if (typeof requestedPauseMs === 'number' && requestedPauseMs < job.intervalMs)
+          mounts.wakeJobs(facts.mount);
       },
       (failure) => warn(env, job, failure),
     );
   };
   try {
-    return await Promise.race([step, env.timers.sleep(STEP_WAIT_MS, waiting.signal).then(goOn, () => step)]);
+    return await Promise.race([
+      step,
+      env.timers.sleep(STEP_WAIT_MS, waiting.signal).then(continueInBackground, () => step),
+    ]);
   } finally {
     void waiting.end();
   }

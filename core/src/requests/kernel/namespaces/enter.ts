@@ -70,10 +70,10 @@ async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected):
   }
   const { chain, rest } = await descendShown(tx, undefined, named + given.path);
   const last = chain.at(-1);
-  const isThere = last !== undefined && (await isServed(tx, last));
-  if (named !== '' && !(isThere && last.path.startsWith(named)))
+  const isServedHere = last !== undefined && (await isServed(tx, last));
+  if (named !== '' && !(isServedHere && last.path.startsWith(named)))
     return { request: given, found: undefined, unknown: named };
-  const request = await redirect(tx, isThere ? inside(given, last, rest) : given);
+  const request = await redirect(tx, isServedHere ? inside(given, last, rest) : given);
   return { request, found: await mountOf(inNamespace(tx, request.namespace), request) };
 }
 
@@ -148,10 +148,10 @@ function namespaceIdOfToken(text: string): string | undefined {
 
 async function redirected(tx: ReadTx, request: Request): Promise<Request> {
   const { path, namespace } = request;
-  const to = (other: Namespace | undefined, there = path): Request =>
+  const to = (other: Namespace | undefined, newPath = path): Request =>
     other?.id === namespace?.id || leavesChroot(request, other)
       ? request
-      : { ...inside(request, other, there), isRedirected: true };
+      : { ...inside(request, other, newPath), isRedirected: true };
   if (path.startsWith(ABOUT_MOUNT)) {
     const { chain, rest } = await descendShown(tx, namespace, path.slice(ABOUT_MOUNT.length));
     const last = chain.at(-1);

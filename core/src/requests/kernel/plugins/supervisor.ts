@@ -131,7 +131,7 @@ export class Supervisor implements Supervision {
         if (this.#bindings.size === 0) await this.#reloads.follow();
         const entry = await this.#resolve(user);
         if (hasEnded()) throw roleChangeRefusal();
-        return this.#use(this.#seat(mount, user, entry), signal, work);
+        return this.#use(this.#bind(mount, user, entry), signal, work);
       },
       keys: () => [...(this.#bindings.get(mount.uuid)?.keys() ?? [])],
       release: async (key = '') => {
@@ -155,7 +155,7 @@ export class Supervisor implements Supervision {
     for (const { processes } of chosen) processes.reset(!inUse.has(processes));
     await allEnded(
       bindings.map(async (binding, at) => {
-        if (chosen.has(binding)) await this.#open(this.#seat(binding.mount, binding.user, entries[at])).ready;
+        if (chosen.has(binding)) await this.#open(this.#bind(binding.mount, binding.user, entries[at])).ready;
       }),
     );
   }
@@ -216,7 +216,7 @@ export class Supervisor implements Supervision {
     if (!this.#deps.mayWrite()) throw new UnconfirmedWrite(503, NO_LEASE);
   }
 
-  #seat(mount: Mount, user: PluginUser<unknown>, entry: CatalogEntry | undefined): Binding {
+  #bind(mount: Mount, user: PluginUser<unknown>, entry: CatalogEntry | undefined): Binding {
     const { env, plugins } = this.#deps;
     const { plugin, key = '', isTransient } = user;
     this.#mustBeActive();
@@ -280,7 +280,7 @@ export class Supervisor implements Supervision {
     session.run = await processes.join(session.life, ownerOfMount(mount));
     const process = await session.run.process;
     if (until.aborted) throw until.reason;
-    const briefly: OpenSessionContext['withTimeout'] = (call) =>
+    const withSetupTimeout: OpenSessionContext['withTimeout'] = (call) =>
       withDeadline(timers, OPEN_MS_MAX, 'its setup timed out', call);
     const endings: (() => void)[] = [];
     const open = () => {
@@ -290,10 +290,10 @@ export class Supervisor implements Supervision {
         session.mayAct = true;
         return calls
           .markRunning()
-          .then(() => user.openBackend(process, { entry, withTimeout: briefly, until }));
+          .then(() => user.openBackend(process, { entry, withTimeout: withSetupTimeout, until }));
       }
       assert('openDatabase' in user && 'open' in process, 'a user asks for a plugin of its own kind');
-      return user.openDatabase(process, { entry, withTimeout: briefly, until });
+      return user.openDatabase(process, { entry, withTimeout: withSetupTimeout, until });
     };
     try {
       const value = await orAborted(open(), until);
@@ -392,7 +392,7 @@ export class Supervisor implements Supervision {
     for (const binding of this.#all()) {
       const entry = await this.#resolve(binding.user);
       if (!this.#holds(binding) || !this.#deps.mayWrite() || this.#deps.calls.isStopping) continue;
-      if (entry && 'openBackend' in binding.user) this.#open(this.#seat(binding.mount, binding.user, entry));
+      if (entry && 'openBackend' in binding.user) this.#open(this.#bind(binding.mount, binding.user, entry));
       else if (!isOf(binding.processes, entry)) void this.#release(binding);
     }
     const inUse = new Set([...this.#all(), ...this.#sessions.values()].map(({ processes }) => processes));

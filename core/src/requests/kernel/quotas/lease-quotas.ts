@@ -8,7 +8,7 @@
 import { type Namespace, namespaceSuffixOf } from '../../../base/namespace.ts';
 import { errorList, Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { applying, dependsOnRole } from '../../../model/mounts/quota-index.ts';
+import { applicableQuota, dependsOnRole } from '../../../model/mounts/quota-index.ts';
 import { isQuotaKey, type LeaseQuota, namespaceChangedBy } from '../../../model/mounts/quotas.ts';
 import { descend, NAMESPACES } from '../../../model/namespaces/registry.ts';
 import { LEASE_PREFIX } from '../../../model/tokens/keys.ts';
@@ -172,11 +172,12 @@ export class LeaseQuotas {
   }
 
   #hasCapacity({ owned, quota }: Claim, claims: readonly Claim[]): boolean {
-    const room =
+    const remaining =
       quota.maxLeases - owned.tally.count(quota) - claims.filter((one) => one.quota === quota).length;
-    if (room >= this.#reserved.size) return true;
+    if (remaining >= this.#reserved.size) return true;
     return (
-      room >= claimsOn(owned, [...this.#reserved.values()], true).filter((one) => one.quota === quota).length
+      remaining >=
+      claimsOn(owned, [...this.#reserved.values()], true).filter((one) => one.quota === quota).length
     );
   }
 
@@ -230,7 +231,7 @@ function claimsOn(owned: OwnedQuotas, leases: readonly NewLease[], isReserved = 
   return leases.flatMap((lease) => {
     const covering = owned.tally.rules.covering(subjectOfLease(lease.id));
     if (lease.role === undefined && dependsOnRole(covering) && !isReserved) throw new RoleNeeded();
-    const quota = applying(covering, lease.role ?? '');
+    const quota = applicableQuota(covering, lease.role ?? '');
     return quota === undefined ? [] : [{ lease, owned, quota }];
   });
 }

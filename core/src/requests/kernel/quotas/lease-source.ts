@@ -3,7 +3,7 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
-import { LEASE_PREFIX, leaseKey, OF_TOKEN, tokenKey } from '../../../model/tokens/keys.ts';
+import { LEASE_PREFIX, leaseKey, TOKEN_LEASE_ID_PATTERN, tokenKey } from '../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { scanKeys } from '../../../storage/barrier/listing.ts';
@@ -42,7 +42,7 @@ export function leaseSource(core: SourceDeps): LeaseSource {
 }
 
 async function roleOfLease(tx: ReadTx, backends: readonly Backend[], id: string): Promise<string> {
-  const tokenId = OF_TOKEN.exec(id)?.[1];
+  const tokenId = TOKEN_LEASE_ID_PATTERN.exec(id)?.[1];
   const token = tokenId === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(tokenId));
   return token === undefined ? '' : roleOfToken(tx, backends, token);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
-import { applying, QuotaIndex } from '../../../model/mounts/quota-index.ts';
+import { applicableQuota, QuotaIndex } from '../../../model/mounts/quota-index.ts';
 import type { LeaseQuota } from '../../../model/mounts/quotas.ts';
 import { type LeaseSource, LeaseTally, subjectOfLease } from './lease-tally.ts';
 
@@ -52,7 +52,7 @@ function world(seed: number) {
   };
   const check = () => {
     const index = new QuotaIndex(tally.rules.quotas);
-    const chosen = [...leases].map(([id, role]) => applying(index.covering(subjectOfLease(id)), role));
+    const chosen = [...leases].map(([id, role]) => applicableQuota(index.covering(subjectOfLease(id)), role));
     for (const quota of index.quotas.filter((one) => tally.isExact(one)))
       assert.equal(
         tally.count(quota),

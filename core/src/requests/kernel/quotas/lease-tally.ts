@@ -10,7 +10,7 @@ import type { Signal } from '../../../base/env.ts';
 import { namespaceSuffixOf } from '../../../base/namespace.ts';
 import type { Pace } from '../../../base/pace.ts';
 import {
-  applying,
+  applicableQuota,
   dependsOnRole,
   isInheritable,
   QuotaIndex,
@@ -133,7 +133,7 @@ export class LeaseTally {
     this.#meanwhile = undefined;
     const last = read.length < PAGE_LEASES ? undefined : read.at(-1);
     const isInPage = (id: string) =>
-      id.startsWith(range) && isBehind(id, after) && (last === undefined || !isBehind(id, last));
+      id.startsWith(range) && isAfterCursor(id, after) && (last === undefined || !isAfterCursor(id, last));
     const created = [...meanwhile].filter(([id, exists]) => exists && isInPage(id)).map(([id]) => id);
     for (const id of [...read.filter((one) => !meanwhile.has(one)), ...created]) {
       const role = this.#roles.get(id);
@@ -160,19 +160,19 @@ export class LeaseTally {
     if (this.#transition === undefined) return this.#rules;
     const { from, ranges, after } = this.#transition;
     const at = ranges.findIndex((range) => id.startsWith(range));
-    return at > 0 || (at === 0 && isBehind(id, after)) ? from : this.#rules;
+    return at > 0 || (at === 0 && isAfterCursor(id, after)) ? from : this.#rules;
   }
 
   #add(id: string, rules: Rules, role: string | undefined): void {
     const covering = this.#covering(id, rules);
     if (role === undefined && dependsOnRole(covering)) this.#unread.add(id);
-    const quota = applying(covering, role ?? '');
+    const quota = applicableQuota(covering, role ?? '');
     if (quota?.role !== undefined) this.#roles.set(id, quota.role);
     this.#adjust(quota, 1);
   }
 
   #remove(id: string, rules: Rules): void {
-    this.#adjust(applying(this.#covering(id, rules), this.#roles.get(id) ?? ''), -1);
+    this.#adjust(applicableQuota(this.#covering(id, rules), this.#roles.get(id) ?? ''), -1);
     this.#roles.delete(id);
     this.#unread.delete(id);
   }
@@ -200,7 +200,7 @@ export class LeaseTally {
   }
 }
 
-function isBehind(id: string, after: string | undefined): boolean {
+function isAfterCursor(id: string, after: string | undefined): boolean {
   return after === undefined || compareKeys(id, after) > 0;
 }
 

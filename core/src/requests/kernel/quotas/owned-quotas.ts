@@ -51,7 +51,7 @@ export class OwnedQuotas {
 
   /** As `LeaseTally.changed`. */
   changed(id: string, exists: boolean, role: string | undefined): void {
-    if (exists && this.owner !== undefined) this.#saw(namespaceSuffixOf(id), true);
+    if (exists && this.owner !== undefined) this.#noteIssuer(namespaceSuffixOf(id), true);
     this.tally.changed(id, exists, role);
     this.#count();
   }
@@ -108,14 +108,14 @@ export class OwnedQuotas {
       const ids = await source.page(...range);
       for (const issuer of new Set(ids.map(namespaceSuffixOf))) {
         const entry = issuer && (await this.#deps.store.read((tx) => namespaceById(tx, issuer)));
-        this.#saw(issuer, entry !== undefined);
+        this.#noteIssuer(issuer, entry !== undefined);
       }
       return ids;
     };
     return { ...source, page };
   }
 
-  #saw(issuer: string | undefined, exists: boolean): void {
+  #noteIssuer(issuer: string | undefined, exists: boolean): void {
     if (!this.#issuers.has(issuer)) this.#issuers.set(issuer, exists);
   }
 

@@ -9,7 +9,12 @@ import { Refusal } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
-import { applying, dependsOnRole, hasSuffix, type QuotaIndex } from '../../../model/mounts/quota-index.ts';
+import {
+  applicableQuota,
+  dependsOnRole,
+  hasSuffix,
+  type QuotaIndex,
+} from '../../../model/mounts/quota-index.ts';
 import { type QuotaConfig, quotaKey, type RateLimit } from '../../../model/mounts/quotas.ts';
 import { backendOf, type FoundMount } from '../../../model/mounts/table.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
@@ -77,7 +82,7 @@ export async function chargesOf(
 
 /** Returns the charges for a request whose namespace cannot be looked up: the root's limit for the path as it was sent. */
 export function plainCharges({ config, root }: RateRules, request: Request): readonly Charge[] {
-  const limit = applying(root.covering({ namespaceId: undefined, path: bare(request.path) }), '');
+  const limit = applicableQuota(root.covering({ namespaceId: undefined, path: bare(request.path) }), '');
   return limit === undefined || isExempt(config, request) ? [] : [chargeOf(undefined, limit, request, '')];
 }
 
@@ -119,7 +124,7 @@ async function limitsAt(
 ): Promise<readonly RateLimit[]> {
   const { request, found } = location;
   const match = found && deps.router.find(backendOf(found.mount), found.rest);
-  const meant =
+  const canonical =
     match && (await unlessRefused(() => accessPath(match.route.endpoint, match.parameters, request)));
   const covering = ({ path, spelling }: { readonly path: string; readonly spelling?: unknown }) =>
     index.covering({
@@ -127,14 +132,16 @@ async function limitsAt(
       path: bare(namespacePath(request.namespace) + path),
       caselessIn: spelling === undefined ? undefined : found && mountPathOf(request, found),
     });
-  const own = covering(meant ?? request);
+  const own = covering(canonical ?? request);
   const role = dependsOnRole(own)
     ? await (match ? roleOf(deps, location, match) : delegatedRole(deps, location))
     : '';
   // Without knowing the role, no limit of a role can be ruled out.
   const applied = role === undefined ? own.filter((limit) => limit.role !== undefined) : [];
-  const others = (meant?.equivalents ?? []).flatMap((other) => covering(other).filter(hasSuffix).slice(0, 1));
-  return [applying(own, role ?? ''), ...applied, ...others].filter((limit) => limit !== undefined);
+  const others = (canonical?.equivalents ?? []).flatMap((other) =>
+    covering(other).filter(hasSuffix).slice(0, 1),
+  );
+  return [applicableQuota(own, role ?? ''), ...applied, ...others].filter((limit) => limit !== undefined);
 }
 
 /** One entry stands for `sys/` in every namespace. */
@@ -148,8 +155,8 @@ async function roleOf(
   { request, found }: RequestLocation,
   { route, parameters }: Match,
 ) {
-  const { roleOf: ask, endpoint } = route;
-  if (ask === undefined || found === undefined || endpoint.operations[request.operation] === undefined)
+  const { roleOf: findRole, endpoint } = route;
+  if (findRole === undefined || found === undefined || endpoint.operations[request.operation] === undefined)
     return '';
   const instance = core.mounts.of(found.mount);
   const asked = await unlessRefused(() =>
@@ -157,7 +164,7 @@ async function roleOf(
       const { fields } = validateFields(endpoint, request.operation, parameters, request.body, request.query);
       const tx = inNamespace(root, request.namespace);
       const view = await instance.view(tx);
-      return { role: await ask({ request, fields, tx, view, instance, env: core.env }) };
+      return { role: await findRole({ request, fields, tx, view, instance, env: core.env }) };
     }),
   );
   return asked === undefined ? '' : asked.role;

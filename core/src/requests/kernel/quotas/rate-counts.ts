@@ -83,12 +83,12 @@ export class RateCounts {
     const max = maxOf(charge);
     const known = counts.get(group);
     if (known !== undefined && known.blockedUntil > now) return { refused: charge, headers: {} };
-    const goesOn = known !== undefined && known.blockedUntil === 0 && now - known.begun < intervalMs;
-    const { begun, used } = goesOn ? known : { begun: now, used: 0 };
+    const isSameInterval = known !== undefined && known.blockedUntil === 0 && now - known.begun < intervalMs;
+    const { begun, used } = isSameInterval ? known : { begun: now, used: 0 };
     const allowed = used < max;
     const blockedUntil = allowed || blockMs === 0 ? 0 : now + blockMs;
     // Keep the map ordered by the start of each interval.
-    if (!goesOn) counts.delete(group);
+    if (!isSameInterval) counts.delete(group);
     counts.set(group, { begun, used: allowed ? used + 1 : used, blockedUntil });
     const [oldest] = counts.keys();
     if (counts.size > charge.groupsMax && oldest !== undefined) counts.delete(oldest);

@@ -73,7 +73,7 @@ export async function locate(
     (await store.read((tx) => enterNamespace(tx, given)));
   const { request, unknown } = entered;
   if (unknown !== undefined) {
-    const target = missing(operation, undefined, 404, [
+    const target = refusingTarget(operation, undefined, 404, [
       // Clients recognize the first.
       noHandler(unknown + path),
       `namespace not found: ${JSON.stringify(unknown)}`,
@@ -126,7 +126,7 @@ async function targetOf(
     const isFiltered =
       reads &&
       (await store.read((tx) => lackingMountOver(inNamespace(tx, request.namespace), bare))) !== undefined;
-    return missing(operation, undefined, 404, isFiltered ? [] : noHandler(path));
+    return refusingTarget(operation, undefined, 404, isFiltered ? [] : noHandler(path));
   }
   const { mount, rest } = found;
   if (request.forwarded?.kind === 'identity') return identityCall(mount);
@@ -136,25 +136,25 @@ async function targetOf(
     if (facts.isWorker) needsWriter();
     admit(core, { path, declaration: undefined, needsActiveNode: true }, facts);
     if (isWithheldFromPlugin(core.config, mount, request))
-      return missing(operation, mount, 400, NOT_CANONICAL);
+      return refusingTarget(operation, mount, 400, NOT_CANONICAL);
     const route = delegate.routeOf(core.mounts.of(mount), mount, request) ?? delegate.unresolved;
     return delegatedTarget(operation, mount, delegate, route);
   }
   const match = router.find(backendOf(mount), rest);
   if (mount.closed !== undefined && !isConfiguration(mount, match?.route.endpoint.operations[operation]))
-    return missing(operation, mount, 400, CLOSED_MOUNT);
+    return refusingTarget(operation, mount, 400, CLOSED_MOUNT);
   // identity/mfa/method/duo would pass for the ID of a method.
   if (match === undefined || (mount.type === 'identity' && findAbsent(ABSENT_PATHS, bare, '/'))) {
-    return missing(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
+    return refusingTarget(operation, mount, 404, isServed(core, mount) ? unsupported(bare) : noHandler(path));
   }
   if (!isAvailableIn(request, match.route))
-    return missing(operation, mount, 404, [ROOT_ONLY, ...chrootHint(request)]);
+    return refusingTarget(operation, mount, 404, [ROOT_ONLY, ...chrootHint(request)]);
   const declaration = match.route.endpoint.operations[operation];
   if (declaration === undefined || lacksScan(match.route.endpoint, request)) {
     if (isOpen(match.route, facts.node)) throw new Refusal(405, []);
-    return missing(operation, mount, 405, 'unsupported operation');
+    return refusingTarget(operation, mount, 405, 'unsupported operation');
   }
-  if (!hasValidIdentifiers(match)) return missing(operation, mount, 404, NO_IDENTIFIER);
+  if (!hasValidIdentifiers(match)) return refusingTarget(operation, mount, 404, NO_IDENTIFIER);
   return { mount, route: match.route, declaration, parameters: match.parameters };
 }
 
@@ -241,7 +241,7 @@ function unsupported(path: string): string {
  * A target that only refuses. It runs through the matrix, so the request is audited (R25), and only callers whose policies
  * cover the path learn what is wrong with it (CVE-2020-25594).
  */
-function missing(
+function refusingTarget(
   operation: Request['operation'],
   mount: MountEntry | undefined,
   status: number,

@@ -104,7 +104,10 @@ function readerOf(deps: HelpDeps, request: Request, found: FoundMount | RemovedM
       );
     });
   const isHere = core.backups.loaded.has(id) || endpoint.backend === 'cubbyhole';
-  return { ...standIn(request, mount, match, reading, isHere ? 'serve' : 'forward'), snapshot: 'read' };
+  return {
+    ...targetWithHandler(request, mount, match, reading, isHere ? 'serve' : 'forward'),
+    snapshot: 'read',
+  };
 }
 
 /** Builds a handler context over the snapshot. It cannot write, call an external system, or change the memory of a live mount. */
@@ -138,7 +141,10 @@ function recoverTarget(
   );
   const bare = { ...match, route: { ...match.route, endpoint: { ...endpoint, fields } } };
   const placement = endpoint.backend === 'cubbyhole' ? 'local' : 'forward';
-  const target: Target = { ...standIn(request, mount, bare, handler, placement), snapshot: 'recover' };
+  const target: Target = {
+    ...targetWithHandler(request, mount, bare, handler, placement),
+    snapshot: 'recover',
+  };
   if (sourcePath === undefined) return target;
   const prefix = pathInNamespace(mount);
   const source =
@@ -168,7 +174,7 @@ function matchOf(
 }
 
 /** The endpoint of `match` with another handler. It always needs a token. */
-function standIn(
+function targetWithHandler(
   { operation }: Request,
   mount: MountEntry,
   { route: { endpoint, serving }, parameters }: Match,

@@ -258,15 +258,15 @@ export function validateFields(
   }
   refuseUnsupportedFields(endpoint, body, query, fields);
   const warnings: string[] = [];
-  let slips: readonly string[] = [];
+  let typos: readonly string[] = [];
   if (!endpoint.freeForm) {
     const unknown = Object.keys(body)
       .filter((name) => !Object.hasOwn(endpoint.fields, name))
       .sort();
     if (unknown.length > 0) {
       warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
-      slips = typoSuggestions(endpoint, unknown, given);
-      warnings.push(...slips);
+      typos = typoSuggestions(endpoint, unknown, given);
+      warnings.push(...typos);
     }
     for (const name of given) {
       if (endpoint.fields[name]?.batch) warnings.push(...batchWarnings(endpoint, name, body));
@@ -277,5 +277,5 @@ export function validateFields(
       );
     }
   }
-  return { fields, given, warnings, isMisspelt: slips.length > 0 };
+  return { fields, given, warnings, isMisspelt: typos.length > 0 };
 }

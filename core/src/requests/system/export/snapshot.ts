@@ -2,12 +2,12 @@
 import { sysExportSnapshot } from '@holdfast/api/endpoints/sys-export';
 import { EMPTY } from '../../../base/bytes.ts';
 import { systemRoute } from '../../kernel/core.ts';
-import { exportsOf, operatorOf } from './access.ts';
+import { requireExportControl, requireRootTokenId } from './access.ts';
 
 export const exportSnapshotRoute = systemRoute(sysExportSnapshot, {
   async read(context) {
-    const operator = operatorOf(context);
-    const archive = exportsOf(context).byNonce(context.fields.nonce).archive(operator);
+    const operator = requireRootTokenId(context);
+    const archive = requireExportControl(context).byNonce(context.fields.nonce).archive(operator);
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
 });

@@ -7,8 +7,8 @@ import { sysImportPkiKey } from '@holdfast/api/endpoints/sys-import';
 import {
   type AwaitedKey,
   changeCatalog,
+  checkAvailableName,
   findKey,
-  freeName,
   getCatalog,
   isHeld,
   type NamedKey,
@@ -28,16 +28,16 @@ export const pkiKeyRoute = withSubject(
   systemRoute(sysImportPkiKey, {
     async update({ tx, env, fields, isConversion }) {
       const { view } = await mountViewAt(tx, fields.mount, 'pki');
-      const place = { view, env };
+      const storage = { view, env };
       const id = idOf(fields.id);
       const known = findKey(await getCatalog(view), id);
       const held = known && isHeld(known) ? known : undefined;
       const key = fields.private_key
-        ? await privateKey(place, id, fields.private_key, held)
+        ? await privateKey(storage, id, fields.private_key, held)
         : (held ?? awaitedKey(fields));
       const catalog = await getCatalog(view);
-      const name = freeName(catalog, 'key', fields.name, id, { isConversion });
-      await changeCatalog(place, { keys: withKey(catalog, { ...key, name }) });
+      const name = checkAvailableName(catalog, 'key', fields.name, id, { isConversion });
+      await changeCatalog(storage, { keys: withKey(catalog, { ...key, name }) });
       return NO_CONTENT;
     },
   }),
@@ -45,14 +45,14 @@ export const pkiKeyRoute = withSubject(
 );
 
 async function privateKey(
-  place: PkiStorage,
+  storage: PkiStorage,
   id: string,
   pem: string,
   held: NamedKey | undefined,
 ): Promise<NamedKey> {
   const block = onlyBlock(pem, 'PRIVATE KEY');
   if (block === undefined) throw badRequest('private_key contains no PEM block');
-  const { entry, isNew } = await addKey(place, await importedPair(place.env, block, 0), '', id);
+  const { entry, isNew } = await addKey(storage, await importedPair(storage.env, block, 0), '', id);
   if (entry.id !== id) throw badRequest(`the mount has this key as ${entry.id}`);
   if (isNew && held !== undefined) throw badRequest('another key has this id');
   return entry;

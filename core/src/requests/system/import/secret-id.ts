@@ -26,10 +26,10 @@ import { idOf, mountViewAt, timeOf } from './given.ts';
 export const secretIdRoute = withSubject(
   systemRoute(sysImportSecretId, {
     async update({ tx, env, fields }) {
-      const place = await mountViewAt(tx, fields.mount, 'approle');
-      const role = await getRole(place.view, fields.role);
+      const storage = await mountViewAt(tx, fields.mount, 'approle');
+      const role = await getRole(storage.view, fields.role);
       if (role === undefined) throw badRequest(`role "${fields.role}" does not exist`);
-      const ids = secretIdsOf(place, role);
+      const ids = secretIdsOf(storage, role);
       const key = toBase64(utf8(fields.hmac_key));
       if (key !== role.key) {
         if ((await listAccessors(ids, role, { limit: 1 })).length > 0) {
@@ -37,7 +37,7 @@ export const secretIdRoute = withSubject(
             'the role has secret IDs that this server generated; destroy them to import the old ones',
           );
         }
-        await putRole(place.view, env, { ...role, key }, role);
+        await putRole(storage.view, env, { ...role, key }, role);
       }
       const secretId = secretIdOf(fields);
       const before = await findByAccessor(ids, env, role, secretId.accessor);

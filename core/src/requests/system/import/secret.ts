@@ -17,9 +17,9 @@ import { fieldsOf, mountViewAt, objectOf, timeOf } from './given.ts';
 export const secretRoute = withSubject(
   systemRoute(sysImportSecret, {
     async update({ tx, env, useFeature, fields: { mount, path, metadata, documents = {} } }) {
-      const place = { ...(await mountViewAt(tx, mount, 'kv-v2')), env, useFeature };
+      const storage = { ...(await mountViewAt(tx, mount, 'kv-v2')), env, useFeature };
       const history = await historyOf(metadata, paceOf(env));
-      await importSecret(place, path, history, await loadHistoryToChange(place, path), async (number) => {
+      await importSecret(storage, path, history, await loadHistoryToChange(storage, path), async (number) => {
         const document = documents[number];
         if (document === undefined) return undefined;
         return encodeDocument(env, document === null ? null : objectOf('a document', document));

@@ -1,7 +1,7 @@
 /** sys/import/ssh-issuer: imports an SSH CA key with its ID and name. The private key is optional. */
 
 import { sysImportSshIssuer } from '@holdfast/api/endpoints/sys-import';
-import { submittedHalves, submittedLine } from '../../../backends/engines/ssh/authority.ts';
+import { submittedKeyPair, submittedLine } from '../../../backends/engines/ssh/authority.ts';
 import { findByKey, getIssuers, putIssuers, withIssuer } from '../../../backends/engines/ssh/issuer.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
@@ -16,7 +16,7 @@ export const sshIssuerRoute = withSubject(
       const before = await getIssuers(view);
       const publicKey = submittedLine(fields.public_key);
       const halves = fields.private_key
-        ? submittedHalves(env, publicKey, fields.private_key)
+        ? submittedKeyPair(env, publicKey, fields.private_key)
         : { publicKey, privateKey: findByKey(before, publicKey)?.privateKey ?? '' };
       putIssuers(view, withIssuer(before, { ...halves, id: idOf(fields.id), name: fields.name }));
       return NO_CONTENT;

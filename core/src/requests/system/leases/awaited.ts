@@ -30,8 +30,8 @@ export async function awaitedOfMount(tx: ReadTx, mount: MountEntry): Promise<rea
 
 /** Chooses the secrets to revoke synchronously. One that is still being created cannot be revoked yet. */
 export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLease[] {
-  const made = secrets.filter(({ unconfirmed }) => !unconfirmed);
-  return [...new Map(made.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);
+  const confirmed = secrets.filter(({ unconfirmed }) => !unconfirmed);
+  return [...new Map(confirmed.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);
 }
 
 /** Revokes one secret after the other, and removes its lease. `failed` decides what to do when an engine fails. */
@@ -45,13 +45,13 @@ export async function revokeAwaited(
   await external.writeAll(async (tx) => {
     for (const { id } of secrets) await claimRevocation(tx, tokenDeps(core), id, force, AWAITED_MS_MAX);
   });
-  const patience = createScope(external.signal);
-  void external.env.timers.sleep(AWAITED_MS_MAX, external.signal).then(patience.end, patience.end);
+  const deadline = createScope(external.signal);
+  void external.env.timers.sleep(AWAITED_MS_MAX, external.signal).then(deadline.end, deadline.end);
   for (const secret of secrets) {
     try {
-      await orAborted(revokeSecret(core, secret), patience.signal);
+      await orAborted(revokeSecret(core, secret), deadline.signal);
     } catch (failure) {
-      if (patience.signal.aborted || (await failed(secret, failure)) === 'stop') break;
+      if (deadline.signal.aborted || (await failed(secret, failure)) === 'stop') break;
     }
     await external.writeAll((tx) => dropLease(tx, secret.id));
   }

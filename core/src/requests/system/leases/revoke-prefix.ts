@@ -46,11 +46,11 @@ async function leftBelow(tx: ReadTx, given: string): Promise<readonly SecretLeas
 }
 
 async function callEngines(
-  order: Awaited<ReturnType<typeof prepare>>,
+  revocation: Awaited<ReturnType<typeof prepare>>,
   external: ExternalContext,
 ): Promise<string> {
-  const { core, prefix, force, owner } = order;
-  await revokeAwaited(order, external, async (secret, failure) => {
+  const { core, prefix, force, owner } = revocation;
+  await revokeAwaited(revocation, external, async (secret, failure) => {
     if (!force) {
       await external.writeAll(async (tx) => {
         await noteRevokeError(tx, secret.id, failure);
@@ -83,9 +83,9 @@ async function handle(
   await markEnded(endedLease(namespacePath(tx.namespace), 'prefix', fields.prefix));
   const left = await leftBelow(tx, fields.prefix);
   for (const { id } of left) await revokeLease(tx, tokenDeps(core), id, force);
-  const goesOn = more || left.length > 0 || fields.sync === false;
+  const continues = more || left.length > 0 || fields.sync === false;
   const child = await servedChildAt(tx, fields.prefix);
-  const status = goesOn ? 202 : 204;
+  const status = continues ? 202 : 204;
   if (child === undefined) {
     const isIdle = !hasRevoked && revoked === 0 && !more && left.length === 0;
     return isIdle ? { status, warnings: [nothingEndedWarning('lease')] } : { status };

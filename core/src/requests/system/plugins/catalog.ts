@@ -42,7 +42,7 @@ const IN_USE =
   'The plugin was in use. Its mounts and database connections keep their data and leases, but need a registered version to work.';
 
 /** A read that shows catalog entries, in the root namespace with their state on this node. */
-function showing<C extends CatalogCall>(
+function catalogReadHandler<C extends CatalogCall>(
   entriesOf: (call: C) => Promise<readonly CatalogEntry[]>,
   shown: (call: C, entries: readonly External[]) => Json,
 ) {
@@ -87,7 +87,7 @@ function idIn({ fields }: Call): PluginId {
   return { kind: parseKind(fields.type), name: fields.name, version: parsePluginVersion(fields.version) };
 }
 
-const readAll = showing(
+const readAll = catalogReadHandler(
   ({ tx }: CatalogCall) => catalogEntries(tx),
   ({ core }, entries) => {
     const all: readonly (PluginId & Partial<External>)[] = [...builtins(core.backends), ...entries].sort(
@@ -126,7 +126,7 @@ async function requestedEntries({
   return [];
 }
 
-const readOne = showing(requestedEntries, (call, [entry]) => {
+const readOne = catalogReadHandler(requestedEntries, (call, [entry]) => {
   if (entry !== undefined) {
     const { name, sha256, version, state, reason } = entry;
     const { args, command } = call.tx.namespace ? { args: [], command: '' } : entry;

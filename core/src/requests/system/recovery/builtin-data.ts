@@ -22,7 +22,7 @@ import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace } from './comparison.ts';
-import { recoveringOf } from './item.ts';
+import { recoveryContextFor } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { copyKeys, pagesOf, type StagedWrite } from './staged.ts';
 import type { RecoveryRun } from './task.ts';
@@ -76,7 +76,7 @@ async function recovering(
   tx: Tx,
   { mounts, later }: Source,
 ): Promise<MountRecoveryContext> {
-  return { ...(await recoveringOf(run, tx, mounts, later)), isCopy: false };
+  return { ...(await recoveryContextFor(run, tx, mounts, later)), isCopy: false };
 }
 
 async function copyEntries(

@@ -23,14 +23,14 @@ import type { SystemContext } from '../../kernel/core.ts';
 import { counterpart, tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, comparisonOf } from './comparison.ts';
 import {
+  enableSnapshotFeatures,
   type ItemRecovery,
   isFolderName,
   itemAt,
   itemRecovery,
   notInSnapshot,
-  passVersionGate,
   planItem,
-  recoveringOf,
+  recoveryContextFor,
   remarksOf,
 } from './item.ts';
 import { checkItemRights } from './item-rights.ts';
@@ -93,7 +93,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
       caller: jobOwnerOf(call).caller,
       note: (_path: string, text: string) => warnings.add(text),
     };
-    const plan = await planItem(await recoveringOf(run, tx, order.mounts, later), order);
+    const plan = await planItem(await recoveryContextFor(run, tx, order.mounts, later), order);
     const remarks = remarksOf(order, plan).map(({ path, effect, reason }) => ({
       effect,
       text: `${relativeTo(tx.namespace, path)}: ${reason}`,
@@ -103,7 +103,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
     if (missing)
       throw badRequest(`nothing was recovered: ${missing.text} Use sys/recovery/recover for the rest.`);
     if (!plan.isSame) {
-      await passVersionGate(run, tx, order.mounts.past);
+      await enableSnapshotFeatures(run, tx, order.mounts.past);
       await plan.apply();
     }
     return warnedWith200(
@@ -122,7 +122,8 @@ export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
       const history = new LaterWrites(run, [past]);
       const later = await history.of(order.rule.needsLater && past, now);
-      const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, order.mounts, later), order);
+      const planIn = async (tx: Tx) =>
+        planItem(await recoveryContextFor(run, tx, order.mounts, later), order);
       await checkItemRights(run, new Permits(core, caller), order, planIn);
       const below = order.rule.folder + order.from;
       await admitLaterWrites({ ...run, history }, order.mounts, later, { below, planIn });

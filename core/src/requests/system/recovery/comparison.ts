@@ -38,9 +38,9 @@ export function comparisonOf(
   snapshot: LoadedSnapshot,
   signal: Signal = snapshot.signal,
 ): Comparison {
-  const turn = paceOf(core.env);
+  const yieldSlice = paceOf(core.env);
   const pace = async () => {
-    await turn();
+    await yieldSlice();
     if (signal.aborted || snapshot.signal.aborted) throw interrupted();
   };
   return { core, snapshot, past: readsOf(snapshot.store), live: readsOf(core.store), pace };

@@ -11,7 +11,13 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Capability } from '../../../model/policy/acl.ts';
-import { escapes, findEscape, READING, UNNAMED, USING } from '../../../model/policy/escape.ts';
+import {
+  escapes,
+  findEscape,
+  READ_CAPABILITIES,
+  UNNAMED,
+  USE_CAPABILITIES,
+} from '../../../model/policy/escape.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, keysBelow, viewFor } from './comparison.ts';
 import type { ItemRecovery } from './item.ts';
@@ -45,7 +51,7 @@ export async function refuseMountEscape(
 ): Promise<void> {
   const to = mountRequestPath(now);
   // A write to a copy of static secrets tells nothing about the original.
-  await refuseEscape(comparison, permits, from, to, now.type === 'kv' ? READING : USING);
+  await refuseEscape(comparison, permits, from, to, now.type === 'kv' ? READ_CAPABILITIES : USE_CAPABILITIES);
   if (backendOf(past) !== 'kv-v2') return;
   // Undeleting is the one write that discloses a value.
   await refuseEscape(comparison, permits, `${from}undelete/`, `${to}undelete/`, ['update']).catch(
@@ -78,7 +84,7 @@ export async function refuseKeyEscape(
   const parameter = own.find(({ path }) => path.startsWith(`${rule.folder}{`))?.path.match(/\{[^}]+\}/)?.[0];
   for (const { path, operations } of own) {
     if (parameter === undefined || !path.includes(parameter) || path === rule.folder + parameter) continue;
-    const used = USING.filter((one) => one !== 'delete' && one in operations);
+    const used = USE_CAPABILITIES.filter((one) => one !== 'delete' && one in operations);
     let pairs: (readonly [string, string])[] = [['', '']];
     for (const [at, segment] of path.split('/').entries()) {
       const values = segment.startsWith('{')

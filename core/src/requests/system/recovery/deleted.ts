@@ -50,8 +50,8 @@ async function deletionsIn(call: Call, top: ReadTx): Promise<Deletions> {
     const prefix = relativeTo(top.namespace, namespacePath(namespace));
     for await (const row of recentlyDeleted(inNamespace(top, namespace), pace)) {
       const one = seenFromAbove(row, prefix);
-      const place = newest.findLastIndex((other) => !isNewer(one, other)) + 1;
-      if (place < SHOWN_MAX && (await isShown(call.tx, permits, one))) newest.splice(place, 0, one);
+      const position = newest.findLastIndex((other) => !isNewer(one, other)) + 1;
+      if (position < SHOWN_MAX && (await isShown(call.tx, permits, one))) newest.splice(position, 0, one);
       newest.splice(SHOWN_MAX);
       await pace();
     }

@@ -33,7 +33,7 @@ import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
 import { STAYS_REVOKED } from './later-changes.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
 import { hasDefaults, settingRecovery } from './settings.ts';
-import { MOUNT_KEEPS, tunedOf, tuning } from './system-items.ts';
+import { MOUNT_KEEPS, recoverableTuningOf, tuneRecoveryRule } from './system-items.ts';
 import type { Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 import { namespaceTasks } from './whole-namespace.ts';
@@ -49,11 +49,11 @@ export type Difference = Omit<RecoveryChange, 'recoverable'> & {
         readonly tasks: (comparison: Comparison) => AsyncIterable<Task> | Iterable<Task>;
         readonly stays?: undefined;
       }
-    | { readonly tasks?: undefined; readonly stays: Stays }
+    | { readonly tasks?: undefined; readonly stays: NotRecovered }
   );
 
 /** Why no task undoes a difference. */
-type Stays = Pick<Remark, 'effect' | 'reason'>;
+type NotRecovered = Pick<Remark, 'effect' | 'reason'>;
 
 /** A stream of differences. An undefined item marks a point at which to pause. */
 export type Differences = AsyncGenerator<Difference | undefined, void>;
@@ -64,7 +64,7 @@ const CREATED = {
   change: 'created',
   stays: { effect: 'newer', reason: 'It was created later, and stays.' },
 } as const;
-const WRITE_AGAIN: Stays = {
+const WRITE_AGAIN: NotRecovered = {
   effect: 'unrecoverable',
   reason: 'It cannot be recovered by itself: write it again.',
 };
@@ -75,7 +75,7 @@ const SEEN_MAX = 100_000;
 
 /** Yields the differences in a namespace and its descendants, at or below `prefix`, which is relative to the root namespace. */
 export async function* differencesIn(comparison: Comparison, tenant: Tenant, prefix: string): Differences {
-  yield* ofMounts(comparison, tenant, prefix);
+  yield* differencesInMounts(comparison, tenant, prefix);
   const { past, live } = comparison;
   const named = (child: NamespaceEntry) => ({
     path: child.path,
@@ -135,8 +135,8 @@ export async function* differencesInTuning(
     change: 'changed',
     permit: mountPermit(now.namespace, now),
   } as const;
-  const [rule, name] = [tuning(comparison.core, now.table), `${now.path}tune`];
-  if (then && here && !sameJson(tunedOf(past), tunedOf(now)))
+  const [rule, name] = [tuneRecoveryRule(comparison.core, now.table), `${now.path}tune`];
+  if (then && here && !sameJson(recoverableTuningOf(past), recoverableTuningOf(now)))
     yield {
       ...named,
       tasks: () => [itemTask({ mounts: { past: then, now: here }, rule, from: name, to: name }, true)],
@@ -148,7 +148,7 @@ function overlaps(path: string, prefix: string): boolean {
   return path.startsWith(prefix) || prefix.startsWith(path);
 }
 
-async function* ofMounts(comparison: Comparison, tenant: Tenant, prefix: string): Differences {
+async function* differencesInMounts(comparison: Comparison, tenant: Tenant, prefix: string): Differences {
   const { core, live, pace } = comparison;
   const named = (mount: MountEntry) => ({
     path: mountRequestPath(mount),
@@ -238,12 +238,12 @@ async function differenceOf(
   const permit = { namespace: now.namespace, path: relativeTo(now.namespace, entry.path), needs: [] };
   const found = { path: entry.path, kind: entry.kind, change: entry.change, permit };
   const item = itemAt(core, now, found.path.slice(mountRequestPath(now).length));
-  const order =
+  const recovery =
     item?.rule.kind === found.kind
       ? { mounts, rule: item.rule, from: item.name, to: item.name }
       : settingRecovery(core, mounts, entry);
-  if (order === undefined) return { ...found, stays: whyItStays(entry) };
-  const { rule, from: name } = order;
+  if (recovery === undefined) return { ...found, stays: whyNotRecovered(entry) };
+  const { rule, from: name } = recovery;
   let { change } = found;
   if (
     rule.exists &&
@@ -252,8 +252,8 @@ async function differenceOf(
       name,
     ))
   ) {
-    const place = { view: await viewFor(core, live, now), mount: now, time: core.env.clock.now() };
-    change = (await rule.exists(place, name)) ? 'changed' : 'deleted';
+    const itemContext = { view: await viewFor(core, live, now), mount: now, time: core.env.clock.now() };
+    change = (await rule.exists(itemContext, name)) ? 'changed' : 'deleted';
   }
   if (change === 'created' && found.kind === 'config' && entry.family && hasDefaults(entry.family))
     return {
@@ -262,7 +262,7 @@ async function differenceOf(
     };
   return change === 'created'
     ? { ...found, ...CREATED }
-    : { ...found, change, tasks: () => [itemTask(order, true)] };
+    : { ...found, change, tasks: () => [itemTask(recovery, true)] };
 }
 
 async function traceOf(
@@ -274,12 +274,12 @@ async function traceOf(
   // A collection stores many items in one entry, which may have outlived this item.
   if (writer && 'collection' in writer) return undefined;
   const item = itemAt(core, mount, path.slice(mountRequestPath(mount).length));
-  const place = { view: await viewFor(core, live, mount), mount, time: core.env.clock.now() };
-  const trace = (await item?.rule.deletion?.(place, item.name)) ?? { key };
+  const itemContext = { view: await viewFor(core, live, mount), mount, time: core.env.clock.now() };
+  const trace = (await item?.rule.deletion?.(itemContext, item.name)) ?? { key };
   return 'key' in trace ? { key: keyOfOwner(owner, trace.key) } : trace;
 }
 
-function whyItStays({ family, change, kind }: EntryChange): Stays {
+function whyNotRecovered({ family, change, kind }: EntryChange): NotRecovered {
   const kept = (reason: string) => ({ effect: 'kept', reason }) as const;
   if (family === undefined)
     return { ...WRITE_AGAIN, reason: 'This version does not know the storage entry.' };

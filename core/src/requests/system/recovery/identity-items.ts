@@ -78,11 +78,11 @@ function byIdOrName<T extends Entity | Group>(
       const pace = paceOf(at.env);
       const past = await lookup(at.past.view, from, pace);
       if (past === undefined) return undefined;
-      const [here, namesake] = [await byId(at.tx, past.id, pace), await byName(at.tx, past.name, pace)];
-      if (namesake !== undefined && namesake.id !== past.id)
+      const [here, sameNamed] = [await byId(at.tx, past.id, pace), await byName(at.tx, past.name, pace)];
+      if (sameNamed !== undefined && sameNamed.id !== past.id)
         throw badRequest(`another ${kind} has the name ${quoted(past.name)} now: rename or delete it first`);
       // The item was renamed, so a policy for its former name no longer covers it.
-      if (lookup === byName && here !== undefined && namesake === undefined)
+      if (lookup === byName && here !== undefined && sameNamed === undefined)
         throw badRequest(`it was renamed: recover identity/${kind}/id/${past.id}`);
       return plan(at, past, here);
     },
@@ -117,7 +117,7 @@ async function planEntity(
     remarks.push({ effect: 'regains', reason: `${name} ${what}.${secrets}` });
   }
   const groupIds = await directGroupIds(at.past.view, past.id);
-  const { join, joined } = await rejoining(
+  const { join, joined } = await planRejoin(
     at,
     { id: past.id, name, isDeleted: !here },
     'memberEntityIds',
@@ -173,20 +173,20 @@ async function aliasesOf(at: RecoveryContext, past: Entity, here: Entity | undef
     const present = aliases.get(alias.id);
     if (present && sameJson(settingsOf(present), settingsOf(alias))) continue;
     const owner = await entityByFactors(at.tx, alias.mountAccessor, alias.name);
-    const rival = owner?.id === past.id ? undefined : owner;
+    const otherOwner = owner?.id === past.id ? undefined : owner;
     const isTaken =
       [...aliases.values()].some(
         ({ id, mountAccessor }) => id !== alias.id && mountAccessor === alias.mountAccessor,
       ) ||
       (!present && (await entityByAliasId(at.tx, alias.id)) !== undefined) ||
-      (rival !== undefined && !(await isSuccessor(at, rival)));
+      (otherOwner !== undefined && !(await isSuccessor(at, otherOwner)));
     if (isTaken) remark(alias, 'kept', ALIAS_IS_TAKEN);
     else if (await isAliasForbidden(at, 'entity-alias', alias.id, here))
       remark(alias, 'unrecoverable', ALIAS_IS_DENIED);
     else {
       aliases.set(alias.id, { ...(present ?? alias), ...settingsOf(alias) });
-      if (rival !== undefined) successors.push(rival);
-      const merged = rival ? ' The entity that its logins got since is merged into this one.' : '';
+      if (otherOwner !== undefined) successors.push(otherOwner);
+      const merged = otherOwner ? ' The entity that its logins got since is merged into this one.' : '';
       const when = (await mountByAccessorInCluster(at.tx, alias.mountAccessor))
         ? ''
         : ', once its auth method is recovered';
@@ -236,7 +236,7 @@ async function storeMfaSecrets({ tx, past, later }: RecoveryContext, entityId: s
  * Returns the step that adds a deleted member to its former groups again. A member that still exists was removed on purpose, so
  * its former groups are only reported.
  */
-async function rejoining(
+async function planRejoin(
   at: RecoveryContext,
   { id, name, isDeleted }: { readonly id: string; readonly name: string; readonly isDeleted: boolean },
   list: MemberList,
@@ -304,7 +304,7 @@ async function planGroup(
       reason: `${name} grants the policies of the snapshot again.${joining}`,
     });
   const parents = await parentIds(at.past.view, past.id);
-  const { join, joined } = await rejoining(
+  const { join, joined } = await planRejoin(
     at,
     { id: past.id, name, isDeleted: !here },
     'memberGroupIds',

@@ -74,7 +74,7 @@ export async function checkItemRights(
     const source = await permits.ruleFor({ namespace, path: pathOf(from) });
     if (source === undefined || (rule.isKey && !source.capabilities.has('sudo'))) throw deniedByPolicy();
     if (rule.isKey) await refuseKeyEscape(requester, permits, recovery);
-    else if (rule.kind !== 'secret') await mustWrite(endpoint, target);
+    else if (rule.kind !== 'secret') await requireWriteCapability(endpoint, target);
     else if ('version' in fields && limitsVersions(source) && !limitsVersions(target))
       throw deniedByPolicy('the copy has older versions, which this token may not read in the original');
   }
@@ -86,7 +86,7 @@ export async function checkItemRights(
  * Requires the right to write the new path: the copy of a role or a policy grants what its original grants, to whoever has the
  * new name.
  */
-async function mustWrite(endpoint: ItemEndpoint, { capabilities }: Permissions): Promise<void> {
+async function requireWriteCapability(endpoint: ItemEndpoint, { capabilities }: Permissions): Promise<void> {
   const { exists } = endpoint.match.route;
   const isNew =
     exists &&
@@ -114,16 +114,16 @@ async function isWritable(
 ): Promise<boolean> {
   const { core, match, request } = endpoint;
   const { fields, freeForm } = match.route.endpoint;
-  const [present, wanted] = await rolledBack(core, async (tx) => {
+  const [present, recovered] = await rolledBack(core, async (tx) => {
     const before = await send(endpoint, tx, 'read');
     const { isSame, apply } = await planIn(tx);
     if (!isSame) await apply();
     return [before, await send(endpoint, tx, 'read')];
   });
-  if (wanted === undefined) return false;
-  const takes = (body: Json, by = constraints) => allowsBody(by, match, request.path, body);
-  if (freeForm) return takes(wanted);
-  const shown = Object.entries(wanted).filter(
+  if (recovered === undefined) return false;
+  const isAllowed = (body: Json, by = constraints) => allowsBody(by, match, request.path, body);
+  if (freeForm) return isAllowed(recovered);
+  const shown = Object.entries(recovered).filter(
     ([name, value]) =>
       Object.hasOwn(fields, name) &&
       name !== 'id' &&
@@ -134,7 +134,7 @@ async function isWritable(
   const isChosen = ([name, value]: [string, unknown]) =>
     constraints.requiredParameters.includes(name) ||
     (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));
-  if (rule.isKey) return from === to && takes(Object.fromEntries(shown.filter(isChosen)));
+  if (rule.isKey) return from === to && isAllowed(Object.fromEntries(shown.filter(isChosen)));
   // Likewise, only the settings are checked for a deleted role whose write calls an external system. This does not work for a
   // configuration, because a read does not show all its fields.
   if (match.route.handlers.update?.externalSteps && rule.trialResult === undefined)
@@ -142,7 +142,7 @@ async function isWritable(
       from === to &&
       !present &&
       rule.kind.endsWith('role') &&
-      takes(Object.fromEntries(shown.filter(isChosen)))
+      isAllowed(Object.fromEntries(shown.filter(isChosen)))
     );
   // Add the fields that no read shows. A recovery never restores an old password, so a random one is used. A recovery is checked
   // against its dry run, which is equivalent to a write with `cas`.
@@ -150,20 +150,20 @@ async function isWritable(
   const { metadata } = present ?? {};
   if (rule.kind === 'secret') shown.push(['options', { cas: isObject(metadata) ? metadata['version'] : 0 }]);
   const each = { ...constraints, requiredParameters: [] };
-  const body = Object.fromEntries(shown.filter(([name, value]) => takes({ [name]: value }, each)));
-  if (!takes(body)) return false;
+  const body = Object.fromEntries(shown.filter(([name, value]) => isAllowed({ [name]: value }, each)));
+  if (!isAllowed(body)) return false;
   const written = await rolledBack(
     core,
     async (tx) => (await send(endpoint, tx, 'update', body, rule.trialResult)) && send(endpoint, tx, 'read'),
   );
   return (
     written !== undefined &&
-    Object.keys({ ...wanted, ...written }).every(
+    Object.keys({ ...recovered, ...written }).every(
       (name) =>
         name === 'id' ||
         (GENERATED.test(name) && !Object.hasOwn(fields, name)) ||
-        (isEmpty(wanted[name]) && isEmpty(written[name])) ||
-        sameJson(wanted[name], written[name]),
+        (isEmpty(recovered[name]) && isEmpty(written[name])) ||
+        sameJson(recovered[name], written[name]),
     )
   );
 }

@@ -98,7 +98,7 @@ export function isFolderName(name: string): boolean {
 }
 
 /** Builds the context in which recovery rules see a mount in `tx`. */
-export async function recoveringOf(
+export async function recoveryContextFor(
   {
     core,
     past,
@@ -146,7 +146,11 @@ export async function recoveringOf(
  * Enables the storage features that the recovered data needs. After a restore or a failover, a snapshot can use a feature that
  * this cluster does not.
  */
-export async function passVersionGate({ core, past }: Comparison, tx: Tx, mount: MountEntry): Promise<void> {
+export async function enableSnapshotFeatures(
+  { core, past }: Comparison,
+  tx: Tx,
+  mount: MountEntry,
+): Promise<void> {
   for (const feature of await featuresInSnapshot(past, mount))
     await core.replication.versionGate.use(tx, feature);
 }
@@ -197,8 +201,8 @@ export function remarksOf(
  * Creates the task for one item. With `isDifferent` the item is known to differ from the snapshot, so it is reported even if
  * there is nothing to write.
  */
-export function itemTask(order: ItemRecovery, isDifferent = false): Task {
-  const { mounts, rule, from, to } = order;
+export function itemTask(recovery: ItemRecovery, isDifferent = false): Task {
+  const { mounts, rule, from, to } = recovery;
   const permit = (name: string, ...needs: Permit['needs']): Permit => ({
     namespace: mounts.now.namespace,
     path: pathInNamespace(mounts.now) + rule.folder + name,
@@ -209,7 +213,7 @@ export function itemTask(order: ItemRecovery, isDifferent = false): Task {
    * A digest of the live value that the dry run found, or '' if it found none. The real run reports a conflict if the value has
    * changed since.
    */
-  let seen: string | undefined;
+  let dryRunDigest: string | undefined;
   let staysDifferent = false;
   const kept = (reason: string) =>
     [
@@ -224,19 +228,20 @@ export function itemTask(order: ItemRecovery, isDifferent = false): Task {
     follows: follows ? [follows] : [],
     async perform(run, permits) {
       const { core } = run;
-      if (run.isDry) seen = '';
+      if (run.isDry) dryRunDigest = '';
       const later = await run.history.of(follows, mounts.now);
-      const planIn = async (tx: Tx) => planItem(await recoveringOf(run, tx, mounts, later), order);
-      await checkItemRights(run, permits, order, planIn);
+      const planIn = async (tx: Tx) => planItem(await recoveryContextFor(run, tx, mounts, later), recovery);
+      await checkItemRights(run, permits, recovery, planIn);
       await admitLaterWrites(run, mounts, later, { below: rule.folder + from, planIn });
       let remarks: readonly Required<Remark>[] = [];
       const work = async (tx: Tx): Promise<Outcome> => {
-        const at = await recoveringOf(run, tx, mounts, later);
-        const plan = await planItem(at, order);
+        const at = await recoveryContextFor(run, tx, mounts, later);
+        const plan = await planItem(at, recovery);
         const { here, isSame } = plan;
         const digest = here === undefined ? '' : toBase64(core.env.crypto.sha256(here));
-        remarks = remarksOf(order, plan);
-        if (run.isDry) [seen, staysDifferent] = [digest, isDifferent && isSame && remarks.length === 0];
+        remarks = remarksOf(recovery, plan);
+        if (run.isDry)
+          [dryRunDigest, staysDifferent] = [digest, isDifferent && isSame && remarks.length === 0];
         if (isSame)
           return {
             result: 'same',
@@ -248,9 +253,9 @@ export function itemTask(order: ItemRecovery, isDifferent = false): Task {
           (await rule.exists?.({ ...at, time: core.env.clock.now() }, to)) !== false
         )
           return { remarks: kept(EXISTS) };
-        if (seen !== undefined && seen !== digest)
+        if (dryRunDigest !== undefined && dryRunDigest !== digest)
           return { result: 'conflict', reason: 'it was written after the dry run' };
-        await passVersionGate(run, tx, mounts.past);
+        await enableSnapshotFeatures(run, tx, mounts.past);
         await plan.apply();
         tx.afterCommit(() => run.writes.countOwn());
         return { result: here === undefined ? 'create' : 'update', remarks };

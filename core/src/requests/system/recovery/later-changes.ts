@@ -67,7 +67,7 @@ export async function laterChanges(
   const isRenamed = whole.path !== mountRequestPath(at.past.mount);
   const grants = mount.type !== 'kv';
   const policyPath = (path: string) => ({ namespace, path: relativeTo(namespace, path) });
-  const mustAllow = async (path: string) => {
+  const requireAccess = async (path: string) => {
     if (isRenamed ? !(await permits.mayWrite(policyPath(path))) : await permits.forbids(policyPath(path), []))
       throw deniedByPolicy(
         'it could undo a later change at a path that this token may not write: choose a later time',
@@ -76,9 +76,9 @@ export async function laterChanges(
   const remarks: Required<Remark>[] = [];
   if (grants && !later.isKnown) {
     remarks.push({ ...whole, effect: 'regains', reason: ALL_RETURN });
-    if (!run.caller.acl.root) for await (const path of grantingPaths(run, at)) await mustAllow(path);
+    if (!run.caller.acl.root) for await (const path of grantingPaths(run, at)) await requireAccess(path);
     let [named, unnamed] = [0, 0];
-    for await (const { path, kind } of unverified(run, at)) {
+    for await (const { path, kind } of unverifiedEntries(run, at)) {
       if (
         named < UNVERIFIED_NAMED_MAX &&
         !(await permits.ruleFor(policyPath(path)))?.capabilities.has('deny')
@@ -91,13 +91,13 @@ export async function laterChanges(
     if (unnamed > 0) remarks.push({ ...whole, effect: 'regains', reason });
   }
   for (const found of [
-    guardingChanges(run, at),
+    accessChanges(run, at),
     undoneChanges(run, at),
     newerData(run, at),
     escapedEntities(run, at),
   ]) {
     for await (const { path, kind, effect, reason } of found) {
-      if (effect === 'regains' && grants) await mustAllow(path);
+      if (effect === 'regains' && grants) await requireAccess(path);
       const rule = await permits.ruleFor(policyPath(path));
       const isNamed = effect === 'regains' || (rule !== undefined && !rule.capabilities.has('deny'));
       remarks.push(isNamed ? { path, kind, effect, reason } : { ...whole, effect, reason: UNNAMED });
@@ -107,7 +107,7 @@ export async function laterChanges(
 }
 
 /** Reports later changes to the mount's settings, grants, credentials and keys, and whether the recovery keeps or undoes each. */
-async function* guardingChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
+async function* accessChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
   const { mount, later } = at;
   const table = keyTableOf(run.core.backends, mount);
   const changesOf = entryChanges(run.core, run.live, at.past.view, mount);
@@ -195,7 +195,7 @@ async function* escapedEntities({ pace }: RecoveryRun, { tx, mount, past }: Moun
  * Yields the entries that are recovered although their later writes are unknown, credentials first. The settings of an auth
  * method are included, because they hold the keys that it trusts.
  */
-async function* unverified(run: RecoveryRun, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
+async function* unverifiedEntries(run: RecoveryRun, at: MountRecoveryContext): AsyncGenerator<EntryChange> {
   const { mount, past } = at;
   const changesOf = entryChanges(run.core, run.live, past.view, mount);
   const table = keyTableOf(run.core.backends, mount);

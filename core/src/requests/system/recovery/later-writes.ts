@@ -45,7 +45,7 @@ import { keyTableOf } from '../storage-keys.ts';
 import type { Comparison } from './comparison.ts';
 import { ACCESS_CLASSES } from './later-changes.ts';
 import { readStranded, undoneKeys, type WriteConsumer } from './stranded-writes.ts';
-import { restrictionLacking } from './undone-snapshot.ts';
+import { findLostRestriction } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
 
 /** A write after the snapshot. `isStaged` means that a recovery wrote it, before the mount served requests. */
@@ -137,7 +137,7 @@ export class LaterWrites {
    * The tracked mounts, by UUID stem. A built-in mount is keyed by its type and namespace ID, once for each ID that the namespace
    * has had.
    */
-  readonly #followed = new Map<string, TrackedMount>();
+  readonly #tracked = new Map<string, TrackedMount>();
   /** UUIDs of the mounts whose data is scheduled for deletion. */
   readonly #purged = new Set<string>();
   readonly #reading = new Mutex();
@@ -163,7 +163,7 @@ export class LaterWrites {
     this.#startIndex = core.barrier.ledger.head().index;
     this.#reader = {
       position: snapshot,
-      take: (record) => this.#take(record),
+      take: (record) => this.#applyWalEntry(record),
       useKeyring: (kept) => {
         this.#openStranded = core.barrier.openerOf(kept);
       },
@@ -173,7 +173,7 @@ export class LaterWrites {
       },
     };
     for (const mount of mounts) {
-      this.#followed.set(followedAs(mount), {
+      this.#tracked.set(trackingKeyOf(mount), {
         past: mount,
         keys: keyTableOf(core.backends, mount),
         writes: new Map(),
@@ -194,18 +194,18 @@ export class LaterWrites {
    */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<WritesSinceSnapshot> {
     if (mount === undefined) return noWrites();
-    const followed = this.#followed.get(followedAs(mount));
-    assert(followed !== undefined, 'the mounts of a recovery are followed from its start');
+    const tracked = this.#tracked.get(trackingKeyOf(mount));
+    assert(tracked !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
-      !followed.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
-    const isKnown = (await this.#readWal()) && !this.#forked?.has(followed);
-    if (followed.moved.size > 0) throw badRequest(MOVED_AWAY);
-    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(followed, mount, target) : noWrites();
+      !tracked.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
+    const isKnown = (await this.#readWal()) && !this.#forked?.has(tracked);
+    if (tracked.moved.size > 0) throw badRequest(MOVED_AWAY);
+    const { writes, elsewhere: ofCopies } = isKnown ? writesFor(tracked, mount, target) : noWrites();
     const elsewhere = new Map(ofCopies);
-    for (const [key, lost] of followed.stranded) elsewhere.set(key, [...(ofCopies.get(key) ?? []), ...lost]);
+    for (const [key, lost] of tracked.stranded) elsewhere.set(key, [...(ofCopies.get(key) ?? []), ...lost]);
     const notes = [
       ...(ofCopies.size > 0 ? [USED_ELSEWHERE] : []),
-      ...(followed.stranded.size > 0 ? [STRANDED] : []),
+      ...(tracked.stranded.size > 0 ? [STRANDED] : []),
       ...(hasAllStranded ? [] : [STRANDED_UNKNOWN]),
     ];
     return { isKnown, writes, elsewhere, notes };
@@ -213,7 +213,7 @@ export class LaterWrites {
 
   /** Describes a restriction that protected the snapshot's data and that a failover or restore has lost, if there is one. */
   lacks(): Promise<string | undefined> {
-    this.#lacks ??= restrictionLacking(this.#comparison);
+    this.#lacks ??= findLostRestriction(this.#comparison);
     return this.#lacks;
   }
 
@@ -224,7 +224,7 @@ export class LaterWrites {
 
   /** Whether the mount, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
   hasMoved(mount: MountEntry): boolean {
-    const uuids = this.#followed.get(followedAs(mount))?.homes.keys() ?? [];
+    const uuids = this.#tracked.get(trackingKeyOf(mount))?.homes.keys() ?? [];
     return [...uuids].some((uuid) =>
       this.#locations.during(uuid, mount, 0).some((one) => !sameLocation(one, mount)),
     );
@@ -232,12 +232,12 @@ export class LaterWrites {
 
   /** The keys and credentials among `later`, which `of` has returned for `mount`. */
   *copiedWrites(mount: MountEntry, later: WritesSinceSnapshot): Generator<CopiedWrite> {
-    const followed = this.#followed.get(followedAs(mount));
+    const tracked = this.#tracked.get(trackingKeyOf(mount));
     for (const key of later.writes.keys()) {
-      const family = familyOf(followed?.keys, key);
+      const family = familyOf(tracked?.keys, key);
       if (!family?.needsLaterWrites || !ACCESS_CLASSES.includes(family.class)) continue;
       const own = new Set(later.writes.get(key));
-      const writes = (followed?.writes.get(key) ?? []).filter((write) => own.has(write));
+      const writes = (tracked?.writes.get(key) ?? []).filter((write) => own.has(write));
       for (const [at, { uuid, index, value }] of writes.entries()) {
         if (value === undefined) continue;
         const until = writes[at + 1]?.index;
@@ -256,7 +256,7 @@ export class LaterWrites {
 
   /** The changes of the roles of `mount`, and of the policies, identities and logins that are recovered with it and govern it. */
   *ruleChanges(mount: MountEntry): Generator<RuleChange> {
-    for (const { past, keys, writes } of new Set(this.#followed.values())) {
+    for (const { past, keys, writes } of new Set(this.#tracked.values())) {
       const isOfAccess = past.table === 'auth' || SINGLETON_TYPES.has(past.type);
       if (past.uuid !== mount.uuid && !(isOfAccess && isWithin(mount.namespace, past.namespace))) continue;
       for (const [key, all] of writes) {
@@ -268,25 +268,25 @@ export class LaterWrites {
   }
 
   #isHome(mount: MountEntry, { namespace }: MountLocation): boolean {
-    const homes = this.#followed.get(followedAs(mount))?.homes.values() ?? [];
+    const homes = this.#tracked.get(trackingKeyOf(mount))?.homes.values() ?? [];
     return [...homes].some((home) => sameNamespace(home, namespace));
   }
 
   /** A mount of the snapshot with its last path and settings, as far as `of` has read. */
   lastOf(mount: MountEntry): MountEntry {
-    return this.#followed.get(followedAs(mount))?.last ?? mount;
+    return this.#tracked.get(trackingKeyOf(mount))?.last ?? mount;
   }
 
   /** Returns the data keys that were written in the mount after the snapshot. See `TrackedMount.names`. */
   namesOf(mount: MountEntry): Iterable<string> {
-    return this.#followed.get(followedAs(mount))?.names ?? [];
+    return this.#tracked.get(trackingKeyOf(mount))?.names ?? [];
   }
 
   /** Returns the mount's access-related keys that had a later write which a restore has undone. */
   async undoneOf(mount: MountEntry): Promise<Iterable<string>> {
     this.#readingUndone ??= this.#readUndone();
     await this.#readingUndone;
-    return this.#followed.get(followedAs(mount))?.undone ?? [];
+    return this.#tracked.get(trackingKeyOf(mount))?.undone ?? [];
   }
 
   /** Reads all writes up to the present. Returns false if some are unknown. */
@@ -308,7 +308,7 @@ export class LaterWrites {
   #readStranded(): Promise<boolean> {
     this.#hasAllStranded ??= readStranded(
       this.#comparison.core,
-      (key) => this.passcodes.takerOf(key) ?? this.#takerOfRevocation(key),
+      (key) => this.passcodes.takerOf(key) ?? this.#revocationConsumerFor(key),
     );
     return this.#hasAllStranded;
   }
@@ -317,24 +317,24 @@ export class LaterWrites {
     const { core, snapshot, pace } = this.#comparison;
     for await (const key of undoneKeys(core, snapshot.index)) {
       await pace();
-      const { followed, below } = this.#locate(key);
-      const family = familyOf(followed?.keys, below);
-      if (!followed || !family || !ACCESS_CLASSES.includes(family.class) || followed.undone.has(below))
+      const { followed: tracked, below } = this.#locate(key);
+      const family = familyOf(tracked?.keys, below);
+      if (!tracked || !family || !ACCESS_CLASSES.includes(family.class) || tracked.undone.has(below))
         continue;
       this.#checkSizeLimit();
-      followed.undone.add(below);
+      tracked.undone.add(below);
       this.#bytes += WRITE_BYTES;
     }
   }
 
-  #takerOfRevocation(key: string): WriteConsumer | undefined {
-    const { followed, below } = this.#locate(key);
-    if (followed === undefined || !familyOf(followed.keys, below)?.revokes) return undefined;
+  #revocationConsumerFor(key: string): WriteConsumer | undefined {
+    const { followed: tracked, below } = this.#locate(key);
+    if (tracked === undefined || !familyOf(tracked.keys, below)?.revokes) return undefined;
     return (value, index) => {
       this.#checkSizeLimit();
-      const known = followed.stranded.get(below) ?? [];
+      const known = tracked.stranded.get(below) ?? [];
       known.push({ index, value });
-      followed.stranded.set(below, known);
+      tracked.stranded.set(below, known);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     };
   }
@@ -344,25 +344,25 @@ export class LaterWrites {
       throw new Refusal(413, 'too much was written to the mount since the snapshot: load a later one');
   }
 
-  async #take({ index, ops }: LogRecord): Promise<void> {
+  async #applyWalEntry({ index, ops }: LogRecord): Promise<void> {
     await this.#comparison.pace();
     this.#checkSizeLimit();
     for (const { key, value } of ops) {
       if (value !== undefined) this.passcodes.takerOf(key)?.(await this.#plaintext(key, value), index);
       if (value !== undefined && partOfKey(key) !== undefined)
-        this.#seeMounts(index, mountsIn(key, await this.#plaintext(key, value)));
+        this.#recordMounts(index, mountsIn(key, await this.#plaintext(key, value)));
       if (value !== undefined && key.startsWith(CHILDREN))
-        await this.#seeNamespace(parseJsonEntry(await this.#plaintext(key, value)));
+        await this.#recordNamespace(parseJsonEntry(await this.#plaintext(key, value)));
       if (value !== undefined && QUOTA.test(key)) this.quotas.set(key, await this.#plaintext(key, value));
-      const { followed, uuid, below } = this.#locate(key);
-      if (followed === undefined || (value === undefined && this.#purged.has(uuid))) continue;
-      const { keys, writes, homes } = followed;
+      const { followed: tracked, uuid, below } = this.#locate(key);
+      if (tracked === undefined || (value === undefined && this.#purged.has(uuid))) continue;
+      const { keys, writes, homes } = tracked;
       const family = familyOf(keys, below);
-      const isOwnData = family?.class === 'data' && !family.needsLaterWrites && uuid === followed.last.uuid;
-      if (isOwnData && value !== undefined) addName(followed, below);
+      const isOwnData = family?.class === 'data' && !family.needsLaterWrites && uuid === tracked.last.uuid;
+      if (isOwnData && value !== undefined) addName(tracked, below);
       if (family === undefined || !(family.needsLaterWrites || ACCESS_CLASSES.includes(family.class)))
         continue;
-      if (index <= this.#startIndex) this.#forked?.add(followed);
+      if (index <= this.#startIndex) this.#forked?.add(tracked);
       const known = writes.get(below) ?? [];
       // A storage layout migration deletes an entry under one prefix and stores it under another, in one WAL entry.
       const last = known.at(-1);
@@ -380,7 +380,7 @@ export class LaterWrites {
         value: value ? await this.#plaintext(key, value) : moved?.value,
       });
       writes.set(below, known);
-      followed.writers.add(uuid);
+      tracked.writers.add(uuid);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     }
     for (const uuid of removedBy(ops)) this.#purged.add(uuid);
@@ -395,45 +395,45 @@ export class LaterWrites {
     const [, uuid = '', below] = IN_MOUNT.exec(key) ?? [];
     if (below === undefined) {
       // No item of the root namespace's other built-in mounts reads later writes.
-      const followed = /^\w+\/identity\//.test(key)
-        ? this.#followed.get(`identity ${namespaceId(undefined)}`)
+      const tracked = /^\w+\/identity\//.test(key)
+        ? this.#tracked.get(`identity ${namespaceId(undefined)}`)
         : undefined;
-      return { followed, uuid: followed?.homes.keys().next().value ?? '', below: key };
+      return { followed: tracked, uuid: tracked?.homes.keys().next().value ?? '', below: key };
     }
     const builtin = parseBuiltinUuid(uuid) && logicalKey(key);
     if (builtin)
-      return { followed: this.#followed.get(`${builtin.mount} ${builtin.id}`), uuid, below: builtin.key };
-    return { followed: this.#followed.get(uuidStem(uuid)), uuid, below };
+      return { followed: this.#tracked.get(`${builtin.mount} ${builtin.id}`), uuid, below: builtin.key };
+    return { followed: this.#tracked.get(uuidStem(uuid)), uuid, below };
   }
 
   /**
    * Records a write to a namespace entry. A namespace that was recovered under its own name counts as the snapshot's namespace.
    * Entries removed by its deletion do not count as revocations.
    */
-  async #seeNamespace(now: NamespaceEntry): Promise<void> {
-    addName(this.#followed.get(`system ${now.parentId}`), `${nameOf(now)}/`);
+  async #recordNamespace(now: NamespaceEntry): Promise<void> {
+    addName(this.#tracked.get(`system ${now.parentId}`), `${nameOf(now)}/`);
     const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
     if (past?.path !== now.path || !isSameTenant(past, now)) return;
     this.locks.set(past.id, now.lock);
     for (const type of BUILTIN_TYPES) {
-      const [followed, uuid] = [this.#followed.get(`${type} ${past.id}`), builtinUuid(type, now.id)];
-      if (followed === undefined) continue;
-      this.#followed.set(`${type} ${now.id}`, followed);
-      followed.homes.set(uuid, now);
+      const [tracked, uuid] = [this.#tracked.get(`${type} ${past.id}`), builtinUuid(type, now.id)];
+      if (tracked === undefined) continue;
+      this.#tracked.set(`${type} ${now.id}`, tracked);
+      tracked.homes.set(uuid, now);
       if (now.isDeleting) this.#purged.add(uuid);
       else this.#purged.delete(uuid);
     }
   }
 
-  #seeMounts(index: number, mounts: readonly MountEntry[]): void {
+  #recordMounts(index: number, mounts: readonly MountEntry[]): void {
     for (const mount of mounts) {
       const { uuid, namespace } = mount;
-      addName(this.#followed.get(`system ${namespaceId(namespace)}`), pathInNamespace(mount));
-      const followed = this.#followed.get(uuidStem(uuid));
-      if (followed === undefined) continue;
+      addName(this.#tracked.get(`system ${namespaceId(namespace)}`), pathInNamespace(mount));
+      const tracked = this.#tracked.get(uuidStem(uuid));
+      if (tracked === undefined) continue;
       this.#locations.see(index, mount);
-      const { homes, moved } = followed;
-      if (namespacePath(namespace) === namespacePath(followed.last.namespace)) followed.last = mount;
+      const { homes, moved } = tracked;
+      if (namespacePath(namespace) === namespacePath(tracked.last.namespace)) tracked.last = mount;
       if (!homes.has(uuid)) homes.set(uuid, namespace);
       if (sameNamespace(homes.get(uuid), namespace)) moved.delete(uuid);
       else moved.add(uuid);
@@ -454,11 +454,11 @@ export class LaterWrites {
   }
 }
 
-function addName(followed: TrackedMount | undefined, name: string): void {
-  if (followed !== undefined && followed.names.size < NAMES_MAX) followed.names.add(name);
+function addName(tracked: TrackedMount | undefined, name: string): void {
+  if (tracked !== undefined && tracked.names.size < NAMES_MAX) tracked.names.add(name);
 }
 
-function followedAs({ type, uuid, namespace }: MountEntry): string {
+function trackingKeyOf({ type, uuid, namespace }: MountEntry): string {
   return SINGLETON_TYPES.has(type) ? `${type} ${namespaceId(namespace)}` : uuidStem(uuid);
 }
 

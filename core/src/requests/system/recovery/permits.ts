@@ -152,7 +152,7 @@ export class Permits {
 
   /** The rule for a path, whose namespace need not exist yet. */
   async ruleFor(at: PolicyPath): Promise<Permissions | undefined> {
-    return (await this.below(namespacePath(at.namespace))).permissions(await this.#handled(at));
+    return (await this.below(namespacePath(at.namespace))).permissions(await this.#accessPathOf(at));
   }
 
   /** Whether a rule denies the path, or has parameter constraints that none of these writes satisfies. */
@@ -180,13 +180,13 @@ export class Permits {
     return known;
   }
 
-  async #checkAcl(at: PolicyPath, question: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {
+  async #checkAcl(at: PolicyPath, check: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {
     if (!(await this.#isServed(at.namespace))) return false;
     const acl = await this.below(namespacePath(at.namespace));
-    return acl.root || question(acl, await this.#handled(at));
+    return acl.root || check(acl, await this.#accessPathOf(at));
   }
 
-  #handled({ namespace, path }: PolicyPath): Promise<AccessPath> {
+  #accessPathOf({ namespace, path }: PolicyPath): Promise<AccessPath> {
     const core = this.#core;
     return core.store.read((tx) =>
       policyPathOf({ tx: inNamespace(withoutWrites(tx), namespace), core }, path),

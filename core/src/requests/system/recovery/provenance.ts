@@ -32,13 +32,13 @@ type HistoryContext = CallerContext & Pick<RecoveryRun, 'history'>;
 /** An item's path below the mount, and the function that plans its recovery. */
 type Item = { readonly below: string; readonly planIn: (tx: Tx) => Promise<RecoveryPlan> };
 
-const LATER_KEYS =
+const REMEDY_LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
-const REPEAT =
+const REMEDY_LOST_RESTRICTIONS =
   'repeat the lost restrictions with "holdfast operator dr revived -revoke", or ask an administrator';
-const OF_REUSED = 'give that policy another name, or ask an administrator';
-const OF_EARLIER = 'choose the time of that recovery, or ask an administrator';
-const AFTER_CHANGE = 'choose a time after that change, or ask an administrator';
+const REMEDY_REUSED_POLICY = 'give that policy another name, or ask an administrator';
+const REMEDY_EARLIER_RECOVERY = 'choose the time of that recovery, or ask an administrator';
+const REMEDY_LATER_TIME = 'choose a time after that change, or ask an administrator';
 
 /**
  * Checks the provenance rule for recovered data. By default the caller counts as having chosen the destination; `more` overrides
@@ -67,8 +67,16 @@ export function admitRecovery(
 export async function admitSnapshot(run: HistoryContext, now: MountEntry, below?: string): Promise<void> {
   if (run.caller.acl.root) return;
   const data = { origins: [now], destination: now, below };
-  await admitRecovery(run, { ...data, lacks: await run.history.lacks() }, { remedy: REPEAT });
-  await admitRecovery(run, { ...data, lacks: await recoveredEarlier(run, now) }, { remedy: OF_EARLIER });
+  await admitRecovery(
+    run,
+    { ...data, lacks: await run.history.lacks() },
+    { remedy: REMEDY_LOST_RESTRICTIONS },
+  );
+  await admitRecovery(
+    run,
+    { ...data, lacks: await recoveredEarlier(run, now) },
+    { remedy: REMEDY_EARLIER_RECOVERY },
+  );
 }
 
 /**
@@ -122,7 +130,7 @@ async function admitLaterLocations(
     await admitRecovery(
       run,
       { origins, destination: now },
-      { namesDestination: isRenamed, remedy: LATER_KEYS },
+      { namesDestination: isRenamed, remedy: REMEDY_LATER_KEYS },
     );
     admitted.add(name);
   }
@@ -153,7 +161,7 @@ async function admitLaterHolders(
     if (below !== undefined && path !== mountRequestPath(now) + below) continue;
     const lacks = `${path} was deleted and created again, and its new credential would get the former policies`;
     const data = { origins: [now], destination: now, below: path.slice(mountRequestPath(now).length), lacks };
-    await admitRecovery(run, data, { remedy: AFTER_CHANGE });
+    await admitRecovery(run, data, { remedy: REMEDY_LATER_TIME });
   }
 }
 
@@ -167,7 +175,7 @@ async function admitUnknownHolder(
   const { here, withLaterCredential } = await rolledBack(run.core, planIn);
   if (here === undefined || !hasMorePolicies(withLaterCredential, here)) return;
   const lacks = `${mountRequestPath(now)}${below} has a new credential, which may be somebody else's, and would get the former policies`;
-  await admitRecovery(run, { origins: [now], destination: now, below, lacks }, { remedy: AFTER_CHANGE });
+  await admitRecovery(run, { origins: [now], destination: now, below, lacks }, { remedy: REMEDY_LATER_TIME });
 }
 
 /** Checks for reused policy names: a login gets whichever policy has the name now. */
@@ -185,7 +193,7 @@ async function admitPolicyNames(
     getJson<PolicyEntry>(inNamespace(run.past, past.namespace), POLICY_PREFIX + name),
   );
   const data = { origins: [now], destination: now, below: item?.below, lacks };
-  await admitRecovery(run, data, { remedy: OF_REUSED });
+  await admitRecovery(run, data, { remedy: REMEDY_REUSED_POLICY });
 }
 
 /**
@@ -243,7 +251,7 @@ export async function admitLaterKeys(
       value: () => value,
     });
     const lacks = `the mount got keys after a change of ${path}, which the recovery would undo`;
-    return admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: AFTER_CHANGE });
+    return admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: REMEDY_LATER_TIME });
   }
 }
 

@@ -128,15 +128,15 @@ async function selectInMount(
     return { kind: 'folder', differences: inFolder(comparison, mounts, below) };
   const setting = isInPlace ? await settingFor(comparison, mounts, here.rest, below) : undefined;
   if (setting !== undefined) return { kind: 'item', task: itemTask(setting) };
-  const order = itemRecovery(
+  const recovery = itemRecovery(
     core,
     mounts,
     below,
     await inSameMount(comparison, here.mount, isFolderName(below) ? mountPath(to) : to),
   );
-  return isFolderName(order.from)
-    ? { kind: 'folder', differences: copying(comparison, order) }
-    : { kind: 'item', task: itemTask(order) };
+  return isFolderName(recovery.from)
+    ? { kind: 'folder', differences: differencesForCopy(comparison, recovery) }
+    : { kind: 'item', task: itemTask(recovery) };
 }
 
 /**
@@ -178,15 +178,15 @@ async function* inFolder(comparison: Comparison, mounts: Pair<MountEntry>, below
   yield* differencesInMount(comparison, mounts, listed);
 }
 
-async function* copying(comparison: Comparison, order: ItemRecovery): Differences {
-  const { mounts, rule, from, to } = order;
+async function* differencesForCopy(comparison: Comparison, recovery: ItemRecovery): Differences {
+  const { mounts, rule, from, to } = recovery;
   for await (const difference of differencesInMount(comparison, mounts, rule.folder + from, true)) {
     if (difference?.tasks === undefined) continue;
     const name = difference.path.slice((mountRequestPath(mounts.now) + rule.folder + from).length);
     yield {
       ...difference,
       change: 'deleted',
-      tasks: () => [itemTask({ ...order, from: from + name, to: to + name })],
+      tasks: () => [itemTask({ ...recovery, from: from + name, to: to + name })],
     };
   }
 }

@@ -53,7 +53,7 @@ export function settingRecovery(
       requireSameName(from, to, 'it is a setting');
       return 'rule' in writer
         ? planEntry(core, at, family, writer.rule, key)
-        : planPart(at, writer.collection, key, writer.id);
+        : planCollectionItem(at, writer.collection, key, writer.id);
     },
   };
   return { mounts, rule, from: name, to: name };
@@ -90,8 +90,8 @@ export async function settingAt(
     return undefined;
   };
   for (const family of familiesOf(core, mounts.now, SETTINGS)) {
-    const order = await inFamily(family);
-    if (order !== undefined) return order;
+    const recovery = await inFamily(family);
+    if (recovery !== undefined) return recovery;
   }
   return undefined;
 }
@@ -109,7 +109,7 @@ async function planEntry(
     const reset = hasDefaults(family) ? await rule.plan(putBackContextFor(at, none), none) : undefined;
     return reset && { here, isSame: here === undefined, apply: reset.apply };
   }
-  const value = (await recoveredValue(await withPresent(at, key), family, key)) ?? here;
+  const value = (await recoveredValue(await withLiveValue(at, key), family, key)) ?? here;
   if (value === undefined) return undefined;
   const rows = new Map<string, Bytes | undefined>([[key, value]]);
   // A password or an access key that is stored next to the settings always keeps its latest value.
@@ -136,7 +136,7 @@ async function planEntry(
 }
 
 /** Adds the live value as the last of the later writes, even if the others are unknown. */
-async function withPresent(at: RecoveryContext, key: string): Promise<RecoveryContext> {
+async function withLiveValue(at: RecoveryContext, key: string): Promise<RecoveryContext> {
   const value = await at.view.get(key);
   if (value === undefined || sameValue(value, lastStored(at.later, key, await at.past.view.get(key))))
     return at;
@@ -144,7 +144,7 @@ async function withPresent(at: RecoveryContext, key: string): Promise<RecoveryCo
   return { ...at, later: { ...at.later, writes: new Map(at.later.writes).set(key, all) } };
 }
 
-async function planPart(
+async function planCollectionItem(
   at: RecoveryContext,
   collection: Collection,
   key: string,

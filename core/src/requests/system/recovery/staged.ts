@@ -109,17 +109,17 @@ export async function copyKeys(
     }
     return some.slice(done);
   };
-  const open: (readonly string[])[] = [];
-  for (let at = 0; at < keys.length; at += WRITES_MAX) open.push(keys.slice(at, at + WRITES_MAX));
-  while (open.length > 0) {
+  const pending: (readonly string[])[] = [];
+  for (let at = 0; at < keys.length; at += WRITES_MAX) pending.push(keys.slice(at, at + WRITES_MAX));
+  while (pending.length > 0) {
     // A client's write waits for the commit before it, so commits are small under load.
     const isBusy = writes.current() > 0;
     const begun = env.clock.monotonic();
-    const lanes = open
+    const transactions = pending
       .splice(0, isBusy ? 1 : PAGE_KEYS_MAX / WRITES_MAX)
       .map((some) => write((tx) => step(tx, some)));
     // Wait for all transactions even if one fails, so that none commits after the purge has started.
-    open.unshift(...(await allEnded(lanes)).filter((left) => left.length > 0));
+    pending.unshift(...(await allEnded(transactions)).filter((left) => left.length > 0));
     await throttle.pause(env.clock.monotonic() - begun);
   }
 }

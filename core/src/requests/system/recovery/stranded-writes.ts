@@ -29,23 +29,23 @@ export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenera
 }
 
 /**
- * Passes each stranded write to the consumer that `takerOf` returns for its key. Returns false if there may be more than any
+ * Passes each stranded write to the consumer that `consumerFor` returns for its key. Returns false if there may be more than any
  * cluster has reported. Throws Refusal 503 if a known stranded set cannot be read.
  */
 export async function readStranded(
   core: Core,
-  takerOf: (key: string) => WriteConsumer | undefined,
+  consumerFor: (key: string) => WriteConsumer | undefined,
 ): Promise<boolean> {
   const { sets, awaitsFormerPrimary, lacksReportedSet } = await core.replication.surveyStranded();
   if (lacksReportedSet) throw new Refusal(503, HOLDER_UNREACHABLE);
-  for (const kept of sets) {
+  for (const stranded of sets) {
     let isPurge = false;
-    await lostChanges(core, kept, {
+    await lostChanges(core, stranded, {
       sees({ ops }) {
         isPurge = isPurgeStep(ops);
       },
       wants({ value, record }, stored) {
-        const take = record && isPurge ? undefined : takerOf(stored.key);
+        const take = record && isPurge ? undefined : consumerFor(stored.key);
         const plaintext = take && value();
         if (take && stored.value && !plaintext) throw new Fault('the keys of this cluster do not open it');
         take?.(plaintext, record?.index ?? 0);

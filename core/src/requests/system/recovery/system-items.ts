@@ -29,7 +29,11 @@ const PASSWORD_POLICY = recoverableDocuments('policy', PASSWORD_POLICIES, 'polic
 /** Returns the recovery rules of the `sys/` mount. */
 export function systemRecovery(core: Core): Recovery {
   return {
-    items: () => [aclPolicy(core), PASSWORD_POLICY, ...MOUNT_TABLES.map((table) => tuning(core, table))],
+    items: () => [
+      aclPolicy(core),
+      PASSWORD_POLICY,
+      ...MOUNT_TABLES.map((table) => tuneRecoveryRule(core, table)),
+    ],
     canonical: (_mount, path) => path.replace(/^policy\//, ACL_FOLDER).replace(/^mounts\/auth\//, 'auth/'),
   };
 }
@@ -59,7 +63,7 @@ function aclPolicy(core: Core): Recoverable {
 }
 
 /** The settings of a mount that a recovery restores. */
-export function tunedOf({ description, config: { durability: _kept, ...config } }: MountEntry) {
+export function recoverableTuningOf({ description, config: { durability: _kept, ...config } }: MountEntry) {
   return { description, config };
 }
 
@@ -67,7 +71,7 @@ export function tunedOf({ description, config: { durability: _kept, ...config } 
  * The recovery rule for the tuning of mounts. An item's name is the path of the mount and `tune`. A mount keeps its versions, and
  * the durability that the cluster's operators chose.
  */
-export function tuning(core: Core, table: MountEntry['table']): Recoverable {
+export function tuneRecoveryRule(core: Core, table: MountEntry['table']): Recoverable {
   return {
     kind: 'tune',
     folder: `${table}/`,
@@ -83,8 +87,8 @@ export function tuning(core: Core, table: MountEntry['table']): Recoverable {
       const fixedOf = ({ path, options, config }: MountEntry) => [path, options, config.durability ?? null];
       const config = { ...then.config, durability: here.config.durability };
       return {
-        here: jsonEntry(tunedOf(here)),
-        isSame: sameJson(tunedOf(then), tunedOf(here)),
+        here: jsonEntry(recoverableTuningOf(here)),
+        isSame: sameJson(recoverableTuningOf(then), recoverableTuningOf(here)),
         remarks: keptRemarks(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
         apply: () =>
           storeMount(

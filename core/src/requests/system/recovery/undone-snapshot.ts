@@ -16,14 +16,14 @@ const ITEM_KINDS = ['secret', 'metadata', 'overwrite', 'lease', 'certificate', '
  * Describes a lost restriction that protected the snapshot's data (see `ReturningData.lacks`). Returns undefined if the snapshot
  * is part of this cluster's current history, or if the lost restrictions are in force again.
  */
-export async function restrictionLacking(comparison: Comparison): Promise<string | undefined> {
+export async function findLostRestriction(comparison: Comparison): Promise<string | undefined> {
   const { core, snapshot } = comparison;
   if (!(await isUndone(comparison))) return undefined;
   const { sets } = await core.replication.surveyStranded();
   const covering = sets.filter(({ set }) => set.from <= snapshot.index && snapshot.index <= set.to);
   if (covering.length === 0) return `${UNDONE}, and no stranded set tells which restrictions were lost`;
-  for (const kept of covering) {
-    const { restrictions, isKnown } = await lostRestrictions(core, kept);
+  for (const stranded of covering) {
+    const { restrictions, isKnown } = await lostRestrictions(core, stranded);
     if (!isKnown) return `${UNDONE}, and some of the lost restrictions are unknown`;
     const lost = restrictions.find(({ kind }) => !ITEM_KINDS.includes(kind));
     if (lost) return `${UNDONE}, and a lost restriction is not in force (${lost.kind} at ${lost.path})`;

@@ -63,7 +63,7 @@ import { configLists, lockoutInfo } from '../mount-info.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
 import { refuseMountEscape } from './copy-rights.ts';
-import { passVersionGate, recoveringOf, recoveryOf } from './item.ts';
+import { enableSnapshotFeatures, recoveryContextFor, recoveryOf } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
@@ -119,8 +119,8 @@ export function mountTask(
     target,
     follows: [past, ...builtinsIfRecovered(past, home)],
     async perform(run) {
-      const there = await mountAt(inNamespace(run.live, home), past.table, path);
-      if (there && (isSameMount(there, past) || (within && there.accessor === target.accessor)))
+      const existing = await mountAt(inNamespace(run.live, home), past.table, path);
+      if (existing && (isSameMount(existing, past) || (within && existing.accessor === target.accessor)))
         return { result: 'same' };
       const [busy, stem] = [core.memory.of(BUSY), uuidStem(past.uuid)];
       if (busy.has(stem)) throw new Refusal(409, 'another recovery of this mount is running');
@@ -161,7 +161,7 @@ async function prepare(run: RecoveryRun, past: MountEntry, target: MountEntry): 
     throw badRequest(`a mount of the type ${quoted(past.type)} cannot be recovered as a whole`);
   if (!(await isWritable(live, past))) throw new SharedWrite();
   const original = await relativeOf(live, past);
-  if (original !== undefined) await mustAllowCopy(run, past, original, recovery);
+  if (original !== undefined) await checkCopyAllowed(run, past, original, recovery);
   else if (needsLater(core, past) && (await needsStorage(live, mountPrefix(past), mountRequestPath(past))))
     throw new Refusal(
       409,
@@ -182,11 +182,11 @@ async function prepare(run: RecoveryRun, past: MountEntry, target: MountEntry): 
       : target.accessor,
   };
   const prepared = { mounts: { past, now }, original, recovery };
-  await check(run, live, prepared);
+  await checkRecoverable(run, live, prepared);
   return prepared;
 }
 
-async function mustAllowCopy(
+async function checkCopyAllowed(
   { past, live }: RecoveryRun,
   mount: MountEntry,
   original: MountEntry,
@@ -244,7 +244,7 @@ function enablingBodies(mount: MountEntry): readonly Json[] {
 }
 
 /** Checks that the mount may be recovered: before the first write, and again in the commit that mounts it. */
-async function check(run: RecoveryRun, whole: Tx, prepared: Prepared): Promise<void> {
+async function checkRecoverable(run: RecoveryRun, whole: Tx, prepared: Prepared): Promise<void> {
   const { mounts, original } = prepared;
   const { past, now } = mounts;
   const tx = inNamespace(whole, now.namespace);
@@ -278,10 +278,10 @@ async function checkEnforcements(
   tx: ReadTx,
   { past, now }: Pair<MountEntry>,
 ): Promise<void> {
-  const over = async (home: ReadTx) =>
+  const enforcementsOver = async (home: ReadTx) =>
     (await Promise.all([home, ...(await inAncestors(home))].map(allEnforcements))).flat();
   const names = ({ accessors }: Enforcement) => accessors.includes(past.accessor);
-  const present = await over(tx);
+  const present = await enforcementsOver(tx);
   const hasAliases = now.accessor === accessorIn(run.core.env, now.namespace, past);
   const isEscaped = (one: Enforcement) =>
     !one.types.includes(publicType(now)) &&
@@ -291,7 +291,7 @@ async function checkEnforcements(
   if (
     sameNamespace(past.namespace, now.namespace) &&
     !present.some(names) &&
-    (await over(inNamespace(run.past, past.namespace))).some(names)
+    (await enforcementsOver(inNamespace(run.past, past.namespace))).some(names)
   )
     run.note(mountRequestPath(now), 'An MFA login enforcement named it in the snapshot, and none does now.');
 }
@@ -337,15 +337,15 @@ async function recoverMount(
   permits: Task['permits'],
 ): Promise<readonly Required<Remark>[]> {
   const { mounts, original, recovery } = prepared;
-  const placeIn = async (tx: Tx, isLocal = false) => ({
-    ...(await recoveringOf(run, tx, mounts, later, isLocal)),
+  const contextIn = async (tx: Tx, isLocal = false) => ({
+    ...(await recoveryContextFor(run, tx, mounts, later, isLocal)),
     isCopy: original !== undefined,
   });
   const admit = async (at: RecoveryContext, view: ReadTx) => {
     for (const warning of await admitPlugins(at, pluginsOfMount(run.core.backends, at.mount, view)))
       at.note(warning);
   };
-  const preview = await placeIn(run.live);
+  const preview = await contextIn(run.live);
   await admit(preview, preview.past.view);
   const remarks = [...(await laterChanges(run, preview))];
   if (mounts.now.table === 'auth')
@@ -366,10 +366,10 @@ async function recoverMount(
   const fill = async (write?: StagedWrite) => {
     const table = keyTableOf(run.core.backends, mounts.past);
     const copy = async (keys: readonly string[], isLocal: boolean) => {
-      const carried = keys.filter((key) => familyToRecover(table, key).recover !== undefined);
+      const recoverable = keys.filter((key) => familyToRecover(table, key).recover !== undefined);
       if (write === undefined) return;
-      await copyKeys(run, write, carried, async (tx) => {
-        const at = await placeIn(tx, isLocal);
+      await copyKeys(run, write, recoverable, async (tx) => {
+        const at = await contextIn(tx, isLocal);
         return async (key) => {
           await familyToRecover(table, key).recover?.(at, key, await at.past.view.get(key));
           await run.pace();
@@ -392,12 +392,12 @@ async function recoverMount(
   await stage(run, [mounts.now], {
     fill,
     async mount(tx) {
-      await check(run, tx, prepared);
+      await checkRecoverable(run, tx, prepared);
       if (mounts.now.closed) await run.core.replication.versionGate.use(tx, 'closed-items');
-      await passVersionGate(run, tx, mounts.past);
+      await enableSnapshotFeatures(run, tx, mounts.past);
       await storeMount(tx, mounts.now, tableWriteOptions(mountDeps(run.core)));
       if (original === undefined) await recordReturn(run, tx, mounts, later);
-      const at = await placeIn(tx);
+      const at = await contextIn(tx);
       // Later writes may have brought other plugins than the snapshot has.
       await admit(at, at.view);
       await recovery.finish?.(at);

@@ -29,7 +29,7 @@ import {
   type NamespaceEntry,
   nameOf,
 } from '../../../model/namespaces/registry.ts';
-import { USING } from '../../../model/policy/escape.ts';
+import { USE_CAPABILITIES } from '../../../model/policy/escape.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
@@ -77,12 +77,12 @@ export async function* namespaceTasks(
   permits: Task['permits'] = [namespacePermit(parent, nameOf(past)), namespacePermit(parent, name)],
 ): AsyncGenerator<Task> {
   const { core, live, pace, snapshot } = comparison;
-  const there = await childNamespace(live, parent, name);
+  const existing = await childNamespace(live, parent, name);
   const path = `${namespacePath(parent)}${name}/`;
   const originId = (path === past.path && past.originId) || past.id;
-  const isResumed = there !== undefined && !there.isDeleting && isSameTenant(past, there);
+  const isResumed = existing !== undefined && !existing.isDeleting && isSameTenant(past, existing);
   const now = isResumed
-    ? there
+    ? existing
     : {
         ...past,
         id: base62(core.env.entropy, NAMESPACE_ID_LENGTH),
@@ -104,7 +104,7 @@ export async function* namespaceTasks(
       return { result: 'same' };
     },
   };
-  if (there !== undefined && !isResumed) return;
+  if (existing !== undefined && !isResumed) return;
   const withInner = (inner: Permit): Task['permits'] => (isResumed ? [...permits, inner] : permits);
   for await (const mount of mountsOfNamespace(comparison.past, past, pace))
     if (!SINGLETON_TYPES.has(mount.type))
@@ -119,7 +119,7 @@ export async function* namespaceTasks(
     );
 }
 
-async function check(
+async function checkRecoverable(
   run: RecoveryRun,
   tx: Tx,
   { past, now }: Pair<NamespaceEntry>,
@@ -127,9 +127,9 @@ async function check(
 ): Promise<void> {
   if (await isSetReadOnly(tx)) throw new SharedWrite();
   if (!run.isDry && !(await liveChain(tx, parent))) throw badRequest('its parent namespace does not exist');
-  const there = await childNamespace(tx, parent, nameOf(now));
-  if (there?.isDeleting) throw new Refusal(409, 'the namespace is still being deleted; try again');
-  if (there !== undefined)
+  const existing = await childNamespace(tx, parent, nameOf(now));
+  if (existing?.isDeleting) throw new Refusal(409, 'the namespace is still being deleted; try again');
+  if (existing !== undefined)
     throw badRequest('another namespace has this name now: choose a new name with "to"');
   await refuseLocked(tx, await successorOf(tx, past));
   // Called only for validation: it refuses the names that creating a namespace would refuse.
@@ -187,10 +187,10 @@ async function recoverNamespace(
     const body = Object.keys(now.customMetadata).length > 0 ? { custom_metadata: now.customMetadata } : {};
     if (await present.forbids(namespacePermit(parent, nameOf(now)), [body]))
       throw deniedByPolicy('a policy of this token forbids creating such a namespace');
-    await refuseEscape(run, present, pair.past.path, now.path, USING);
+    await refuseEscape(run, present, pair.past.path, now.path, USE_CAPABILITIES);
   };
   await checkRights();
-  await check(run, run.live, pair, parent);
+  await checkRecoverable(run, run.live, pair, parent);
   await admitSnapshot(run, builtinMount(now, 'system'));
   if (!(await isIdFree(run.live, now))) throw new Refusal(409, 'its new ID is taken: repeat the dry run');
   run.note(now.path, NEW_ID);
@@ -204,7 +204,7 @@ async function recoverNamespace(
   };
   const builtins = BUILTIN_TYPES.map((type) => builtinMount(now, type));
   const mount = async (tx: Tx) => {
-    await check(run, tx, pair, parent);
+    await checkRecoverable(run, tx, pair, parent);
     for (const feature of FEATURES_OF_DATA)
       if (await past.get(featureKey(feature))) await core.replication.versionGate.use(tx, feature);
     await createNamespace(inNamespace(tx, parent), core, lock ? { ...now, lock } : now);

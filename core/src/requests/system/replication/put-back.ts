@@ -136,33 +136,33 @@ async function readyAmong(
 
 async function compareSet({ core, fields }: Call): Promise<Response> {
   const stranded = await findSet(core, fields.id);
-  const left = new SkippedChanges();
+  const skipped = new SkippedChanges();
   const mounts = await mountWrites(core, stranded);
   const writes = await lostWrites(core, stranded, {
     mounts,
     path: (path) => path.startsWith(fields.prefix),
     sees({ owner }, ruling) {
       // A change without a put-back rule of its own returns only with a lost mount.
-      if (ruling.way === 'none' && !owner?.isLost) left.count(ruling.rule, ruling.path);
+      if (ruling.way === 'none' && !owner?.isLost) skipped.count(ruling.rule, ruling.path);
     },
   });
-  const lacking = await lostRestrictions(core, stranded, mounts);
-  const comparison = { core, set: stranded.set, admission: new PutBackAdmission(core, stranded, lacking) };
-  const ready = await readyAmong(comparison, lacking.restrictions, writes);
+  const missing = await lostRestrictions(core, stranded, mounts);
+  const comparison = { core, set: stranded.set, admission: new PutBackAdmission(core, stranded, missing) };
+  const ready = await readyAmong(comparison, missing.restrictions, writes);
   const all = await inBatches(core.env, writes, (write) =>
     core.store.read((tx) => describeWrite(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
   );
   const shown = all.filter((write) => write !== undefined);
   for (const [at, { how, path }] of writes.entries())
     if (all[at] === undefined)
-      left.count({ kind: how.kind, reason: how.otherwise ?? TARGET_DELETED_TEXT }, path);
+      skipped.count({ kind: how.kind, reason: how.otherwise ?? TARGET_DELETED_TEXT }, path);
   return {
     data: {
       id: stranded.set.id,
       kept_by: stranded.keeper,
       writes: shown,
-      other_changes: left.total(),
-      left: left.rows(),
+      other_changes: skipped.total(),
+      left: skipped.rows(),
       ...completeness(stranded.set),
     },
   };
@@ -186,8 +186,9 @@ async function checkAndSet(
   if (plan === undefined) return { result: 'failed', reason: NOTHING };
   await plan.announce?.();
   if (plan.state === 'same') return { result: 'same', reason: '' };
-  const fits = given !== undefined && given.trim().toLowerCase() === (await casOf(core, tx, write, plan));
-  const hasCas = isShared ? fits : given !== undefined;
+  const casMatches =
+    given !== undefined && given.trim().toLowerCase() === (await casOf(core, tx, write, plan));
+  const hasCas = isShared ? casMatches : given !== undefined;
   const refusal =
     plan.state === 'done' && !hasCas
       ? undefined
@@ -196,7 +197,7 @@ async function checkAndSet(
   if (!hasCas && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
   if (!hasCas && !isNamed && (await isUndoneDeletion(set, write, plan)))
     return { result: 'conflict', reason: UNDONE };
-  if (hasCas && !fits)
+  if (hasCas && !casMatches)
     return { result: 'conflict', reason: 'this cluster has changed it since the list that this cas is from' };
   await plan.apply();
   tx.afterCommit(() =>
@@ -238,9 +239,9 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
       `"${unknownPath}" is not among the chosen writes of the set: give paths as its list shows them, with "data/" for a versioned secret`,
     );
   await applyLostFilters(core, stranded);
-  const lacking = await lostRestrictions(core, stranded, mounts);
-  const admission = new PutBackAdmission(core, stranded, lacking);
-  const awaited = new Set(lacking.restrictions.map(({ source }) => 'mark' in source && source.mark));
+  const missing = await lostRestrictions(core, stranded, mounts);
+  const admission = new PutBackAdmission(core, stranded, missing);
+  const awaited = new Set(missing.restrictions.map(({ source }) => 'mark' in source && source.mark));
   const to = fields.to ? mountPath(fields.to) : undefined;
   const { outcomes, headers } = await applyEach(
     core,
@@ -276,14 +277,14 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   };
 }
 
-async function surveySets({ core }: Pick<Call, 'core'>): Promise<Response> {
+async function listSets({ core }: Pick<Call, 'core'>): Promise<Response> {
   const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
   const shown = sets.map(({ set, keeper }) => ({ ...setJson(set), kept_by: keeper }));
   return { data: { sets: shown, unreachable, awaits_former_primary: awaitsFormerPrimary } };
 }
 
 export const putBackRoutes = [
-  ...systemRoutes([sysReplicationDrPutBack, sysReplicationPerformancePutBack], { read: surveySets }),
+  ...systemRoutes([sysReplicationDrPutBack, sysReplicationPerformancePutBack], { read: listSets }),
   ...systemRoutes([sysReplicationDrPutBackSet, sysReplicationPerformancePutBackSet], {
     read: compareSet,
     update: putBack,

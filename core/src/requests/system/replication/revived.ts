@@ -110,13 +110,13 @@ export async function findRevived(core: Core): Promise<Findings> {
       if (!gaps.includes(gap)) gaps.push(gap);
       isKnown = false;
     };
-    for (const search of [findCredentials, findRestrictions, findOpaque])
+    for (const search of [findCredentials, findRestrictions, findPluginWrites])
       await search(core, stranded, setFindings).catch(leaveOut);
-    const lacking = await withUnderlying(core, stranded, setFindings).catch(leaveOut);
+    const missing = await withUnderlying(core, stranded, setFindings).catch(leaveOut);
     const admission = new PutBackAdmission(
       core,
       stranded,
-      lacking && isKnown ? lacking : { ...nothingFound([]), restrictions: [], isKnown: false },
+      missing && isKnown ? missing : { ...nothingFound([]), restrictions: [], isKnown: false },
     );
     await addFindings(core, stranded, setFindings, admission, findings);
     const start = stranded.set.cause === 'restore' ? 'the restore point' : 'the failover';
@@ -337,7 +337,11 @@ function asRestriction(core: Core, write: LostWrite): LostRestriction {
 }
 
 /** Reports a gap for lost writes of plugins. Only a plugin can read its entries, so any of them may be a restriction. */
-async function findOpaque(core: Core, stranded: LocatedStrandedSet, { gaps }: SetFindings): Promise<void> {
+async function findPluginWrites(
+  core: Core,
+  stranded: LocatedStrandedSet,
+  { gaps }: SetFindings,
+): Promise<void> {
   if (!core.barrier.ledger.features().includes('plugins')) return;
   const pace = paceOf(core.env);
   const paths = new Set<string>();

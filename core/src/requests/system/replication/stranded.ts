@@ -67,20 +67,24 @@ export async function setId(core: Core, given: string): Promise<string> {
 async function showSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
   if (from < 0 || limit < 1 || limit > CHANGES_MAX)
     throw badRequest(`limit must be between 1 and ${CHANGES_MAX}`);
-  const whole = await setId(core, id);
-  const changes = await core.replication.strandedChanges(whole, from, limit);
+  const fullId = await setId(core, id);
+  const changes = await core.replication.strandedChanges(fullId, from, limit);
   if (changes === undefined) throw notFound();
-  const placeOf = await secretLocator(core, changes);
-  const nameOf = await namesOf(core, whole, { changes, isFirst: from === 0, isLast: changes.length < limit });
+  const locate = await secretLocator(core, changes);
+  const nameOf = await namesOf(core, fullId, {
+    changes,
+    isFirst: from === 0,
+    isLast: changes.length < limit,
+  });
   return {
     data: {
-      id: whole,
+      id: fullId,
       changes: changes.map((change) => {
         const { path, kind } = nameOf(change);
         return {
           ...change,
           time: rfc3339(change.time),
-          ...(placeOf(change.key) ?? { path, version: null }),
+          ...(locate(change.key) ?? { path, version: null }),
           kind,
         };
       }),

@@ -24,7 +24,7 @@ import type { Trie } from '../merkle/trie.ts';
 import type { LastKnownState } from '../standby-ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { decodeRecord } from '../wal/record.ts';
-import { storedBatches, storedHashAt, unbroken, unlessDivergence } from '../wal/stored-entries.ts';
+import { readContiguous, storedBatches, storedHashAt, unlessDivergence } from '../wal/stored-entries.ts';
 import { applyCommit, type RootCheck } from './apply-commit.ts';
 import { readTrie, replayedTrie } from './from-own-wal.ts';
 
@@ -298,7 +298,7 @@ export class StorageFollower {
   /** Reads the newest WAL entries, back to the first damaged one. A node that remembers them can put them back. */
   async #newest({ rows, head, oldest, repairing }: Content): Promise<readonly EncodedRecord[]> {
     if (repairing || oldest > head.index) return [];
-    const newest = await unbroken(this.#machine, rows, [oldest, head.index], { reverse: true });
+    const newest = await readContiguous(this.#machine, rows, [oldest, head.index], { reverse: true });
     return newest.map(({ encoded }) => encoded).reverse();
   }
 

@@ -99,37 +99,37 @@ export class Committer {
     const { clock } = this.#machine.env;
     const begun = clock.monotonic();
     const draft = this.#machine.draft();
-    const placed: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
+    const accepted: { readonly waiting: Waiting; readonly result: CommitResult }[] = [];
     const refused: { readonly waiting: Waiting; readonly error: unknown }[] = [];
     const pace = paceOf(this.#machine.env, begun);
-    let taken = 0;
-    while (taken < this.#queue.length && placed.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
-      const waiting = this.#queue[taken] as Waiting;
-      if (placed.length > 0 && !this.#fits(waiting, draft)) break;
-      taken += 1;
+    let dequeued = 0;
+    while (dequeued < this.#queue.length && accepted.length < GROUP_COMMIT_TRANSACTIONS_MAX) {
+      const waiting = this.#queue[dequeued] as Waiting;
+      if (accepted.length > 0 && !this.#fits(waiting, draft)) break;
+      dequeued += 1;
       try {
         // Not `runPaced`: a small transaction never yields, and is added without an await.
         const steps = this.#addToDraft(waiting, draft);
         let step = steps.next();
         for (; !step.done; step = steps.next()) await pace();
-        placed.push({ waiting, result: step.value });
+        accepted.push({ waiting, result: step.value });
       } catch (error) {
         refused.push({ waiting, error });
         if (!(error instanceof DamagedPage)) continue;
         // A part of this transaction may be in the draft.
-        for (const before of placed.splice(0)) refused.push({ waiting: before.waiting, error });
+        for (const before of accepted.splice(0)) refused.push({ waiting: before.waiting, error });
         break;
       }
     }
-    this.#queue = this.#queue.slice(taken);
+    this.#queue = this.#queue.slice(dequeued);
     // A larger group would not fit, or would only have more conflicts.
     const mayGrow = this.#queue.length === 0 && refused.length === 0;
     try {
-      if (placed.length > 0 && draft.entries.size > 0) await this.#machine.write(draft, 'noted');
-      if (mayGrow) this.#commitDelay?.committed(taken + this.#queue.length, clock.monotonic() - begun);
-      for (const { waiting, result } of placed) waiting.resolve(result);
+      if (accepted.length > 0 && draft.entries.size > 0) await this.#machine.write(draft, 'noted');
+      if (mayGrow) this.#commitDelay?.committed(dequeued + this.#queue.length, clock.monotonic() - begun);
+      for (const { waiting, result } of accepted) waiting.resolve(result);
     } catch (error) {
-      for (const { waiting } of placed) waiting.reject(error);
+      for (const { waiting } of accepted) waiting.reject(error);
       throw error;
     } finally {
       // Rejected only now, because a transaction that conflicts with its own group would otherwise retry too early.
@@ -143,12 +143,12 @@ export class Committer {
     const writes = [...transaction.writes];
     const own: typeof writes = [];
     const replicated: typeof writes = [];
-    let looked = 0;
+    let examined = 0;
     for (const write of writes) {
       const [key, value] = write;
       if (keyClassOf(key) === 'own') own.push(write);
       else if (value !== undefined || draft.has(key)) replicated.push(write);
-      if (++looked % STEP_OPS === 0) yield;
+      if (++examined % STEP_OPS === 0) yield;
     }
     assert(!transaction.writes.has(EPOCHS_KEY), 'only openEpoch writes the history of epochs');
     if (transaction.conflicts()) throw new Conflict('something that was read has changed');

@@ -106,7 +106,7 @@ class Conversion {
     const next = await resumeKey(this.#root, PROGRESS_ROW, source, this.#sha256);
     const home = { volume: this.#volume, log: this.#env.log, isMember: false };
     const resumed = next === undefined ? undefined : await GenerationStore.open(home, generation);
-    if (resumed === undefined) await this.#note(undefined);
+    if (resumed === undefined) await this.#saveProgress(undefined);
     const store = resumed ?? (await GenerationStore.create(home, generation));
     try {
       await copyGeneration({
@@ -120,14 +120,14 @@ class Conversion {
         target: (page) => store.commit(page, 'ordinary'),
         progress: async ({ key, rows }) => {
           const step = key.startsWith(data) ? 'copying the entries' : 'copying the WAL';
-          if (this.#logProgress(step, rows)) await this.#note({ source, next: keyAfter(key) });
+          if (this.#logProgress(step, rows)) await this.#saveProgress({ source, next: keyAfter(key) });
         },
       });
       await store.checkpoint();
       const copy = { limits: this.#root.limits, get: store.get.bind(store), range: store.range.bind(store) };
       const [ours, theirs] = await Promise.all([this.#sumOf(copy, data), this.#sumOf(this.#root, data)]);
       if (ours !== theirs) {
-        await this.#note(undefined);
+        await this.#saveProgress(undefined);
         throw new Fault(
           'the converted storage differs from the data, which is unchanged: start the server again',
         );
@@ -190,7 +190,7 @@ class Conversion {
     return `${count}/${checksum}`;
   }
 
-  #note(progress: ResumePoint | undefined): Promise<void> {
+  #saveProgress(progress: ResumePoint | undefined): Promise<void> {
     const write: Write = { key: PROGRESS_ROW, value: progress && encodeDocument(progress, this.#sha256) };
     return this.#root.commit([write], this.#fence, 'urgent');
   }

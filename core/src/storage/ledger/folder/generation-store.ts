@@ -94,7 +94,7 @@ export class GenerationStore implements GenerationFolder {
   /** The background writes to the tables: whether they are running, and why they last failed. */
   #isDraining = false;
   #isCheckpointing = false;
-  #trouble: unknown;
+  #drainError: unknown;
   #isMember: boolean;
   #isTableDamaged = false;
   #isClosed = false;
@@ -229,8 +229,8 @@ export class GenerationStore implements GenerationFolder {
       throw new LostFile(`the storage folder ${this.path}/own has lost files`);
     const redo = async (stored: StoredFrame) => {
       const frame = decodeFrame(stored.payload);
-      this.#take(frame, rowsIn(frame), stored.position);
-      if (this.#isOverfull() && this.#trouble === undefined) await this.#drain().catch(unlessNoFreeSpace);
+      this.#applyFrame(frame, rowsIn(frame), stored.position);
+      if (this.#isOverfull() && this.#drainError === undefined) await this.#drain().catch(unlessNoFreeSpace);
     };
     if (this.#isMember) {
       this.#segments = await Segments.openDeferred(this.volume, this.path, position);
@@ -304,7 +304,7 @@ export class GenerationStore implements GenerationFolder {
       const bytes = encodeFrame(frame);
       await this.checkRoom(bytes.length, need);
       const { oldest } = this.#log;
-      this.#take(frame, all, await this.#segments.append(bytes));
+      this.#applyFrame(frame, all, await this.#segments.append(bytes));
       this.#startBackgroundWork(oldest !== this.#log.oldest);
     });
   }
@@ -312,7 +312,7 @@ export class GenerationStore implements GenerationFolder {
   async checkRoom(bytes: number, need: SpacePriority): Promise<void> {
     this.#segments.checkWritable();
     const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
-    if (this.#trouble !== undefined || this.#isOverfull())
+    if (this.#drainError !== undefined || this.#isOverfull())
       await this.#drain().catch(mayBuffer ? unlessNoFreeSpace : undefined);
     if (!(await this.#data.table.takes(2 * bytes, need))) throw new NoFreeSpace('no space left on device');
   }
@@ -435,7 +435,7 @@ export class GenerationStore implements GenerationFolder {
     await Promise.all([this.#data.table.close(), this.#own.table.close(), this.#segments?.close()]);
   }
 
-  #take(frame: Frame, rows: readonly Write[], position: WalPosition): void {
+  #applyFrame(frame: Frame, rows: readonly Write[], position: WalPosition): void {
     for (const { key, value } of rows) {
       if (key === HEAD) this.#head = value?.slice();
       else if (key === APPLIED) this.#own.set(key, value);
@@ -457,7 +457,7 @@ export class GenerationStore implements GenerationFolder {
     const now = { position: this.#segments.end, log: this.#log };
     const frees = hasTruncated && this.#segmentNeeded(now) > this.#segments.oldest;
     const isDue = now.position.segment > this.#stored.position.segment || frees;
-    if (this.#isCheckpointing || !isDue || this.#trouble !== undefined) return;
+    if (this.#isCheckpointing || !isDue || this.#drainError !== undefined) return;
     this.#isCheckpointing = true;
     void this.checkpoint()
       .catch((error: unknown) => this.#checkpointFailed(error))
@@ -467,7 +467,7 @@ export class GenerationStore implements GenerationFolder {
   }
 
   /** A Raft member keeps writing its WAL while a damaged table accepts no rows, as it does on a full disk. */
-  #troubleOf(error: unknown): unknown {
+  #drainErrorOf(error: unknown): unknown {
     if (!(this.#isMember && error instanceof DamagedData)) return error;
     this.#isTableDamaged = true;
     return new NoFreeSpace('a table is damaged', 'a copy from another node has replaced it');
@@ -475,23 +475,23 @@ export class GenerationStore implements GenerationFolder {
 
   #checkpointFailed(cause: unknown): void {
     if (this.#isClosed) return;
-    const error = this.#troubleOf(cause);
+    const error = this.#drainErrorOf(cause);
     const level = error instanceof NoFreeSpace ? 'debug' : 'warn';
     this.#logger.write(level, 'could not write a checkpoint; the next start takes longer', {
       error: String(error),
     });
-    if (!(error instanceof NoFreeSpace)) this.#trouble = error;
+    if (!(error instanceof NoFreeSpace)) this.#drainError = error;
   }
 
   async #drain(): Promise<void> {
-    if (this.#trouble !== undefined && !(this.#trouble instanceof NoFreeSpace)) throw this.#trouble;
+    if (this.#drainError !== undefined && !(this.#drainError instanceof NoFreeSpace)) throw this.#drainError;
     try {
       if (this.#isClosed) throw new Fault('the storage is closed');
       await Promise.all([this.#data.drain(), this.#own.drain()]);
-      this.#trouble = undefined;
+      this.#drainError = undefined;
     } catch (error) {
-      this.#trouble = this.#troubleOf(error);
-      throw this.#trouble;
+      this.#drainError = this.#drainErrorOf(error);
+      throw this.#drainError;
     }
   }
 

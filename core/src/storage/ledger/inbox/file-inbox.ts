@@ -85,7 +85,8 @@ export class FileInbox implements Inbox {
       else await this.#files.remove(first);
     }
     // Only the last batch can be torn, so a gap before it is damage.
-    if (acknowledged > this.#tip().index && !content.repairing) this.#lost(this.#tip().index, acknowledged);
+    if (acknowledged > this.#tip().index && !content.repairing)
+      this.#reportLost(this.#tip().index, acknowledged);
     if (this.lastIndex === undefined) return;
     const range = { from_index: content.head.index + 1, to_index: this.lastIndex };
     env.log.write('info', 'applying the WAL entries that were received before the last stop', range);
@@ -249,12 +250,12 @@ export class FileInbox implements Inbox {
 
   /** Handles a file that has lost synced data. Nothing after the gap can be applied. */
   async #giveUp(): Promise<void> {
-    this.#lost(this.#machine.content.head.index, this.#tip().index);
+    this.#reportLost(this.#machine.content.head.index, this.#tip().index);
     await this.#files.endNewest();
     for (const { first } of this.#files.all.toReversed()) await this.#files.remove(first);
   }
 
-  #lost(kept: number, acknowledged: number): void {
+  #reportLost(kept: number, acknowledged: number): void {
     const { log, metrics } = this.#machine.env;
     const range = { from_index: kept + 1, to_index: acknowledged };
     log.write('error', 'the storage has lost WAL entries that were acknowledged to the primary', range);

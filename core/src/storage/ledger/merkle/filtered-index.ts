@@ -54,7 +54,7 @@ export class FilteredIndex {
   #trie: Trie | undefined;
   /** Shared keys that changed since `#trie`, or since the start of the derivation; undefined when they are not known. */
   #changed: Set<Key> | undefined;
-  #follows = false;
+  #isIncremental = false;
   #snapshots = 0;
   #isClosed = false;
 
@@ -105,7 +105,7 @@ export class FilteredIndex {
         await pace();
       }
       const trie = edit.finish();
-      if (this.#changed === next && (this.#follows || next.size === 0)) this.#trie = trie;
+      if (this.#changed === next && (this.#isIncremental || next.size === 0)) this.#trie = trie;
       return this.#snapshotOf(staged ? await this.#withStaged(trie, staged, pace) : trie, head);
     }
   }
@@ -138,7 +138,10 @@ export class FilteredIndex {
     const changed = this.#changed;
     if (changed === undefined) return;
     for (const key of keys) if (key.startsWith('shared/')) changed.add(key);
-    if (changed.size > CHANGED_KEYS_MAX || (changed.size > 0 && !this.#follows && this.#trie !== undefined))
+    if (
+      changed.size > CHANGED_KEYS_MAX ||
+      (changed.size > 0 && !this.#isIncremental && this.#trie !== undefined)
+    )
       this.reset();
   }
 
@@ -164,7 +167,7 @@ export class FilteredIndex {
       }
     }
     await runPaced(edit.digest(), pace);
-    this.#follows = work > FEW_EXCLUDED;
+    this.#isIncremental = work > FEW_EXCLUDED;
     return edit;
   }
 

@@ -79,9 +79,14 @@ function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
   yield;
   numbers.sort();
   const bitsAt = (i: number) => Math.floor((numbers[i] as number) / POSITIONS);
-  const placeOf = (number: number) => number - Math.floor(number / POSITIONS) * POSITIONS;
+  const positionIn = (number: number) => number - Math.floor(number / POSITIONS) * POSITIONS;
   const byHash = (a: number, b: number) =>
-    compareAt(chunkOf(placeOf(a)), offsetOf(placeOf(a)), chunkOf(placeOf(b)), offsetOf(placeOf(b))) || a - b;
+    compareAt(
+      chunkOf(positionIn(a)),
+      offsetOf(positionIn(a)),
+      chunkOf(positionIn(b)),
+      offsetOf(positionIn(b)),
+    ) || a - b;
   const entries = new Uint8Array(count * ENTRY_BYTES);
   const inOrder = new Uint32Array(count);
   for (let i = 0, alikeEnd = 0; i < count; i++) {
@@ -90,7 +95,7 @@ function* sorted({ chunks, arrivals }: Bucket): Steps<SortedBucket> {
       while (alikeEnd < count && bitsAt(alikeEnd) === bitsAt(i)) alikeEnd += 1;
       if (alikeEnd > i + 1) numbers.subarray(i, alikeEnd).sort(byHash);
     }
-    const position = placeOf(numbers[i] as number);
+    const position = positionIn(numbers[i] as number);
     entries.set(
       chunkOf(position).subarray(offsetOf(position), offsetOf(position) + ENTRY_BYTES),
       i * ENTRY_BYTES,

@@ -236,7 +236,7 @@ export function* partsOf(
 /** Returns the same trie, with every part that `pages` also have replaced by a `Stored` node. It refers to no other pages. */
 export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps<Trie> {
   /** Rebases a node that differs from the pages. Most of its children do not, and cost only a comparison. */
-  function* rebaseChanged(top: TrieTop, depth: number, prefix: number): Steps<TrieTop> {
+  function* rebuilt(top: TrieTop, depth: number, prefix: number): Steps<TrieTop> {
     const node = loaded(top, sha256);
     if (!(node instanceof Inner)) return node;
     assert(node.stale === 0, 'trie: reads a hash that is not computed yet');
@@ -249,14 +249,14 @@ export function* rebased(trie: Trie, pages: StoredLeaves, sha256: Sha256): Steps
       const at = digit * HASH_BYTES;
       if (stored !== undefined && compareAt(node.hashes, at, stored, at) === 0)
         children[digit] = new Stored(pages, depth + 1, first + digit);
-      else children[digit] = yield* rebaseChanged(child, depth + 1, first + digit);
+      else children[digit] = yield* rebuilt(child, depth + 1, first + digit);
     }
     yield;
     return new Inner(depth, children, node.hashes.slice(), node.count, 0, NOBODY);
   }
   if (trie.count === 0) return EMPTY_TRIE;
   if (equal(trie.root, pages.hashes(0, 0))) return storedTrie(pages);
-  return { ...trie, backing: 'pages', top: yield* rebaseChanged(trie.top, 0, 0) };
+  return { ...trie, backing: 'pages', top: yield* rebuilt(trie.top, 0, 0) };
 }
 
 const editedPage = new Uint8Array(TWIG_ENTRIES_MAX * ENTRY_BYTES);
@@ -313,10 +313,10 @@ export class TrieEdit<B extends Backing = Backing> {
     if (top === undefined) return withEntry(EMPTY_LEAF, 0, keyHash, valueHash);
     if (top instanceof Stored && depth === top.pages.depth && countOf(top) < TWIG_ENTRIES_MAX)
       return this.#setInPage(top, keyHash, valueHash);
-    const resting = loaded(top, this.#sha256);
-    const twig = resting instanceof Inner ? undefined : this.#setInTwig(resting, keyHash, valueHash, depth);
+    const compact = loaded(top, this.#sha256);
+    const twig = compact instanceof Inner ? undefined : this.#setInTwig(compact, keyHash, valueHash, depth);
     if (twig !== undefined) return twig;
-    const node = unfolded(resting, depth);
+    const node = unfolded(compact, depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
@@ -375,8 +375,8 @@ export class TrieEdit<B extends Backing = Backing> {
     return changed;
   }
 
-  #delete(resting: TrieTop, keyHash: Bytes, depth: number): TrieTop | undefined {
-    const node = unfolded(loaded(resting, this.#sha256), depth);
+  #delete(compact: TrieTop, keyHash: Bytes, depth: number): TrieTop | undefined {
+    const node = unfolded(loaded(compact, this.#sha256), depth);
     if (node instanceof Inner) {
       const own = this.#own(node);
       const digit = digitAt(keyHash, depth);
@@ -390,10 +390,10 @@ export class TrieEdit<B extends Backing = Backing> {
     const at = position(node, keyHash);
     assert(at >= 0, 'trie: deletes what is not there');
     if (node.length === ENTRY_BYTES) return undefined;
-    const rebaseChanged = new Uint8Array(node.length - ENTRY_BYTES);
-    rebaseChanged.set(node.subarray(0, at * ENTRY_BYTES));
-    rebaseChanged.set(node.subarray((at + 1) * ENTRY_BYTES), at * ENTRY_BYTES);
-    return rebaseChanged;
+    const rebuilt = new Uint8Array(node.length - ENTRY_BYTES);
+    rebuilt.set(node.subarray(0, at * ENTRY_BYTES));
+    rebuilt.set(node.subarray((at + 1) * ENTRY_BYTES), at * ENTRY_BYTES);
+    return rebuilt;
   }
 
   /** A leaf with one entry more, or the inner node that it becomes. */

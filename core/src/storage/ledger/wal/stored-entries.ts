@@ -31,7 +31,7 @@ export async function* storedBatches(
   [first, last]: Span,
 ): AsyncGenerator<readonly WalEntry[]> {
   for (let index = first; index <= last; ) {
-    const batch = await unbroken(from, rows, [index, last]);
+    const batch = await readContiguous(from, rows, [index, last]);
     if (batch.length === 0) throw new Divergence(`WAL entry ${index} is missing or damaged`);
     yield batch.map(({ encoded, row }) => ({ encoded, record: decodeRecord(encoded.bytes), row }));
     index += batch.length;
@@ -39,7 +39,7 @@ export async function* storedBatches(
 }
 
 /** One batch from either end of a span, up to a WAL entry that is missing or damaged. */
-export async function unbroken(
+export async function readContiguous(
   { engine, sha256 }: Source,
   rows: RowKeys,
   [first, last]: Span,

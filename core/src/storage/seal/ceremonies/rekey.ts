@@ -73,11 +73,11 @@ const KEEPS_SHARES =
 export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
   const { env } = deps;
   const log = env.log.named('core');
-  const alone = new Mutex();
+  const mutex = new Mutex();
   const limit = wrongShareLimit(env.clock);
   const limitStart = startLimit(env.clock);
   const limitCancel = cancelLimit(env.clock);
-  const present = createShareCollection(env.crypto, env.clock);
+  const currentShares = createShareCollection(env.crypto, env.clock);
   const verified = createShareCollection(env.crypto, env.clock);
   let attempt: Attempt | undefined;
   /** The last attempt, when the node itself ended it. */
@@ -93,7 +93,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
   function cancel(): void {
     attempt?.pending?.made.shares.forEach(wipe);
     attempt = undefined;
-    present.clear();
+    currentShares.clear();
     verified.clear();
   }
 
@@ -113,7 +113,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       started: attempt !== undefined,
       t: attempt?.options.threshold ?? 0,
       n: attempt?.options.shares ?? 0,
-      progress: present.progress(),
+      progress: currentShares.progress(),
       required: unissued ? 0 : threshold,
       pgp_fingerprints: attempt?.pgpFingerprints ?? null,
       backup: attempt?.options.backup ?? false,
@@ -192,9 +192,9 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     if (nonce !== attempt.nonce) {
       throw wrongNonce(attempt);
     }
-    if (present.recognises(share, config)) await admit(attempt);
+    if (currentShares.recognises(share, config)) await admit(attempt);
     else limit(address);
-    const offer = present.offer(share, config);
+    const offer = currentShares.offer(share, config);
     switch (offer.kind) {
       case 'duplicate':
         throw badRequest('given key has already been provided during this generation operation');
@@ -373,12 +373,12 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
       cancel();
     },
     isFirst,
-    startAuthorized: (options, address) => alone.run(() => startAuthorized(options, address)),
-    start: (options, address) => alone.run(() => start(options, address)),
-    update: (share, nonce, address) => alone.run(() => update(share, nonce, address)),
-    verify: (share, nonce, address) => alone.run(() => verify(share, nonce, address)),
+    startAuthorized: (options, address) => mutex.run(() => startAuthorized(options, address)),
+    start: (options, address) => mutex.run(() => start(options, address)),
+    update: (share, nonce, address) => mutex.run(() => update(share, nonce, address)),
+    verify: (share, nonce, address) => mutex.run(() => verify(share, nonce, address)),
     restartVerification: () =>
-      alone.run(async () => {
+      mutex.run(async () => {
         verified.clear();
         if (attempt?.pending) attempt.pending.nonce = uuid(env.entropy);
         return verification();

@@ -8,10 +8,10 @@ export function ReportLink({ last }: { readonly last: LastFailover }) {
   const { dr, seal } = useCluster();
   const page = `dr/reports?id=${last.report}`;
   if (seal?.clusterName === last.to) return <Link href={`/${page}`}>Show the report</Link>;
-  const there = dr?.serving?.name === last.to && dr.serving;
+  const promoted = dr?.serving?.name === last.to && dr.serving;
   return (
-    there && (
-      <UiLink address={there.apiAddress} page={page}>
+    promoted && (
+      <UiLink address={promoted.apiAddress} page={page}>
         Show the report on {last.to}
       </UiLink>
     )

@@ -125,8 +125,8 @@ export class Cluster {
   #quorums(): readonly (readonly string[])[] {
     const { state, keyShares } = this.run;
     const quorumOf = ({ keys }: SiteState) => keys?.shares.slice(0, keys.threshold);
-    const ofData = state.rebuild ? keyShares : this.#mayFollow() ? quorumOf(state.sites[0]) : undefined;
-    return [ofData, quorumOf(this.state)].filter((shares) => shares !== undefined);
+    const sharesOfData = state.rebuild ? keyShares : this.#mayFollow() ? quorumOf(state.sites[0]) : undefined;
+    return [sharesOfData, quorumOf(this.state)].filter((shares) => shares !== undefined);
   }
 
   #mayFollow(): boolean {

@@ -76,13 +76,13 @@ async function sendInit({ run, site, state }: Cluster): Promise<void> {
     ...(run.state.rebuild && { awaiting_data: true }),
   };
   try {
-    const made = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });
-    if (!made.root_token || made.root_token === keys.rootToken) return;
+    const response = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });
+    if (!response.root_token || response.root_token === keys.rootToken) return;
     // Servers before 0.4.0 ignore the prepared keys.
     state.keys = {
       ...keys,
-      shares: made.recovery_keys_base64 ?? made.keys_base64,
-      rootToken: made.root_token,
+      shares: response.recovery_keys_base64 ?? response.keys_base64,
+      rootToken: response.root_token,
     };
     run.save();
   } catch (error) {

@@ -78,19 +78,21 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
     step('Create the on-call role and token', [policies], () => createOnCallToken(primary)),
     step(`Set the OIDC issuer to ${issuer}`, [audit], setIssuer, ['issuer', issuer]),
   ];
-  const leads = step(`Make ${a} the DR primary`, access, () => enablePrimary(primary), ['primary']);
-  const follows = step(
+  const primaryEnabled = step(`Make ${a} the DR primary`, access, () => enablePrimary(primary), ['primary']);
+  const secondaryEnabled = step(
     `Make ${b} its DR secondary, if it holds no data`,
-    [leads, votersB],
+    [primaryEnabled, votersB],
     () => enableSecondary(primary, secondary, caPem),
     ['secondary'],
   );
-  const synced = step(`Wait until ${b} has the data, and all its nodes are unsealed`, [follows], () =>
-    awaitSecondary(primary, secondary),
+  const synced = step(
+    `Wait until ${b} has the data, and all its nodes are unsealed`,
+    [secondaryEnabled],
+    () => awaitSecondary(primary, secondary),
   );
   const backedUp = step(
     'Schedule backups, and verify the first one',
-    [leads],
+    [primaryEnabled],
     () => scheduleBackup(primary, backupBody),
     ['backup', backup.fields],
   );

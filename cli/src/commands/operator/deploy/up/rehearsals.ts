@@ -40,10 +40,11 @@ async function verifyBackup(primary: Cluster, name: string): Promise<void> {
     });
   };
   const earlier = (await backupOf(primary, name)).proof?.time;
-  const taken = await after('run');
-  if (taken.last_error !== '') throw new Failure(2, `The backup failed: ${taken.last_error}`);
+  const afterBackup = await after('run');
+  if (afterBackup.last_error !== '') throw new Failure(2, `The backup failed: ${afterBackup.last_error}`);
   // The server may have verified its first backup by itself.
-  const { proof } = taken.proof && taken.proof.time !== earlier ? taken : await after('verify');
+  const { proof } =
+    afterBackup.proof && afterBackup.proof.time !== earlier ? afterBackup : await after('verify');
   if (proof === null || proof.time === earlier) throw new Pending('the restore test was interrupted');
   if (!proof.passed) throw new Failure(2, `The restore test failed: ${proof.error}`);
 }

@@ -22,7 +22,7 @@ export const timeFlag = flags({
   },
 });
 
-const DOING: Readonly<Record<BackupTask, string>> = {
+const TASK_LABELS: Readonly<Record<BackupTask, string>> = {
   full: 'Taking a full backup',
   increment: 'Taking an incremental backup',
   verify: 'Running a restore test',
@@ -110,7 +110,7 @@ export async function whenDone(
       throw new Failure(2, `The backup "${begun.name}" was deleted while the command was running`);
     row = now;
     const running = row.tasks.some((task) => tasks.includes(task)) && row.running;
-    return running ? `${DOING[running.task]}: ${running.percent}%` : undefined;
+    return running ? `${TASK_LABELS[running.task]}: ${running.percent}%` : undefined;
   });
   return row;
 }

@@ -66,14 +66,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;
     const client = await call.connect();
     // An older server refuses a parameter that it does not know.
-    const ofKeys = call.flags['keep-keys'] && { keep_keys: true };
+    const keepKeysField = call.flags['keep-keys'] && { keep_keys: true };
     const at = timeField(time);
-    const order = {
+    const fields = {
       time: at,
       file,
       force,
       dry_run,
-      ...ofKeys,
+      ...keepKeysField,
       ...(await sourceIn(call, client, from, at)),
     };
     const point = file
@@ -82,14 +82,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
         ? `the backup as of ${at}`
         : 'the latest backup';
     if (!dry_run) await confirm(call, client, restoreQuestion(point, force));
-    const patient = client.with({
+    const longTimeoutClient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
     });
     const answer = requestDrData<BackupRestored>(
-      patient,
+      longTimeoutClient,
       'Error restoring the backup',
       'backup/restore',
-      order,
+      fields,
     );
     if (call.host.stderr.isTerminal) await showProgress(call, client, answer);
     const restored = await answer;
@@ -103,14 +103,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
 async function showProgress(call: BaseCall, client: Client, answer: Promise<unknown>): Promise<void> {
   const ended = Promise.allSettled([answer]).then(() => undefined);
-  const look = async () => {
+  const readProgress = async () => {
     // At the end the token may belong to the data that was replaced.
     const { restoring } = await statusOf(client).catch(() => ({ restoring: null }));
     return restoring === null
       ? 'Restoring'
       : `Restoring: ${byteSize(restoring.done_bytes)} of ${byteSize(restoring.total_bytes)}`;
   };
-  await watch(call.host, () => Promise.race([ended, look()]));
+  await watch(call.host, () => Promise.race([ended, readProgress()]));
 }
 
 function doneText({ program }: BaseCall, restored: BackupRestored, force: boolean, advice?: string): string {

@@ -9,7 +9,7 @@ import {
   unknownCheck,
 } from '@holdfast/api/doctor/report';
 import {
-  NAME_IT,
+  PASS_NODES_REMEDY,
   type Problem,
   type SurveyOptions,
   surveyDeployment,
@@ -33,7 +33,7 @@ const REPORT_MS_MAX = 40_000;
 const UNVERIFIED = unknownCheck(
   'nodes',
   'The address cannot be verified without TLS, or with -tls-skip-verify, so no token was sent.',
-  `Use TLS and -ca-cert. ${NAME_IT}`,
+  `Use TLS and -ca-cert. ${PASS_NODES_REMEDY}`,
 );
 
 /**

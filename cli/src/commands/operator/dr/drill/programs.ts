@@ -30,13 +30,13 @@ export async function runPrograms(
 ): Promise<readonly Result[]> {
   // Not a static import: clients start without loading any of the server.
   const { openDrillListener: openDoor } = await import('@holdfast/server/backup/drill-listener');
-  using door = await openDoor((question) =>
-    requestDrData(client, 'Error reaching the copy', 'drill/request', { id: programs.id, ...question }),
+  using listener = await openDoor((request) =>
+    requestDrData(client, 'Error reaching the copy', 'drill/request', { id: programs.id, ...request }),
   );
   const direct = [host.env['no_proxy'] ?? host.env['NO_PROXY'], '127.0.0.1'].filter(Boolean).join();
   const env = {
     ...Object.fromEntries(Object.entries(host.env).filter(([name]) => !WITHHELD.test(name))),
-    VAULT_ADDR: door.address,
+    VAULT_ADDR: listener.address,
     VAULT_TOKEN: programs.token,
     HOLDFAST_DRILL: programs.id,
     NO_PROXY: direct,

@@ -32,12 +32,12 @@ Usage: {program} operator dr hooks test [options] [NAME]
     const client = await withOperationToken(await call.connect(), call);
     const { transport } = client.settings;
     // A retry would run the hooks again.
-    const patient = client.with({
+    const longTimeoutClient = client.with({
       transport: { ...transport, timeoutMs: transport.timeoutMs + HOOK_TIMEOUT_MS_MAX, maxRetries: 0 },
     });
     const tested = await withTokenHint(
       client,
-      orFail('Error testing the hooks', requestDr<HooksTest>(patient, 'hooks/test', { name })),
+      orFail('Error testing the hooks', requestDr<HooksTest>(longTimeoutClient, 'hooks/test', { name })),
     );
     if (call.terminal.format === 'table') call.terminal.output(resultText(tested));
     else printData(call.terminal, tested);

@@ -23,8 +23,8 @@ const DERIVED = [
 ];
 
 export function* identity(context: ImportContext): Iterable<Section> {
-  yield members(context, 'entity/id/', sysImportEntity);
-  yield members(context, 'group/id/', sysImportGroup);
+  yield entityOrGroupSection(context, 'entity/id/', sysImportEntity);
+  yield entityOrGroupSection(context, 'group/id/', sysImportGroup);
   yield* mfa(context);
   yield singleSection(context, identityOidcConfig, async (config) =>
     plus(config, { issuer: config.get('issuer') || (await deploymentIssuer(context)) || undefined }),
@@ -40,7 +40,7 @@ export function* identity(context: ImportContext): Iterable<Section> {
   yield* oidcProvider(context);
 }
 
-function members(context: ImportContext, folder: string, endpoint: Endpoint): Section {
+function entityOrGroupSection(context: ImportContext, folder: string, endpoint: Endpoint): Section {
   const { source, target, mount } = context;
   return {
     folder,

@@ -90,13 +90,13 @@ async function send(
   do {
     const documents = new Map<string, Tree>();
     for (
-      let letters = 0;
-      waiting.length > 0 && letters < REQUEST_LENGTH_MAX && documents.size < REQUEST_VERSIONS_MAX;
+      let characters = 0;
+      waiting.length > 0 && characters < REQUEST_LENGTH_MAX && documents.size < REQUEST_VERSIONS_MAX;
     ) {
       const number = waiting.shift() ?? '';
       const document = await documentOf(context, path, number, metadata);
       if (document !== undefined) documents.set(number, document);
-      letters += compactJson(document ?? null).length;
+      characters += compactJson(document ?? null).length;
     }
     await target.write('sys/import/secret', { mount, path, metadata, documents });
   } while (waiting.length > 0);

@@ -19,7 +19,7 @@ import {
   singleSection,
 } from '../settings.ts';
 
-const LENT_TWICE =
+const SHARED_LIBRARY_NOTE =
   'both servers now lend these accounts, and the first check-out here changes a password; delete the set on the source server when the clients move';
 
 /**
@@ -54,7 +54,7 @@ export function* ldap(context: ImportContext): Iterable<Section> {
     return plus(without(role, ['last_vault_rotation']), { password, skip_import_rotation: true });
   });
   yield inFolders(context, ldapLibrary, (set, name) => {
-    report.note(`${mount}library/${name}`, LENT_TWICE);
+    report.note(`${mount}library/${name}`, SHARED_LIBRARY_NOTE);
     return plus(set, { skip_import_rotation: true });
   });
 }

@@ -32,12 +32,12 @@ export async function* pki(context: ImportContext): AsyncIterable<Section> {
   for (const endpoint of pkiConfigAutoTidy) {
     // The longer of OpenBao's two buffers applies to all certificates.
     yield singleSection(context, endpoint, (config) => {
-      const [ofRevoked, rest] = [
+      const [revokedBuffer, rest] = [
         config.get('revoked_safety_buffer'),
         without(config, ['revoked_safety_buffer']),
       ];
-      return numberOf(ofRevoked) > numberOf(config.get('safety_buffer'))
-        ? plus(rest, { safety_buffer: ofRevoked })
+      return numberOf(revokedBuffer) > numberOf(config.get('safety_buffer'))
+        ? plus(rest, { safety_buffer: revokedBuffer })
         : rest;
     });
   }
@@ -104,10 +104,13 @@ async function issuerOf(context: ImportContext, id: string): Promise<Item | unde
   const issuer = await readListed(context, `issuer/${id}`);
   if (issuer === undefined) return undefined;
   // ML-DSA keys are not imported, so the issuer's signature algorithm is left out.
-  const isForeign = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
-  const settings = without(issuer, isForeign ? [...DERIVED, 'revocation_signature_algorithm'] : DERIVED);
-  const signsLists = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
-  const number = signsLists ? await crlNumber(context, id) : 0;
+  const hasUnsupportedKey = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
+  const settings = without(
+    issuer,
+    hasUnsupportedKey ? [...DERIVED, 'revocation_signature_algorithm'] : DERIVED,
+  );
+  const signsCrls = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
+  const number = signsCrls ? await crlNumber(context, id) : 0;
   const path = `${mount}issuer/${id}`;
   const [body = settings] = pkiIssuer.map((endpoint) =>
     bodyOf(context, endpoint, path, without(settings, ['certificate', 'issuer_id'])),

@@ -23,7 +23,7 @@ const REVISION = ['modified', 'version'];
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
 
 export function* policies(context: ImportContext): Iterable<Section> {
-  let ofSource: Promise<PolicySemantics | undefined> | undefined;
+  let sourceSemantics: Promise<PolicySemantics | undefined> | undefined;
   yield {
     folder: FOLDER,
     names: async () => (await context.source.list(ACL)).filter((name) => !FIXED_POLICIES.includes(name)),
@@ -31,10 +31,10 @@ export function* policies(context: ImportContext): Iterable<Section> {
       const policy = await readListed(context, FOLDER + name);
       if (policy === undefined) return undefined;
       if (context.fromHoldfast || policy.has('closed'))
-        return itemOf(context, name, chosen(policy), 'holdfast');
+        return itemOf(context, name, comparedFields(policy), 'holdfast');
       if (policy.has('version')) return itemOf(context, name, without(policy, REVISION), 'openbao');
-      ofSource ??= semanticsOf(context.source);
-      const semantics = await ofSource;
+      sourceSemantics ??= semanticsOf(context.source);
+      const semantics = await sourceSemantics;
       if (semantics === undefined)
         context.report.note(
           ACL + name,
@@ -44,7 +44,7 @@ export function* policies(context: ImportContext): Iterable<Section> {
     },
     async present(name) {
       const policy = await context.target.read(ACL + name);
-      return policy && chosen(policy);
+      return policy && comparedFields(policy);
     },
     isBuiltIn: (name) => name === 'default',
   };
@@ -101,7 +101,7 @@ async function obeysSettings(target: Server): Promise<boolean> {
  * Returns the fields of a policy that are compared. A policy without settings looks as older versions showed it, so that their
  * journals still match.
  */
-function chosen(policy: TreeMap): TreeMap {
+function comparedFields(policy: TreeMap): TreeMap {
   const unset = [...policy.keys()].filter((name) => policy.get(name) === false);
   return without(policy, policy.has('semantics') ? REVISION : [...REVISION, ...unset]);
 }

@@ -95,7 +95,7 @@ function stateStruct(data: TreeMap): Struct {
   const servers = sortedEntries(mapOf(data.get('servers'))).map(([id, server]): [string, Tree] => [
     id,
     Object.fromEntries([
-      ...SERVER.map(([name, field]) => [field, member(server, name)]),
+      ...SERVER.map(([name, field]) => [field, fieldOf(server, name)]),
       ...ownFields(server).map(([title, text]) => [title.replace(' ', ''), text]),
     ]),
   ]);
@@ -133,7 +133,7 @@ function zoneStructs(source: TreeMap, struct: (zone: TreeMap) => Struct): Tree {
   return zones.length === 0 ? null : new Map(zones.map(([name, zone]) => [name, struct(mapOf(zone))]));
 }
 
-function member(server: Tree, name: string): Tree {
+function fieldOf(server: Tree, name: string): Tree {
   return (isMap(server) ? server.get(name) : undefined) ?? '';
 }
 
@@ -198,7 +198,7 @@ function listLine(title: string, list: Tree | undefined): string {
 function serverLines(server: Tree): readonly string[] {
   const value = (title: string) => {
     const [name = ''] = SERVER.find(([, , shown]) => shown === title) ?? [];
-    return goValue(member(server, name));
+    return goValue(fieldOf(server, name));
   };
   const optional = OPTIONAL_LINES.filter((title) => value(title) !== '');
   const lines = [...[...LINES, ...optional].map((title) => [title, value(title)]), ...ownFields(server)];
@@ -207,8 +207,8 @@ function serverLines(server: Tree): readonly string[] {
 
 /** Returns the fields that only Holdfast reports. A healthy node has a complete store, and prints exactly as with Vault's command. */
 function ownFields(server: Tree): readonly (readonly [title: string, text: string])[] {
-  if (member(server, 'healthy') === true) return [];
-  const store = mapOf(member(server, 'store'));
+  if (fieldOf(server, 'healthy') === true) return [];
+  const store = mapOf(fieldOf(server, 'store'));
   const copy = mapOf(store.get('copy'));
   const progress = {
     source: textOf(copy.get('source')),
@@ -216,7 +216,7 @@ function ownFields(server: Tree): readonly (readonly [title: string, text: strin
     percent: numberOf(copy.get('percent')),
   };
   const fields = [
-    ['Problem', textOf(member(server, 'problem'))],
+    ['Problem', textOf(fieldOf(server, 'problem'))],
     ['Store', textOf(store.get('state'))],
     ['Store Problem', textOf(store.get('problem'))],
     ['Store Copy', copy.size === 0 ? '' : copyText(progress)],

@@ -53,8 +53,9 @@ Usage: {program} operator raft snapshot inspect [options] <snapshot_file>
     const { inspectSnapshot } = await import('@holdfast/server/snapshot/inspect');
     const meta = await inspectSnapshot(createReadStream(path), details ? count : undefined).catch(
       (error: unknown) => {
-        const ofFile = error instanceof Error && 'syscall' in error;
-        if (ofFile) throw new Failure(1, `Error opening snapshot file: open ${path}: ${fileCause(error)}`);
+        const isFileError = error instanceof Error && 'syscall' in error;
+        if (isFileError)
+          throw new Failure(1, `Error opening snapshot file: open ${path}: ${fileCause(error)}`);
         throw new Failure(1, `Error reading snapshot: ${messageOf(error)}`);
       },
     );

@@ -17,9 +17,9 @@ export async function replacedFile(path: string): Promise<string | undefined> {
   for (let links = 0; links <= LINKS_MAX; links += 1) {
     const folder = await realpath(dirname(at));
     if (DESCRIPTORS.test(folder)) return undefined;
-    const there = await lstat(at).catch(() => undefined);
-    if (there === undefined || there.isFile()) return at;
-    if (!there.isSymbolicLink()) return undefined;
+    const stats = await lstat(at).catch(() => undefined);
+    if (stats === undefined || stats.isFile()) return at;
+    if (!stats.isSymbolicLink()) return undefined;
     const target = await readlink(at);
     at = isAbsolute(target) ? target : `${folder}/${target}`;
   }

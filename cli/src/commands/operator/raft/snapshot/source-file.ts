@@ -38,12 +38,12 @@ export function sendFile(
 
 /** A pipe can be read only once, so it is first copied to a private file. So is the directory of Vault's file storage. */
 async function openSource(path: string): Promise<SourceFile> {
-  const there = await stat(path);
-  if (there.isFile()) return { path, size: there.size, [Symbol.asyncDispose]: async () => undefined };
+  const stats = await stat(path);
+  if (stats.isFile()) return { path, size: stats.size, [Symbol.asyncDispose]: async () => undefined };
   const folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-snapshot-'));
   try {
     const copy = join(folder.path, 'snapshot');
-    await (there.isDirectory() ? packInto(copy, path) : writeFile(copy, createReadStream(path)));
+    await (stats.isDirectory() ? packInto(copy, path) : writeFile(copy, createReadStream(path)));
     return { path: copy, size: (await stat(copy)).size, [Symbol.asyncDispose]: () => folder.remove() };
   } catch (error) {
     await folder.remove();

@@ -48,11 +48,11 @@ export async function entraGroups(
   const [owner] = ABOUT_TOKEN_OWNER.exec(url) ?? [];
   if (owner !== undefined && from === 'client') await checkOwner(graph, owner, claims);
   try {
-    return await listed(graph, url, { securityEnabledOnly: false });
+    return await listGroupIds(graph, url, { securityEnabledOnly: false });
   } catch (failure) {
     const isTooLong = failure instanceof Rejected && failure.code === 'Directory_ResultSizeLimitExceeded';
     if (!isTooLong || !MEMBER_OBJECTS.test(url)) throw failure;
-    return listed(graph, url.replace(MEMBER_OBJECTS, '/transitiveMemberOf?$select=id&$top=999'));
+    return listGroupIds(graph, url.replace(MEMBER_OBJECTS, '/transitiveMemberOf?$select=id&$top=999'));
   }
 }
 
@@ -74,7 +74,7 @@ function endpointOf(source: string): string {
 }
 
 /** Fetches all pages of a list of group IDs. */
-async function listed(graph: Graph, url: string, body?: Json): Promise<readonly string[]> {
+async function listGroupIds(graph: Graph, url: string, body?: Json): Promise<readonly string[]> {
   const pages = await groupPages('id', async (link) => {
     if (link !== '' && parseAddress(link)?.origin !== parseAddress(url)?.origin)
       throw new Fault('the next page is on another server, to which the access token is not sent');

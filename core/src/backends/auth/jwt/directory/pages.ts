@@ -53,9 +53,9 @@ export async function call(external: FetchContext, request: OutboundRequest): Pr
   const body = reply.body.length === 0 ? undefined : documentIfAny(reply, LIMITS);
   if (reply.status === 200 && isObject(body) && body['error'] === undefined) return body;
   const code = textAt(body, 'error', 'code') || textAt(body, 'error');
-  const words = textAt(body, 'error', 'message') || textAt(body, 'error_description');
+  const description = textAt(body, 'error', 'message') || textAt(body, 'error_description');
   const outcome = reply.status === 200 ? 'a malformed response' : `status ${reply.status}`;
-  const message = [`${parseAddress(request.url)?.hostname} returned ${outcome}`, code, words]
+  const message = [`${parseAddress(request.url)?.hostname} returned ${outcome}`, code, description]
     .filter((part) => part !== '')
     .join(': ')
     .slice(0, REASON_CHARACTERS_MAX);

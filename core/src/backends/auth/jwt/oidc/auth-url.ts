@@ -18,7 +18,7 @@ import { discover } from '../discovery.ts';
 import { configOf, namedRole, requestedRole } from '../login.ts';
 import type { Role } from '../role.ts';
 import { encodeForm, isAllowedRedirect, parseAddress } from './address.ts';
-import { begin, unguessable } from './started.ts';
+import { beginLogin, unguessable } from './started.ts';
 
 type AuthUrlInput = {
   readonly config: Config;
@@ -97,7 +97,7 @@ async function addressFor(input: AuthUrlInput, external: ExternalContext): Promi
   const [nonce, verifier] = [unguessable(env), implicit ? '' : unguessable(env)];
   const loggedInSince = role.maxAgeMs === 0 ? 0 : env.clock.now() - role.maxAgeMs;
   const known = { role: name, redirectUri, clientNonce, remoteAddress };
-  const state = begin(external, { ...known, nonce, verifier, loggedInSince });
+  const state = beginLogin(external, { ...known, nonce, verifier, loggedInSince });
   const parameters = encodeForm({
     client_id: config.clientId,
     code_challenge: verifier && challengeOf(env, verifier),

@@ -24,7 +24,7 @@ import { getRole, type Role } from '../role.ts';
 import { exchange, userInfo } from './exchange.ts';
 import { verifiedClaims } from './id-token.ts';
 import { errorPage, postedPage } from './pages.ts';
-import { end, post, resume, type StartedLogin } from './started.ts';
+import { attachPosted, restoreLogin, type StartedLogin, takeLogin } from './started.ts';
 
 type Call = Context<typeof jwtOidcCallback>;
 
@@ -72,7 +72,7 @@ async function prepareCallback({ view, fields, request }: Call): Promise<Callbac
 
 async function verifyCallback(input: CallbackInput, external: ExternalContext): Promise<VerifiedLogin> {
   const { config, state, clientNonce, remoteAddress } = input;
-  const login = end(external, state);
+  const login = takeLogin(external, state);
   if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
   if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
   const role = await external.read((view) => getRole(view, login.role));
@@ -85,7 +85,7 @@ async function verifyCallback(input: CallbackInput, external: ExternalContext): 
     const reason = reasonOf(failure);
     // Clients repeat the request after a 500.
     if (failure instanceof Outage || (failure instanceof Refusal && failure.status === OUTAGE_STATUS))
-      resume(external, state, login);
+      restoreLogin(external, state, login);
     throw reason === undefined ? failure : exchangeFailed(reason, statusForFailure(failure));
   }
 }
@@ -114,8 +114,8 @@ async function claimsOf(
   if (typeof claims === 'string') {
     throw code === '' ? badRequest(`Token verification failed. ${claims}`) : exchangeFailed(claims);
   }
-  const { nonce: _, ...proven } = claims;
-  const all = { ...proven, ...(await moreClaims(external, discovery, accessToken, claims, role)) };
+  const { nonce: _, ...tokenClaims } = claims;
+  const all = { ...tokenClaims, ...(await userInfoClaims(external, discovery, accessToken, claims, role)) };
   if (role.verboseLogging) {
     external.env.log.named('auth.oidc').write('debug', 'claims of a login', { claims: JSON.stringify(all) });
   }
@@ -128,7 +128,7 @@ async function claimsOf(
 }
 
 /** Adds the UserInfo claims. A login proceeds without them, unless an outage withholds a claim that the role needs. */
-async function moreClaims(
+async function userInfoClaims(
   external: ExternalContext,
   discovery: Discovery,
   accessToken: string,
@@ -183,12 +183,12 @@ async function preparePosted({ view, fields }: Call): Promise<Posted> {
 }
 
 async function storePosted({ state, code, idToken }: Posted, external: ExternalContext): Promise<boolean> {
-  return post(external, state, { code, idToken });
+  return attachPosted(external, state, { code, idToken });
 }
 
-async function handlePosted({ mount, fields }: Call, taken: boolean): Promise<Response> {
-  const page = taken
+async function handlePosted({ mount, fields }: Call, isStored: boolean): Promise<Response> {
+  const page = isStored
     ? postedPage({ path: mount.path.replace(/\/$/, ''), code: POSTED, state: fields.state ?? '' })
     : errorPage('Vault login failed.', NO_STATE);
-  return { status: taken ? 200 : 400, raw: { contentType: 'text/html', bytes: page } };
+  return { status: isStored ? 200 : 400, raw: { contentType: 'text/html', bytes: page } };
 }

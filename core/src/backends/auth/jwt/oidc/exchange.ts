@@ -90,9 +90,9 @@ function tokensIn(reply: HttpReply): Exchanged | Refused {
     error_description: description,
   } = objectFields(reply.status === 200 ? documentOf(reply) : documentIfAny(reply));
   if (reply.status !== 200 || typeof error === 'string') {
-    const said = [error, description].filter((part) => typeof part === 'string').join(': ');
+    const details = [error, description].filter((part) => typeof part === 'string').join(': ');
     return {
-      reason: `status ${reply.status}${said && ` and ${said.slice(0, 500)}`}`,
+      reason: `status ${reply.status}${details && ` and ${details.slice(0, 500)}`}`,
       mayBeTheProof: reply.status < 500 && error !== 'invalid_grant',
     };
   }

@@ -4,7 +4,12 @@ import type { DigestAlgorithm } from '../../../../base/crypto.ts';
 import type { Env } from '../../../../base/env.ts';
 import type { FetchContext } from '../../jose/fetch.ts';
 import { signatureError } from '../../jose/key-set.ts';
-import { audiencesOf, type Leeways, NO_LEEWAYS, wrongClaim } from '../../jose/registered-claims.ts';
+import {
+  audiencesOf,
+  type Leeways,
+  NO_LEEWAYS,
+  registeredClaimsError,
+} from '../../jose/registered-claims.ts';
 import { type Claims, readToken } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
 import type { Discovery } from '../discovery.ts';
@@ -48,7 +53,7 @@ export async function verifiedClaims(
   if (!claims['exp']) return 'the exp claim is missing';
   const expected = { subject: '', audiences: role.boundAudiences ?? [], leeways: LEEWAYS };
   return (
-    wrongClaim(claims, { ...expected, issuer: discovery.issuer }, external.env.clock.now()) ??
+    registeredClaimsError(claims, { ...expected, issuer: discovery.issuer }, external.env.clock.now()) ??
     wrongParty(claims, config.clientId) ??
     wrongLogin(claims, login) ??
     wrongHash(external.env, token.algorithm, claims, context) ??

@@ -6,7 +6,7 @@ import { handlerFixture } from '../../../../requests/kernel/testing/call.ts';
 import { jwtWorld } from '../../../../testing/backends/jwt.ts';
 import { CLIENT } from '../../jose/testing/issuer.ts';
 import { isAllowedRedirect } from './address.ts';
-import { begin, end } from './started.ts';
+import { beginLogin, takeLogin } from './started.ts';
 
 const HERE = 'http://localhost:8250/oidc/callback';
 const ROLE = {
@@ -177,11 +177,11 @@ test('a client that floods pending logins evicts only its own', async () => {
     clientNonce: '',
     loggedInSince: 0,
   };
-  const mine = begin(at, { ...login, remoteAddress: '192.0.2.1' });
-  const first = begin(at, { ...login, remoteAddress: '10.0.0.1' });
-  for (let i = 0; i < 50_100; i++) begin(at, { ...login, remoteAddress: '10.0.0.1' });
-  assert.equal(end(at, first), undefined);
-  assert.equal(end(at, mine)?.remoteAddress, '192.0.2.1');
+  const mine = beginLogin(at, { ...login, remoteAddress: '192.0.2.1' });
+  const first = beginLogin(at, { ...login, remoteAddress: '10.0.0.1' });
+  for (let i = 0; i < 50_100; i++) beginLogin(at, { ...login, remoteAddress: '10.0.0.1' });
+  assert.equal(takeLogin(at, first), undefined);
+  assert.equal(takeLogin(at, mine)?.remoteAddress, '192.0.2.1');
 });
 
 test('a loopback redirect URI may use any port, and other URIs must match exactly', () => {

@@ -10,8 +10,8 @@ export function postedPage(message: {
   readonly code: string;
   readonly state: string;
 }): Bytes {
-  const told = scriptText({ source: 'oidc-callback', ...message });
-  const script = `<script>window.opener?.postMessage(${told}, window.origin); new BroadcastChannel('oidc-callback').postMessage(${told});</script>`;
+  const messageJson = scriptText({ source: 'oidc-callback', ...message });
+  const script = `<script>window.opener?.postMessage(${messageJson}, window.origin); new BroadcastChannel('oidc-callback').postMessage(${messageJson});</script>`;
   return page('Completing the login', 'You may close this window when the other one is logged in.', script);
 }
 

@@ -42,7 +42,7 @@ const LOGINS_BY_STATE: PoolSlot<SharedCache<PendingLogin>> = {
   evict: (logins, uuid) => logins.deleteOwner(uuid),
 };
 
-function keep({ instance }: Mount, state: string, login: PendingLogin): void {
+function storeLogin({ instance }: Mount, state: string, login: PendingLogin): void {
   instance.pool(LOGINS_BY_STATE).set(ownerOfMount(instance, login.remoteAddress), state, login);
 }
 
@@ -57,26 +57,26 @@ export function unguessable(env: Env): string {
 }
 
 /** Records a new login, and returns its state. */
-export function begin(at: Mount, login: StartedLogin): string {
+export function beginLogin(at: Mount, login: StartedLogin): string {
   const { env, instance } = at;
   const state = `st_${unguessable(env)}`;
   const now = env.clock.monotonic();
   instance.pool(LOGINS_BY_STATE).deleteExpired(({ until }) => until <= now);
-  keep(at, state, { ...login, mount: instance.uuid, until: now + LOGIN_MS_MAX });
+  storeLogin(at, state, { ...login, mount: instance.uuid, until: now + LOGIN_MS_MAX });
   return state;
 }
 
 /** Attaches what the browser posted to a started login. Returns false if there is none. */
-export function post(at: Mount, state: string, posted: StartedLogin['posted']): boolean {
+export function attachPosted(at: Mount, state: string, posted: StartedLogin['posted']): boolean {
   const key = stateOf(state);
   const login = find(at, key);
   if (login === undefined || posted === undefined) return false;
-  keep(at, key, { ...login, posted });
+  storeLogin(at, key, { ...login, posted });
   return true;
 }
 
 /** Removes and returns the login with this `state`. */
-export function end(at: Mount, state: string): PendingLogin | undefined {
+export function takeLogin(at: Mount, state: string): PendingLogin | undefined {
   const key = stateOf(state);
   const login = find(at, key);
   if (login === undefined) return undefined;
@@ -84,9 +84,9 @@ export function end(at: Mount, state: string): PendingLogin | undefined {
   return login;
 }
 
-/** Undoes `end`, for the login's remaining time. */
-export function resume(at: Mount, state: string, login: PendingLogin): void {
-  keep(at, stateOf(state), login);
+/** Undoes `takeLogin`, for the login's remaining time. */
+export function restoreLogin(at: Mount, state: string, login: PendingLogin): void {
+  storeLogin(at, stateOf(state), login);
 }
 
 /** Strips the namespace that a state may carry. */

@@ -44,11 +44,11 @@ export const postgresql: Dialect = {
     }));
   },
   create: async (session, statements, user, expiration) =>
-    run(session, filled('postgresql', statements, { ...(await sent(session, user)), expiration })),
+    run(session, filled('postgresql', statements, { ...(await statementValues(session, user)), expiration })),
   setPassword: async (session, statements, user) =>
     run(
       session,
-      filled('postgresql', statements, await sent(session, user), [
+      filled('postgresql', statements, await statementValues(session, user), [
         `ALTER ROLE "{{name}}" PASSWORD '{{password}}'`,
       ]),
     ),
@@ -99,7 +99,7 @@ async function revocations({ query }: Session, { oid, quoted }: Role): Promise<r
       ];
 }
 
-async function sent({ env, hashesPasswords }: Session, user: Login): Promise<Values> {
+async function statementValues({ env, hashesPasswords }: Session, user: Login): Promise<Values> {
   return hashesPasswords ? { ...user, password: await scramVerifier(env, user.password) } : user;
 }
 

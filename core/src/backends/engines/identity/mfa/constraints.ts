@@ -40,23 +40,27 @@ const FILTERED =
  */
 export async function constraintsOf(tx: ReadTx, subject: LoginSubject): Promise<readonly Constraint[]> {
   const constraints: Constraint[] = [];
-  for (const home of [...(await inAncestors(tx)), tx]) {
-    if (home !== tx && home.namespace && !(await holdsNamespace(tx, home.namespace)))
+  for (const namespaceTx of [...(await inAncestors(tx)), tx]) {
+    if (namespaceTx !== tx && namespaceTx.namespace && !(await holdsNamespace(tx, namespaceTx.namespace)))
       throw new Refusal(403, FILTERED);
     // An ancestor's enforcement names that namespace's own entities and groups, so it must not match an entity here that has the
     // same ID.
-    const requested = home === tx ? subject : { ...subject, entityId: '' };
-    for (const { id, name, methodIds } of await enforcementsOfLogin(home, requested)) {
+    const requested = namespaceTx === tx ? subject : { ...subject, entityId: '' };
+    for (const { id, name, methodIds } of await enforcementsOfLogin(namespaceTx, requested)) {
       const factors: Factor[] = [];
       for (const methodId of methodIds) {
-        const method = await usableMethod(home, methodId);
+        const method = await usableMethod(namespaceTx, methodId);
         if (method === undefined) continue;
         const secret = subject.entityId === '' ? undefined : await getSecret(tx, subject.entityId, methodId);
         factors.push({ method, secret });
       }
       // The response keys constraints by name, so a duplicate name gets its namespace as a prefix.
       const isTaken = constraints.some((other) => other.name === name);
-      constraints.push({ id, name: isTaken ? `${namespaceLabel(home.namespace)}/${name}` : name, factors });
+      constraints.push({
+        id,
+        name: isTaken ? `${namespaceLabel(namespaceTx.namespace)}/${name}` : name,
+        factors,
+      });
     }
   }
   return constraints;

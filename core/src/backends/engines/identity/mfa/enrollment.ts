@@ -19,7 +19,7 @@ import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { mayEnroll } from './constraints.ts';
 import { newSecret } from './new-secret.ts';
 import type { MfaCall } from './passcode.ts';
-import { type Pending, resume } from './pending.ts';
+import { loadPendingLogin, type Pending } from './pending.ts';
 
 export const enrollmentRoutes: readonly Route[] = [
   route(mfaGenerate, {
@@ -48,7 +48,7 @@ export const enrollmentRoutes: readonly Route[] = [
   route(mfaSelfEnroll, {
     async update(call) {
       const { tx, env, fields } = call;
-      const { key, pending, login, constraints } = await resume(call, fields.mfa_request_id);
+      const { key, pending, login, constraints } = await loadPendingLogin(call, fields.mfa_request_id);
       const method = await existingMethod(tx, fields.mfa_method_id);
       if (!mayEnroll(constraints, method)) {
         throw badRequest(

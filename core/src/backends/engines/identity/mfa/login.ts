@@ -8,7 +8,7 @@ import { isSetReadOnly } from '../../../../storage/barrier/set-keys.ts';
 import { constraintsOf, requirementOf, satisfy } from './constraints.ts';
 import { credentialsOfHeader, credentialsOfPayload } from './credentials.ts';
 import type { MfaCall } from './passcode.ts';
-import { resume, storePending } from './pending.ts';
+import { loadPendingLogin, storePending } from './pending.ts';
 
 /** Both are Vault's texts. */
 const REQUIRED =
@@ -47,7 +47,7 @@ export async function completeLogin(
 ): Promise<Response> {
   const { tx } = call;
   const credentials = credentialsOfPayload(payload);
-  const { key, pending, login, constraints } = await resume(call, requestId);
+  const { key, pending, login, constraints } = await loadPendingLogin(call, requestId);
   const { entityId } = login.identity;
   const result = await satisfy(call, constraints, { entityId, credentials, offered: pending.offered });
   if (result.kind === 'failed') return { refusal: new Refusal(403, result.reason) };

@@ -105,9 +105,9 @@ async function read(call: { tx: ReadTx; fields: { method_id: string } }): Promis
 
 async function list({ tx }: { tx: ReadTx }): Promise<Response> {
   const infos: Record<string, Json> = {};
-  for (const home of [...(await inAncestors(tx)), tx]) {
-    for (const method of await allMethods(home))
-      infos[method.id] ??= shown({ ...method, namespace: home.namespace });
+  for (const namespaceTx of [...(await inAncestors(tx)), tx]) {
+    for (const method of await allMethods(namespaceTx))
+      infos[method.id] ??= shown({ ...method, namespace: namespaceTx.namespace });
   }
   return { data: { keys: Object.keys(infos), key_info: infos } };
 }

@@ -61,7 +61,7 @@ export function storePending(
  * Loads a pending login. Throws Refusal 400 if the request, its auth mount or an enforcement no longer exists, and 403 if its
  * entity is disabled or has lost the alias.
  */
-export async function resume(call: MfaCall, requestId: string | undefined): Promise<Resumed> {
+export async function loadPendingLogin(call: MfaCall, requestId: string | undefined): Promise<Resumed> {
   const { tx, env } = call;
   if (!requestId) throw badRequest('missing request ID');
   const key = keyOf(call, requestId);

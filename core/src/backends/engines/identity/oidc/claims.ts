@@ -88,11 +88,11 @@ function directiveValue(directive: string, identity: TemplateIdentity, now: numb
     throw wrong('string contains groups template directives but no groups were provided');
   }
   if (kind !== 'entity') throw noValue();
-  const [member, selector, ...more] = rest;
-  if (member === 'groups' && more.length === 0 && (selector === 'names' || selector === 'ids')) {
+  const [field, selector, ...more] = rest;
+  if (field === 'groups' && more.length === 0 && (selector === 'names' || selector === 'ids')) {
     return identity.groups.map((group) => (selector === 'names' ? group.name : group.id));
   }
-  if (member !== 'aliases') return fieldValue(identity.entity, rest);
+  if (field !== 'aliases') return fieldValue(identity.entity, rest);
   if (selector === undefined || more.length === 0) throw wrong('invalid alias selector');
   const alias = identity.entity.aliases.find(({ mountAccessor }) => mountAccessor === selector);
   const shown = alias ?? { id: '', name: '', metadata: {}, customMetadata: {} };

@@ -96,14 +96,14 @@ async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan>
   }
   const now = env.clock.now();
   const [ours, theirs] = [publishedIds(here, now), publishedIds(lost, now)];
-  const hasIt =
+  const hasLostKeys =
     !untouched &&
     here !== undefined &&
     sameJson(settingsOf(here), settingsOf(lost)) &&
     theirs.every((id) => ours.includes(id));
   return {
     ...copy,
-    ...(hasIt && at.wasPutBack && { state: 'same' }),
+    ...(hasLostKeys && at.wasPutBack && { state: 'same' }),
     apply() {
       const signing = here?.pairs && {
         publicKey: here.pairs.signing.publicKey,

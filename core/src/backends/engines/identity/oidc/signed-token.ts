@@ -6,7 +6,7 @@ import { type Namespace, namespaceId } from '../../../../base/namespace.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { ALGORITHMS, type KeyPair } from './named-key.ts';
 
-type Facts = {
+type ClaimInputs = {
   readonly namespace: Namespace | undefined;
   readonly issuer: string;
   readonly clientId: string;
@@ -21,7 +21,7 @@ type Facts = {
  */
 export const OTHER_NAMESPACE = "the token's entity belongs to another namespace; log in to this namespace";
 
-export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: Facts): Json {
+export function standardClaims({ namespace, issuer, clientId, entityId, now, ttlMs }: ClaimInputs): Json {
   return {
     aud: clientId,
     exp: Math.floor((now + ttlMs) / 1000),

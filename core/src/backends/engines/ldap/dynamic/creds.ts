@@ -62,12 +62,12 @@ async function prepareUser(call: Call) {
   return { root, role, life, user, password, creation, rollback };
 }
 
-async function createUser(order: UserRequest, external: ExternalContext): Promise<UserRequest> {
-  const { root, user } = order;
-  const run = () => asRoot(external, root, (session) => create(order, session, external));
+async function createUser(prepared: UserRequest, external: ExternalContext): Promise<UserRequest> {
+  const { root, user } = prepared;
+  const run = () => asRoot(external, root, (session) => create(prepared, session, external));
   try {
     await (user.isUnique ? run() : exclusively(external, `user/${user.name.toLowerCase()}`, run));
-    return order;
+    return prepared;
   } catch (error) {
     if (!(error instanceof DirectoryFailure)) throw error;
     const refusal = failure(`failed to create user: ${error.message}`);

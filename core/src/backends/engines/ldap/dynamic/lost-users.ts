@@ -21,7 +21,7 @@ import { type LostUser, type Suspect, searchLost } from '../../../accounts/lost-
 import { matchScore } from '../../../accounts/names/mark.ts';
 import type { Duty } from '../../../accounts/upkeep.ts';
 import { CONNECTIONS, DIRECTORY, getRoot, type Root } from '../../../directory/connection.ts';
-import { inFilter, parseDn } from '../../../directory/names.ts';
+import { escapeFilterValue, parseDn } from '../../../directory/names.ts';
 import { asRoot } from '../../../directory/root.ts';
 import { hasRootAccount } from '../../../directory/rotation.ts';
 import { find } from '../../../directory/session.ts';
@@ -66,21 +66,21 @@ async function listUsers(
   refusals: string[],
 ): Promise<readonly Listed[]> {
   const pace = paceOf(external.env);
-  const homes = new Map<string, UserLocation & { readonly roles: Role[] }>();
+  const locations = new Map<string, UserLocation & { readonly roles: Role[] }>();
   for (const key of await external.read((view) => view.scan(ROLES, Number.POSITIVE_INFINITY))) {
     const role = await external.read((view) => getRole(view, key.slice(ROLES.length)));
-    const home = role && userLocationOf(external.env, role);
-    if (role !== undefined && home !== undefined) {
-      const id = JSON.stringify(home).toLowerCase();
-      homes.set(id, { ...home, roles: [...(homes.get(id)?.roles ?? []), role] });
+    const location = role && userLocationOf(external.env, role);
+    if (role !== undefined && location !== undefined) {
+      const id = JSON.stringify(location).toLowerCase();
+      locations.set(id, { ...location, roles: [...(locations.get(id)?.roles ?? []), role] });
     }
     await pace();
   }
   const users: Listed[] = [];
-  for (const { roles, ...home } of homes.values()) {
-    const { before, after } = home;
+  for (const { roles, ...location } of locations.values()) {
+    const { before, after } = location;
     for (const { dn } of await asRoot(external, root, (session) =>
-      entriesOf(session, root, home, roles, refusals),
+      entriesOf(session, root, location, roles, refusals),
     )) {
       const value = parseDn(dn)?.[0]?.value ?? '';
       const name = value.slice(before.length, value.length - after.length);
@@ -115,7 +115,7 @@ async function entriesOf(
   }
   const found: (readonly Entry[])[] = [];
   for (const start of new Set(roles.map((role) => before + templateOf(role).replace(/\s*\{\{.*/s, '')))) {
-    const filter = `(${attribute}=${inFilter(start)}*)`;
+    const filter = `(${attribute}=${escapeFilterValue(start)}*)`;
     found.push(await find(session, connection.settings, { ...query, filter }).catch(refused));
   }
   return found.flat();

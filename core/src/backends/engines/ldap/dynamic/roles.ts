@@ -17,7 +17,7 @@ import { checkUsername } from './user.ts';
 
 type Call = Context<typeof ldapRole>;
 
-const NO_HOME =
+const NO_USER_LOCATION =
   'creation_ldif adds no entry whose RDN holds {{.Username}}. The engine cannot find such users after a failover that loses their leases.';
 /** Leaves room for the rest of a user's name. */
 const SAMPLE_NAME_LENGTH_MAX = 64;
@@ -37,13 +37,13 @@ function warningsOf(env: Env, role: Role, isNew: boolean): readonly string[] {
   if (role.deletion === '') throw badRequest('missing deletion_ldif');
   checkDuration('default_ttl', role.ttlMs);
   checkDuration('max_ttl', role.maxTtlMs);
-  const home = userLocationOf(env, role);
+  const location = userLocationOf(env, role);
   changesOf(env, 'deletion_ldif', role.deletion, sampleValues(env, role));
   if (role.rollback !== '') changesOf(env, 'rollback_ldif', role.rollback, sampleValues(env, role));
   const template = templateOf(role);
   const roleName = isNew ? role.name : role.name.slice(0, SAMPLE_NAME_LENGTH_MAX);
   checkUsername(nameOf(env, { template, hash: env.crypto.sha256(utf8('sample')), roleName }, 'token'));
-  return home === undefined ? [NO_HOME] : templateWarnings(env, template);
+  return location === undefined ? [NO_USER_LOCATION] : templateWarnings(env, template);
 }
 
 async function update(call: Call): Promise<Response> {

@@ -56,21 +56,21 @@ export function accountKeyOf(env: Env, set: string, name: string): string {
   return `${set}/${accountId(env, name)}`;
 }
 
-export function getAccount(view: ReadTx, place: string): Promise<Account | undefined> {
-  return getJson(view, ACCOUNTS + place);
+export function getAccount(view: ReadTx, accountKey: string): Promise<Account | undefined> {
+  return getJson(view, ACCOUNTS + accountKey);
 }
 
 /** Stores an account; undefined deletes it. The job takes over if a request does not finish its work. */
 export async function storeAccount(
   view: Tx,
   { clock }: Env,
-  place: string,
+  accountKey: string,
   account: Account | undefined,
 ): Promise<void> {
-  if (account === undefined) view.delete(ACCOUNTS + place);
-  else putJson(view, ACCOUNTS + place, account);
+  if (account === undefined) view.delete(ACCOUNTS + accountKey);
+  else putJson(view, ACCOUNTS + accountKey, account);
   const time = account?.kind === 'lent' ? account.loan.maxTime : clock.now();
-  const task: Task = `lending/${place}`;
+  const task: Task = `lending/${accountKey}`;
   await setPlan(
     view,
     task,
@@ -89,12 +89,16 @@ export function isReady(
  * Gives an account a password that nobody has seen, unless it has one or is lent. `loanId` ends that loan, but only once its
  * password has stopped working.
  */
-export function prepareForCheckOut(external: ExternalContext, place: string, loanId?: string): Promise<void> {
+export function prepareForCheckOut(
+  external: ExternalContext,
+  accountKey: string,
+  loanId?: string,
+): Promise<void> {
   const isDue = (account: Account | undefined): account is Account =>
     account !== undefined &&
     (account.kind === 'lent' ? account.loan.id === loanId : !isReady(external, account));
-  return exclusively(external, `lending/${place}`, async () => {
-    const account = await external.read((view) => getAccount(view, place));
+  return exclusively(external, `lending/${accountKey}`, async () => {
+    const account = await external.read((view) => getAccount(view, accountKey));
     if (!isDue(account)) return;
     const root = await external.read(needRoot);
     const { connection } = root;
@@ -107,10 +111,10 @@ export function prepareForCheckOut(external: ExternalContext, place: string, loa
       await setPassword(external, session, connection, dn, password);
     });
     await external.write(async (view) => {
-      const now = await getAccount(view, place);
+      const now = await getAccount(view, accountKey);
       if (now === undefined) return;
       if (!isDue(now)) throw failure('another request changed the account concurrently; try again');
-      await storeAccount(view, external.env, place, {
+      await storeAccount(view, external.env, accountKey, {
         kind: 'ready',
         name: account.name,
         password,
@@ -123,12 +127,12 @@ export function prepareForCheckOut(external: ExternalContext, place: string, loa
 /** The background task of an account: ends an overdue loan, and rotates a password that a client may know. */
 export const lendingDuty: Duty = {
   prefix: ACCOUNTS,
-  async run(external, place) {
-    const account = await external.read((view) => getAccount(view, place));
+  async run(external, accountKey) {
+    const account = await external.read((view) => getAccount(view, accountKey));
     const loan = account?.kind === 'lent' ? account.loan : undefined;
     if (loan !== undefined && external.env.clock.now() < loan.maxTime) return loan.maxTime + FOLLOW_UP_MS;
-    if (!keepsPassword(external, account)) await prepareForCheckOut(external, place, loan?.id);
-    else if (account.epoch !== currentEpoch(external)) await enterEpoch(external, place);
+    if (!keepsPassword(external, account)) await prepareForCheckOut(external, accountKey, loan?.id);
+    else if (account.epoch !== currentEpoch(external)) await enterEpoch(external, accountKey);
     return undefined;
   },
 };
@@ -147,10 +151,10 @@ function keepsPassword(
  * Moves an account to the current epoch after a planned migration or a switchover. It drops a stored password, which every
  * cluster of the former epoch has.
  */
-function enterEpoch(external: ExternalContext, place: string): Promise<void> {
+function enterEpoch(external: ExternalContext, accountKey: string): Promise<void> {
   return external.write(async (view) => {
-    const [account, epoch] = [await getAccount(view, place), currentEpoch(external)];
+    const [account, epoch] = [await getAccount(view, accountKey), currentEpoch(external)];
     if (keepsPassword(external, account) && account.epoch !== epoch)
-      putJson(view, ACCOUNTS + place, { kind: 'imported', name: account.name, epoch } satisfies Account);
+      putJson(view, ACCOUNTS + accountKey, { kind: 'imported', name: account.name, epoch } satisfies Account);
   });
 }

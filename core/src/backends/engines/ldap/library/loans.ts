@@ -39,7 +39,7 @@ import {
 import { getSet, type LibrarySet } from './sets.ts';
 
 /** A loan as its lease records it. `place` is the account's key (`accountKeyOf`). */
-export type Borrowed = {
+export type LoanLease = {
   readonly kind: 'loan';
   readonly set: string;
   readonly name: string;
@@ -56,7 +56,7 @@ type CheckIn = Context<typeof ldapCheckIn | typeof ldapManageCheckIn>;
 /** An account of a set. `name` is spelled as in the set. */
 type SetAccount = { readonly name: string; readonly place: string; readonly account: Account };
 
-type Returned = { readonly loans: readonly Borrowed[]; readonly warnings: readonly string[] };
+type Returned = { readonly loans: readonly LoanLease[]; readonly warnings: readonly string[] };
 
 const NONE_AVAILABLE = 'No service accounts available for check-out.';
 const UNKNOWN_ACCOUNT =
@@ -72,14 +72,14 @@ async function accountsOfSet(
   call: Call,
 ): Promise<{ readonly set: LibrarySet; readonly shelf: readonly SetAccount[] }> {
   const set = await needSet(call.view, nameIn(call));
-  const shelf: SetAccount[] = [];
+  const accounts: SetAccount[] = [];
   for (const name of set.accounts) {
     const place = accountKeyOf(call.env, set.name, name);
     const account = await getAccount(call.view, place);
     assert(account !== undefined, 'a set is stored with its accounts');
-    shelf.push({ name, place, account });
+    accounts.push({ name, place, account });
   }
-  return { set, shelf };
+  return { set, shelf: accounts };
 }
 
 /**
@@ -101,24 +101,24 @@ function borrowerOf({ caller, env }: Call): Pick<Loan, 'entityId' | 'tokenHash' 
 /** Checks out an account. Returns undefined if one has to be rotated first. */
 async function lend(call: CheckOut): Promise<Response | undefined> {
   const { view, env, fields } = call;
-  const { set, shelf } = await accountsOfSet(call);
+  const { set, shelf: accounts } = await accountsOfSet(call);
   const { ttl: requested = 0 } = fields;
   checkDuration('ttl', requested);
-  for (const { name, place, account } of shelf) {
+  for (const { name, place, account } of accounts) {
     if (!isReady(call, account)) continue;
     const ttlMs = requested > 0 && set.ttlMs > 0 ? Math.min(requested, set.ttlMs) : requested || set.ttlMs;
     const life = lifetimeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
     const maxTtlMs = life.maxTime - env.clock.now();
     const loan: Loan = { ...borrowerOf(call), id: base62(env.entropy, 20), maxTime: life.maxTime, maxTtlMs };
     await storeAccount(view, env, place, { kind: 'lent', name, loan });
-    const internal: Borrowed = { kind: 'loan', set: set.name, name, place, id: loan.id };
+    const internal: LoanLease = { kind: 'loan', set: set.name, name, place, id: loan.id };
     return {
       data: { service_account_name: name, password: account.password },
       lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal },
       warnings: life.warnings,
     };
   }
-  if (shelf.every(({ account }) => account.kind === 'lent')) throw badRequest(NONE_AVAILABLE);
+  if (accounts.every(({ account }) => account.kind === 'lent')) throw badRequest(NONE_AVAILABLE);
   return undefined;
 }
 
@@ -126,13 +126,13 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
  * Rotates the password of the first account for which that succeeds, so that one that the directory refuses does not block the
  * others.
  */
-async function prepareAny(places: readonly string[], external: ExternalContext): Promise<true> {
-  for (const [at, place] of places.entries()) {
+async function prepareAny(accountKeys: readonly string[], external: ExternalContext): Promise<true> {
+  for (const [at, place] of accountKeys.entries()) {
     try {
       await prepareForCheckOut(external, place);
       break;
     } catch (error) {
-      if (at === places.length - 1 || !failedAs(error, 'refused'))
+      if (at === accountKeys.length - 1 || !failedAs(error, 'refused'))
         refuseWith('failed to rotate a password before its check-out')(error);
     }
   }
@@ -149,16 +149,18 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
   const names = call.fields.service_account_names ?? [];
   if ((await getSet(call.view, nameIn(call))) === undefined && (await mayBeLost(call, names)))
     return { loans: [], warnings: [lostWarning('library set')] };
-  const { set, shelf } = await accountsOfSet(call);
-  const { entityId, tokenHash, namespaceId: home } = borrowerOf(call);
+  const { set, shelf: accounts } = await accountsOfSet(call);
+  const { entityId, tokenHash, namespaceId: callerNamespaceId } = borrowerOf(call);
   const mayReturn = (loan: Loan) =>
     isForced ||
     set.isCheckInOpen ||
-    (entityId !== '' && loan.entityId === entityId && (loan.namespaceId ?? home) === home) ||
+    (entityId !== '' &&
+      loan.entityId === entityId &&
+      (loan.namespaceId ?? callerNamespaceId) === callerNamespaceId) ||
     (tokenHash !== '' && loan.tokenHash === tokenHash);
   const requested = new Map(names.map((name) => [accountKeyOf(call.env, set.name, name), name]));
-  const loans: Borrowed[] = [];
-  for (const { name, place, account } of shelf) {
+  const loans: LoanLease[] = [];
+  for (const { name, place, account } of accounts) {
     const isNamed = requested.delete(place);
     if (account.kind !== 'lent' || (names.length > 0 && !isNamed)) continue;
     if (mayReturn(account.loan))
@@ -191,15 +193,15 @@ function checkingIn(isForced: boolean) {
 }
 
 async function status(call: Call): Promise<Response> {
-  const { shelf } = await accountsOfSet(call);
+  const { shelf: accounts } = await accountsOfSet(call);
   const warnings: string[] = [];
-  for (const { name, place } of shelf) {
+  for (const { name, place } of accounts) {
     const error = (await getPlan(call.view, `lending/${place}`))?.error;
     if (error !== undefined)
       warnings.push(`The engine could not rotate the password of "${name}", and keeps retrying: ${error}`);
   }
   return {
-    data: Object.fromEntries(shelf.map(({ name, account }) => [name, shownAccount(account)])),
+    data: Object.fromEntries(accounts.map(({ name, account }) => [name, shownAccount(account)])),
     warnings,
   };
 }
@@ -218,13 +220,13 @@ function shownAccount(account: Account): Json {
  * Ends the loan of a revoked lease, but never a later loan of the same account. After a demotion the new primary ends the loan,
  * at its maximum TTL.
  */
-export async function endLoan(external: ExternalContext, { place, id }: Borrowed): Promise<void> {
+export async function endLoan(external: ExternalContext, { place, id }: LoanLease): Promise<void> {
   if ((await loanAt(external.read, place))?.id === id && (await writesMount(external)))
     await prepareForCheckOut(external, place, id);
 }
 
 /** Returns the TTLs for renewing a loan. Throws Refusal 400 if the account is already checked in. */
-export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: Borrowed) {
+export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: LoanLease) {
   const set = await needSet(view, name);
   const loan = await loanAt((work) => work(view), place);
   if (loan?.id !== id)

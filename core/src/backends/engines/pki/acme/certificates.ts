@@ -42,10 +42,10 @@ function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): Ce
     ...[...dnsNames, ...(commonName ? [commonName] : [])].map(comparable),
     ...ipAddresses.map((address) => `ip ${toHex(address)}`),
   ]);
-  const proven = new Set(ordered.map(({ value }) => comparable(value)));
+  const validated = new Set(ordered.map(({ value }) => comparable(value)));
   if (
-    requested.size !== proven.size ||
-    [...requested].some((name) => !proven.has(name)) ||
+    requested.size !== validated.size ||
+    [...requested].some((name) => !validated.has(name)) ||
     emailAddresses.length + uris.length + csr.otherNames.length > 0
   )
     throw problem('badCSR', 'the CSR must name the identifiers of the order, and nothing else');
@@ -79,16 +79,16 @@ export function finalizeOrder(message: Message): Promise<Response> {
       env.clock.now() + directory.config.max_ttl,
     );
     const role = { ...directory.role, require_cn: false, not_after: rfc3339(end) };
-    const place = { ...times, view, instance: message.external.instance };
-    const authority = await authorityFor(place, directory.issuerId);
-    const make = await planLeaf(place, {
+    const context = { ...times, view, instance: message.external.instance };
+    const authority = await authorityFor(context, directory.issuerId);
+    const sign = await planLeaf(context, {
       role,
       authority,
       wish: certificateRequestOf(old, csr, role),
       key: csr.key,
       isLenient: true,
     }).catch(refusedAs('badCSR'));
-    const { serial, notAfter } = await make(csr.publicKey).catch(refusedAs('rejectedIdentifier'));
+    const { serial, notAfter } = await sign(csr.publicKey).catch(refusedAs('rejectedIdentifier'));
     const order = { ...old, issued: { serial, notAfter, issuerId: directory.issuerId } };
     putOrder(view, order);
     putAccount(view, { ...account, activeTime: Math.max(account.activeTime, notAfter) });
@@ -122,8 +122,8 @@ export function revokeOrdered(message: Message): Promise<Response> {
     if (given === undefined) throw problem('malformed', '"certificate" must be DER in base64url');
     if (!REASONS.includes(payload?.['reason'] ?? 0))
       throw problem('badRevocationReason', `the reason must be one of ${REASONS.join(', ')}`);
-    const place = { view, env: external.env };
-    const certificate = await storeSupplied(place, given);
+    const context = { view, env: external.env };
+    const certificate = await storeSupplied(context, given);
     const serial = serialHex(certificate.serial);
     const isOwner = account
       ? (await view.get(ownerKey(account.id, serial))) !== undefined
@@ -136,7 +136,7 @@ export function revokeOrdered(message: Message): Promise<Response> {
       );
     if (await getRevocation(view, serial))
       throw problem('alreadyRevoked', 'the certificate is already revoked');
-    const { data } = await revokeCertificate(place, certificate);
+    const { data } = await revokeCertificate(context, certificate);
     if (!data) throw problem('malformed', 'refusing to revoke expired certificate');
     return { bare: data };
   };

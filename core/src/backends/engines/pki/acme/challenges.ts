@@ -19,18 +19,18 @@ const RETRY_MS = 5000;
 type Found = { readonly order: Order; readonly authorization: Authorization };
 
 /** Updates an authorization, whose ID is `<order>.<index>`. `change` returns undefined to leave it unchanged. */
-function changed(
+function updateAuthorization(
   message: Message,
   id: string,
   change: (old: Authorization, order: Order) => Authorization | undefined,
 ): Promise<Found & { readonly isChanged: boolean }> {
-  const [, orderId, place] = /^(.*)\.(\d+)$/.exec(id) ?? [];
+  const [, orderId, index] = /^(.*)\.(\d+)$/.exec(id) ?? [];
   return asAccount(message, async (view, account) => {
     const before = await ownOrder(view, account, orderId);
-    const old = before.authorizations[Number(place)];
+    const old = before.authorizations[Number(index)];
     if (old === undefined) throw problem('malformed', 'the order has no such authorization', 404);
     const authorization = change(old, before) ?? old;
-    const order = { ...before, authorizations: before.authorizations.with(Number(place), authorization) };
+    const order = { ...before, authorizations: before.authorizations.with(Number(index), authorization) };
     if (authorization !== old) putOrder(view, order);
     return { order, authorization, isChanged: authorization !== old };
   });
@@ -45,9 +45,9 @@ function isDue({ clock }: Env, order: Order, { status, attempt }: Authorization)
 }
 
 /** Makes a validation attempt if one is due. It is counted first, so that concurrent requests make only one. */
-async function attempted(message: Message, id: string, chosen?: string): Promise<Found> {
+async function validateIfDue(message: Message, id: string, chosen?: string): Promise<Found> {
   const { env } = message.external;
-  const begun = await changed(message, id, (old, order) => {
+  const begun = await updateAuthorization(message, id, (old, order) => {
     const type = chosen === undefined ? old.attempt?.type : offered(old, chosen);
     if (type === undefined || !isDue(env, order, old)) return undefined;
     return { ...old, attempt: { type, count: (old.attempt?.count ?? 0) + 1, time: env.clock.now() } };
@@ -55,7 +55,7 @@ async function attempted(message: Message, id: string, chosen?: string): Promise
   const { attempt } = begun.authorization;
   if (!begun.isChanged || attempt === undefined) return begun;
   const wrong = await validationProblem(message, begun.authorization, attempt.type);
-  return changed(message, id, (old) => {
+  return updateAuthorization(message, id, (old) => {
     if (old.status !== 'pending') return undefined;
     if (wrong === undefined) return { ...old, status: 'valid', attempt };
     const latest = old.attempt ?? attempt;
@@ -104,7 +104,7 @@ export async function handleChallenge(message: Message): Promise<Response> {
     payload,
     fields: { auth_id = '', challenge_type },
   } = message;
-  const { authorization } = await attempted(message, auth_id, payload && challenge_type);
+  const { authorization } = await validateIfDue(message, auth_id, payload && challenge_type);
   return {
     headers: { link: `<${directory.url}authorization/${auth_id}>;rel="up"` },
     bare: shownChallenge(message, authorization, offered(authorization, challenge_type)),
@@ -118,8 +118,8 @@ export async function handleAuthorization(message: Message): Promise<Response> {
     fields: { auth_id = '' },
   } = message;
   const { order, authorization } = await (payload?.['status'] === 'deactivated'
-    ? changed(message, auth_id, (old) => ({ ...old, status: 'deactivated' }))
-    : attempted(message, auth_id));
+    ? updateAuthorization(message, auth_id, (old) => ({ ...old, status: 'deactivated' }))
+    : validateIfDue(message, auth_id));
   const { identifier, status, attempt } = authorization;
   const types = attempt && status !== 'pending' ? [attempt.type] : challengesFor(identifier);
   return {
@@ -137,5 +137,5 @@ export async function handleAuthorization(message: Message): Promise<Response> {
 export async function handleOrder(message: Message): Promise<Response> {
   const order = await asAccount(message, (view, account) => ownOrder(view, account, message.fields.order_id));
   const due = order.authorizations.findIndex((one) => one.attempt && isDue(message.external.env, order, one));
-  return orderResponse(message, due < 0 ? order : (await attempted(message, `${order.id}.${due}`)).order);
+  return orderResponse(message, due < 0 ? order : (await validateIfDue(message, `${order.id}.${due}`)).order);
 }

@@ -59,9 +59,9 @@ export function clientKey({ crypto }: Env, given: unknown): ClientKey {
 }
 
 export async function checkSignature({ crypto }: Env, jws: Jws, key: ClientKey): Promise<void> {
-  const way = JWS_ALGORITHMS.get(textAt(jws.header, 'alg'));
-  if (way?.kind !== key.kind)
+  const algorithm = JWS_ALGORITHMS.get(textAt(jws.header, 'alg'));
+  if (algorithm?.kind !== key.kind)
     throw problem('badSignatureAlgorithm', 'the algorithm is unknown, or not that of the key');
-  if (!(await crypto.keys.verify(key.publicKey, way.scheme, jws.message, jws.signature)))
+  if (!(await crypto.keys.verify(key.publicKey, algorithm.scheme, jws.message, jws.signature)))
     throw problem('malformed', 'the signature of the JWS is wrong');
 }

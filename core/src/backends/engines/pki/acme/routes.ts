@@ -36,7 +36,7 @@ const RESOURCES: Readonly<Record<string, (message: Message) => Promise<Response>
 
 export const acmeRoutes: readonly Route[] = [
   ...routes(pkiAcmeStart, (path) => ({
-    read: exchanging(async ({ directory }, { request }: Call<typeof pkiAcmeStart>) =>
+    read: acmeHandler(async ({ directory }, { request }: Call<typeof pkiAcmeStart>) =>
       path.endsWith('directory')
         ? shownDirectory(directory)
         : { ...rawResponse('application/json', EMPTY), status: request.method === 'HEAD' ? 200 : 204 },
@@ -46,7 +46,7 @@ export const acmeRoutes: readonly Route[] = [
     const resource = RESOURCES[path.split('acme/')[1] ?? ''];
     assert(resource !== undefined, `ACME has no resource at ${path}`);
     return {
-      update: exchanging(async (exchange, { fields }: Call<typeof pkiAcmeMessage>) =>
+      update: acmeHandler(async (exchange, { fields }: Call<typeof pkiAcmeMessage>) =>
         resource(await verifiedMessage(exchange, fields)),
       ),
     };
@@ -69,10 +69,10 @@ function shownDirectory({ url, config }: Directory): Response {
 type AcmeEndpoint = (typeof pkiAcmeStart | typeof pkiAcmeMessage)[number];
 
 /** Builds a handler. `respond` gets the call only for its request and fields; its transaction has ended. */
-function exchanging<E extends AcmeEndpoint>(
+function acmeHandler<E extends AcmeEndpoint>(
   respond: (exchange: Exchange, call: Context<E>) => Promise<Response>,
 ): Handler<E> {
-  const answered = async (call: Context<E>, external: ExternalContext): Promise<Response> => {
+  const handleRequest = async (call: Context<E>, external: ExternalContext): Promise<Response> => {
     const { env, defaultLeaseTtlMs, maxLeaseTtlMs, request, mount } = call;
     // Both endpoints have these parameters.
     const directory = await external.read((view) => directoryAt(view, call.fields as DirectoryParameters));
@@ -86,7 +86,7 @@ function exchanging<E extends AcmeEndpoint>(
   return withExternalCall<E, Context<E>, Response>({
     prepare: async (call) => call,
     async call(call, external) {
-      const response = await answered(call, external).catch(problemResponse);
+      const response = await handleRequest(call, external).catch(problemResponse);
       return { ...response, headers: { ...response.headers, 'replay-nonce': newNonce(external) } };
     },
     handle: async (_, response) => response,

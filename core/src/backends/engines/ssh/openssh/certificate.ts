@@ -10,7 +10,7 @@ import { mpint, strings } from './wire.ts';
 export type Options = Readonly<Record<string, string>>;
 
 /** The fields of a certificate other than its key. */
-export type Terms = {
+export type CertificateTerms = {
   readonly type: 'user' | 'host';
   readonly keyId: string;
   readonly principals: readonly string[];
@@ -45,7 +45,7 @@ export async function certify(
   env: Env,
   signer: Signer,
   key: PublicKey,
-  terms: Terms,
+  terms: CertificateTerms,
 ): Promise<{ readonly line: string; readonly serial: string }> {
   const algorithm = `${key.algorithm.replace('@openssh.com', '')}-cert-v01@openssh.com`;
   const serial = env.entropy.bytes(SERIAL_BYTES);

@@ -72,8 +72,8 @@ export const certificateExports: readonly ExportSection[] = [
   { keys: 'listed/', export: exportListed, ifLeftOut: 'mount' },
   { keys: UNIFIED_REVOKED_PREFIX, path: revokedPath, export: exportUnified, ifLeftOut: 'mount' },
   { keys: UNIFIED_PREFIX, skipped: 'an index of the revocations of all clusters' },
-  { keys: QUEUE_PREFIX, export: loseRequest, ifLeftOut: 'mount' },
-  { keys: `${OUTBOX_PREFIX}requested/`, export: loseRequest, ifLeftOut: 'mount' },
+  { keys: QUEUE_PREFIX, export: reportPendingRevocation, ifLeftOut: 'mount' },
+  { keys: `${OUTBOX_PREFIX}requested/`, export: reportPendingRevocation, ifLeftOut: 'mount' },
   { keys: OUTBOX_PREFIX, skipped: 'reports of revocations that this cluster has stored' },
 ];
 
@@ -135,7 +135,7 @@ async function exportUnified(item: ExportItem): Promise<void> {
   }
 }
 
-async function loseRequest(item: ExportItem): Promise<void> {
+async function reportPendingRevocation(item: ExportItem): Promise<void> {
   if ((await getRevocation(item.view, item.name)) === undefined)
     item.lose(
       `certs/revocation-queue/${withColons(item.name)}`,
@@ -157,13 +157,13 @@ async function putUnlessLocal(
   // One without its certificate has a random serial number, which no other CA uses.
   if (local && (revocation.otherLists !== undefined || isOnList(local, revocation.list))) return;
   const stored = await item.view.get(CERTIFICATE_PREFIX + serial);
-  const taken = await item.once('serial numbers', () => new Map<string, string>());
+  const listsBySerial = await item.once('serial numbers', () => new Map<string, string>());
   const lists = listsIn(revocation).join();
   const isFirst =
     local === undefined &&
     (stored === undefined || sameValue(stored, certificate?.der)) &&
-    (taken.get(serial) ?? lists) === lists;
-  if (isFirst) taken.set(serial, lists);
+    (listsBySerial.get(serial) ?? lists) === lists;
+  if (isFirst) listsBySerial.set(serial, lists);
   await putEntries(item, serial, revocation, certificate, isFirst);
 }
 

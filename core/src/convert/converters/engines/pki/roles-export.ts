@@ -19,8 +19,8 @@ const DECISIONS: Decisions<Role> = {
   issuer_ref: 'issuer',
   ttl: asDuration('ttl_duration'),
   max_ttl: asDuration('max_ttl_duration'),
-  not_after: (time) => ({ not_after: inGo(time) }),
-  not_after_bound: (bound) => ({ not_after_bound: inGo(bound) }),
+  not_after: (time) => ({ not_after: withGoTimeCase(time) }),
+  not_after_bound: (bound) => ({ not_after_bound: withGoTimeCase(bound) }),
   not_before_duration: asDuration('not_before_duration'),
   allowed_domains: 'allowed_domains_list',
   allowed_domains_template: 'allowed_domains_template',
@@ -128,7 +128,7 @@ function forOpenBao(item: ExportItem, path: string, role: Role): Partial<Role> {
 }
 
 /** Go needs the T and the Z of a time in upper case. */
-function inGo(value: string): string {
+function withGoTimeCase(value: string): string {
   return /^\d/.test(value) ? value.toUpperCase() : value;
 }
 

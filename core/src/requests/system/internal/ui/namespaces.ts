@@ -42,15 +42,15 @@ async function aclsOfGroups({ tx, env, core }: Call, { token, policies }: Caller
   const [byPath, reached] = [new Map<string, Acl>(), new Set<string>()];
   if (token.entityId === '' || token.noIdentityPolicies) return { byPath, reached };
   const pace = paceOf(env);
-  const person = { ...(await identityOfLogin(tx, token)), namespace: token.namespace, policies };
-  const { memberships } = await surveyMemberships(tx, person, pace);
+  const identity = { ...(await identityOfLogin(tx, token)), namespace: token.namespace, policies };
+  const { memberships } = await surveyMemberships(tx, identity, pace);
   for (const { namespace } of memberships) {
     if (!isWithin(namespace, tx.namespace)) continue;
     const path = relativeTo(tx.namespace, namespacePath(namespace));
-    const way = applyingIn(namespace, memberships);
+    const applicable = applyingIn(namespace, memberships);
     await pace();
     const { acl } = await withoutExpired(env, async (asOf) => ({
-      acl: await aclWith(tx, core.memory, person, way, pace, asOf),
+      acl: await aclWith(tx, core.memory, identity, applicable, pace, asOf),
     }));
     byPath.set(path, acl);
     if (acl.reaches(path)) for (let at = path; at !== ''; at = parentOf(at)) reached.add(at);

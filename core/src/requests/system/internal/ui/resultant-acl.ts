@@ -19,8 +19,11 @@ async function read({
   const given = descendantNamed(fields.namespace);
   // Groups of a descendant add policies that count only there.
   const below = given === '' || caller.token.entityId === '' ? undefined : await namespaceAt(tx, given);
-  const there = below && (await callerOf(inNamespace(tx, below), core.memory, caller.token, '', core.env));
-  const { root, exact_paths, glob_paths } = (there?.acl ?? aclBelow(caller.acl, given)).resultant();
+  const descendantCaller =
+    below && (await callerOf(inNamespace(tx, below), core.memory, caller.token, '', core.env));
+  const { root, exact_paths, glob_paths } = (
+    descendantCaller?.acl ?? aclBelow(caller.acl, given)
+  ).resultant();
   return { data: { root, ...(!root && { exact_paths, glob_paths }), ...chrootField(request) } };
 }
 

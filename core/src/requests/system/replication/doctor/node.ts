@@ -19,7 +19,7 @@ export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
   async update({ core, caller, fields }) {
     const { clock } = core.env;
     const ofToken = fields.on_call_token
-      ? onCallTokenChecks(await holderOf(core, fields.on_call_token), clock.now())
+      ? onCallTokenChecks(await callerOfToken(core, fields.on_call_token), clock.now())
       : ownTokenChecks(caller, clock.now());
     const [node, ofBackups, ofPlugins] = await Promise.all([
       core.replication.examineNode({ active: core.nodeState() !== 'standby', nodes: await nodesOf(core) }),
@@ -50,7 +50,7 @@ export async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresse
     .map((cluster_address) => ({ cluster_address, api_address: known.get(cluster_address) ?? '' }));
 }
 
-function holderOf(core: Core, token: string): Promise<Caller | undefined> {
+function callerOfToken(core: Core, token: string): Promise<Caller | undefined> {
   return core.store.read(async (tx) => {
     const entry = await lookupToken(tx, tokenDeps(core), token);
     try {

@@ -35,13 +35,13 @@ export const drillRoutes = [
   }),
   systemRoute(sysDrillStart, {
     update: async ({ core, fields, request }) => {
-      const order = {
+      const options = {
         checks: parseChecks(fields.checks),
         token: fields.token,
         holdMs: fields.hold ?? 0,
         from: request,
       };
-      return { data: { id: core.drills.start(order) } };
+      return { data: { id: core.drills.start(options) } };
     },
   }),
   systemRoute(sysDrillStatus, {

@@ -39,7 +39,7 @@ export function filterHandlers(
       const filter = (await findFilter(tx, fields.id)) ?? openFilter(fields.id);
       const why = filter.undecided?.pause ? PERFORMANCE_TEXT.linkPaused : PERFORMANCE_TEXT.filterUndecided;
       const warnings = [`${why(fields.id)} ${PERFORMANCE_TEXT.decideFilter}`];
-      return { data: shown(filter, names), topLevel: true, ...(filter.undecided && { warnings }) };
+      return { data: filterJson(filter, names), topLevel: true, ...(filter.undecided && { warnings }) };
     },
     async update(call) {
       const { mode: given = '', paths = [] } = call.fields;
@@ -54,7 +54,7 @@ export function filterHandlers(
 export async function listFilters({ core, tx }: Pick<SystemContext, 'core' | 'tx'>): Promise<Response> {
   mustBePrimary(core);
   const filters = await allFilters(tx);
-  const info = filters.map((filter) => [filter.id, shown(filter, { allow: 'allow', deny: 'deny' })]);
+  const info = filters.map((filter) => [filter.id, filterJson(filter, { allow: 'allow', deny: 'deny' })]);
   return { data: { keys: filters.map(({ id }) => id), key_info: Object.fromEntries(info) } };
 }
 
@@ -76,7 +76,7 @@ function mustBePrimary({ replication }: Core): void {
  * Formats a filter for a response. `undecided` marks a filter that is provisionally narrowed, or whose link is paused, until an
  * operator decides.
  */
-function shown(
+function filterJson(
   { mode, paths, undecided }: FilterRule & Pick<PathsFilter, 'undecided'>,
   names: ModeNames,
 ): ShownFilter {
@@ -86,7 +86,7 @@ function shown(
     ...rule,
     undecided: {
       since: rfc3339(undecided.since),
-      previous: shown(undecided.previous, names),
+      previous: filterJson(undecided.previous, names),
       ...(undecided.pause && { paused: true }),
     },
   };

@@ -63,7 +63,7 @@ export type MissingRestrictions = {
 /** The data of a write, with the remedy for the problem in `lacks`. `remedy` is absent if it is to put back a restriction. */
 type Examined = ReturningData & { readonly remedy?: string };
 
-const OF_REUSED = 'give that policy another name, or have an administrator name this path';
+const REMEDY_REUSED_POLICY = 'give that policy another name, or have an administrator name this path';
 const UNKNOWN =
   'the restrictions before it are unknown, because a stranded set was dropped or cannot be read';
 
@@ -101,7 +101,7 @@ export class PutBackAdmission {
 
   /** Returns why the write must wait and what the operator can do, or undefined if it need not wait. */
   async reason(tx: Tx, write: LostWrite, plan: WritePlan, isPlanned: IsPlanned): Promise<string | undefined> {
-    const data = await this.#returnOf(tx, write, plan, isPlanned);
+    const data = await this.#examine(tx, write, plan, isPlanned);
     const objection = returnRestriction(data);
     return objection && `${objection}: ${remedyFor(write, data)}`;
   }
@@ -113,7 +113,7 @@ export class PutBackAdmission {
     plan: WritePlan,
     { caller, isNamed, to, together }: Choice,
   ): Promise<ApplyOutcome | undefined> {
-    const data = await this.#returnOf(tx, write, plan, () => false, together);
+    const data = await this.#examine(tx, write, plan, () => false, together);
     const destination = mountRequestPath(data.destination);
     // Naming a write's path does not confirm a different destination, because another write may have been made at that same path.
     const isInPlace = !isDisplaced(data) || movedTo(write.item) !== undefined;
@@ -131,7 +131,7 @@ export class PutBackAdmission {
     return data.below === undefined ? undefined : deniedTo(caller, destination + data.below);
   }
 
-  async #returnOf(
+  async #examine(
     tx: Tx,
     write: LostWrite,
     plan: WritePlan,
@@ -165,7 +165,7 @@ export class PutBackAdmission {
       await this.#policiesGiven(tx, write, plan, destination),
       async (name) => this.#lostPolicies.get(`${namespaceId(namespace)} ${name}`),
     );
-    return lacks === undefined ? data : { ...data, lacks, remedy: OF_REUSED };
+    return lacks === undefined ? data : { ...data, lacks, remedy: REMEDY_REUSED_POLICY };
   }
 
   /** Returns the policies at the destination that the write would newly give to logins on this cluster. */

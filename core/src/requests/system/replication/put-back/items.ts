@@ -100,18 +100,18 @@ export class ItemChanges {
     const early = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.first.value);
     const late = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.last.value);
     const key = markKey(core, setId, `${this.#name} ${firsts[0]?.was}`);
-    const noted = await core.store.read(
+    const changedItems = await core.store.read(
       async (tx) =>
         (await getJson<readonly ChangedItem[]>(tx, key)) ??
         this.#compare(core, inNamespace(withoutWrites(tx), this.#owner.mount.namespace), firsts, early, late),
     );
     const remember = async (tx: Tx) => {
-      if ((await tx.get(key)) === undefined) putJson(tx, key, noted);
+      if ((await tx.get(key)) === undefined) putJson(tx, key, changedItems);
     };
-    const items = noted.map((one) => {
+    const items = changedItems.map((one) => {
       const isFirst = one.was !== digestOf(core, this.#rule, early.get(one.id));
-      const moments = [isFirst ? this.#first : undefined, ...(this.#changedIn.get(one.id) ?? [])];
-      const known = moments.filter((moment) => moment !== undefined);
+      const walPoints = [isFirst ? this.#first : undefined, ...(this.#changedIn.get(one.id) ?? [])];
+      const known = walPoints.filter((moment) => moment !== undefined);
       const records = known.length > 0 || this.#last === undefined ? known : [this.#last];
       const firstIndex = ((this.#isFollowed && one.isExact ? known[0] : undefined) ?? this.#first)?.index;
       return {

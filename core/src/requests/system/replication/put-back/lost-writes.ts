@@ -85,7 +85,7 @@ export async function lostWrites(
   // Rows are added to these, and other callers share the originals.
   const ofMounts = bare.map((draft) => ({ ...draft, changes: [...draft.changes] }));
   const lostMounts = ofMounts.filter(({ owner }) => owner.isLost);
-  const carriers = new Map(
+  const lostMountWrites = new Map(
     lostMounts
       .filter(({ path, item }) => carriesRows && isChosen(path) && item && isWanted(item.rule))
       .map((write) => [write.owner.mount.uuid, write]),
@@ -99,15 +99,15 @@ export async function lostWrites(
     (ruling.rule.locate !== undefined ||
       isChosen(ruling.path) ||
       (owner !== undefined && origins.hasMoved(owner.mount, uuid)));
-  const carrierOf = ({ mount }: KeyOwner, ruling: RuleMatch) =>
-    ruling.way !== 'rows' || ruling.rule.withMount ? carriers.get(mount.uuid) : undefined;
+  const lostMountWriteOf = ({ mount }: KeyOwner, ruling: RuleMatch) =>
+    ruling.way !== 'rows' || ruling.rule.withMount ? lostMountWrites.get(mount.uuid) : undefined;
   const collectionsOf = (ruling: RuleMatch) =>
     ruling.way === 'items' && ruling.rules.some((rule) => !isOfMounts(rule) && isWanted(rule))
       ? ruling.rules
       : [];
   const rulingOf = ({ owner, key, value }: LostChange) => rules.ruling({ owner, key, value: () => value });
 
-  const collected = new Collected();
+  const collected = new CollectionChanges();
   const disabled = new Map<string, number>();
   const lostUuids = new Set(lostMounts.map(({ owner }) => owner.mount.uuid));
   const halfRecovered = new Set<string>();
@@ -123,7 +123,7 @@ export async function lostWrites(
           : ruling.path,
       });
       if (owner === undefined) return false;
-      if (isOwnWrite(ruling, op) || carrierOf(owner, ruling) !== undefined) return true;
+      if (isOwnWrite(ruling, op) || lostMountWriteOf(owner, ruling) !== undefined) return true;
       return collectionsOf(ruling).length > 0 || rules.isRelated(owner, key);
     },
     each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
@@ -150,7 +150,7 @@ export async function lostWrites(
     const { owner, key, value } = change;
     const ruling = rulingOf(change);
     if (rules.isRelated(owner, key)) relatedOf(owner.mount.uuid).set(key, value);
-    carrierOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
+    lostMountWriteOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
     if (isOwnWrite(ruling, change)) {
       const { id, path, rule } = ruling;
       const draft = drafts.get(id) ?? { id, path, owner, how: rule, changes: [] };
@@ -175,8 +175,8 @@ export async function lostWrites(
   const writes: LostWrite[] = [];
   for (const write of await mapPaced(all, pace, (draft): Unplaced => {
     const { uuid } = draft.owner.mount;
-    const moments = draft.item?.records ?? draft.changes;
-    const time = moments.reduce((last, one) => Math.max(last, one.time ?? 0), 0);
+    const walPoints = draft.item?.records ?? draft.changes;
+    const time = walPoints.reduce((last, one) => Math.max(last, one.time ?? 0), 0);
     const firstIndex = (draft.item ? [draft.item] : draft.changes)
       .map((one) => one.firstIndex)
       .reduce<number>((first, index) => Math.min(first, index ?? 0), stranded.set.to);
@@ -191,8 +191,8 @@ export async function lostWrites(
       fork: forkOf(stranded),
       mark: markKey(core, stranded.set.id, draft.id),
       time: time || undefined,
-      firstIndex: moments.length > 0 ? firstIndex : undefined,
-      lastIndex: [...moments, ...draft.changes].reduce(
+      firstIndex: walPoints.length > 0 ? firstIndex : undefined,
+      lastIndex: [...walPoints, ...draft.changes].reduce(
         (last, one) => Math.max(last, one.index ?? 0),
         stranded.set.from,
       ),
@@ -219,7 +219,7 @@ export async function mountWrites(core: Core, stranded: LocatedStrandedSet): Pro
         (rule): rule is Collection =>
           'items' in rule && isOfMounts(rule) && rule.collectionOf(key) !== undefined,
       );
-  const collected = new Collected();
+  const collected = new CollectionChanges();
   const wants: FoldOptions['wants'] = ({ owner, key }) =>
     owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0;
   const underlying = await underlyingSets(core, stranded.set);
@@ -372,7 +372,7 @@ function located(core: Core, write: Unplaced): Promise<string> {
 }
 
 /** The changes of all collections of a set. */
-class Collected {
+class CollectionChanges {
   /** By entry, then by kind. */
   readonly #entries = new Map<string, Map<string, ItemChanges>>();
 

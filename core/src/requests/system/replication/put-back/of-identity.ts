@@ -163,9 +163,9 @@ async function planEntity({ tx, env, untouched }: PutBackContext, rows: LostRows
   };
   if (same || (here === undefined && isCreatedByLogin(lost) && successors.length > 0))
     return { ...plan, state: 'same' };
-  const rival =
+  const replacement =
     createdSince(await entityByName(tx, lost.name), lost) ?? successors.find((one) => !isCreatedByLogin(one));
-  if (rival !== undefined) return barred(plan, `the entity ${rival.id}`);
+  if (replacement !== undefined) return refusedAsReplaced(plan, `the entity ${replacement.id}`);
   return successors.length === 0 ? plan : { ...plan, state: 'conflict', danger: MERGES };
 }
 
@@ -321,8 +321,8 @@ async function planGroup(
     },
   };
   if (lacksMembers) return refused(plan, LACKS_MEMBERS);
-  const rival = lost && createdSince(await groupByName(tx, lost.name, pace), lost);
-  return rival === undefined ? plan : barred(plan, `the group ${rival.id}`);
+  const replacement = lost && createdSince(await groupByName(tx, lost.name, pace), lost);
+  return replacement === undefined ? plan : refusedAsReplaced(plan, `the group ${replacement.id}`);
 }
 
 function groupIdOf(key: string): string | undefined {
@@ -410,8 +410,8 @@ function createdSince<T extends Entity | Group>(owner: T | undefined, lost: T): 
   return owner && owner.id !== lost.id && owner.creationTime >= lost.lastUpdateTime ? owner : undefined;
 }
 
-function barred(plan: PutBackPlan, rival: string): PutBackPlan {
-  const danger = `this cluster has made ${rival} in its place: change that one by hand, or delete it first`;
+function refusedAsReplaced(plan: PutBackPlan, replacement: string): PutBackPlan {
+  const danger = `this cluster has made ${replacement} in its place: change that one by hand, or delete it first`;
   return refused(plan, danger);
 }
 

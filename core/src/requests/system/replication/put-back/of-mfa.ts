@@ -34,7 +34,7 @@ export function mfaRules(core: Core): readonly LostRule[] {
 const METHOD: PutBack = {
   ...namedRows('mfa-method', METHODS, 'mfa/method/totp/'),
   async plan(at, rows) {
-    const { key, lost, here } = await sidesOf<MfaMethod>(at, rows);
+    const { key, lost, here } = await lostAndCurrent<MfaMethod>(at, rows);
     return {
       ...(await copyRows(at, rows)),
       name: (lost ?? here)?.name || undefined,
@@ -42,7 +42,7 @@ const METHOD: PutBack = {
     };
   },
   async restrictions(at, rows) {
-    const { lost, here } = await sidesOf<MfaMethod>(at, rows);
+    const { lost, here } = await lostAndCurrent<MfaMethod>(at, rows);
     if (lost === undefined || here === undefined) return [];
     return lost.attemptsMax < here.attemptsMax || (here.selfEnrollment && !lost.selfEnrollment) ? [{}] : [];
   },
@@ -59,7 +59,7 @@ function enforcements({ replication }: Core): PutBack {
     async plan(at, rows) {
       const { tx, related } = at;
       const copy = await copyRows(at, rows);
-      const { lost } = await sidesOf<Enforcement>(at, rows);
+      const { lost } = await lostAndCurrent<Enforcement>(at, rows);
       return {
         ...copy,
         async apply() {
@@ -76,13 +76,13 @@ function enforcements({ replication }: Core): PutBack {
       };
     },
     async restrictions(at, rows) {
-      const { lost, here } = await sidesOf<Enforcement>(at, rows);
-      return lost !== undefined && (here === undefined || asksMore(lost, here)) ? [{}] : [];
+      const { lost, here } = await lostAndCurrent<Enforcement>(at, rows);
+      return lost !== undefined && (here === undefined || isStricter(lost, here)) ? [{}] : [];
     },
   };
 }
 
-function asksMore(lost: Enforcement, here: Enforcement): boolean {
+function isStricter(lost: Enforcement, here: Enforcement): boolean {
   const targetsOf = (one: Enforcement) => [...one.accessors, ...one.types, ...one.groupIds, ...one.entityIds];
   const covered = new Set(targetsOf(here));
   return (
@@ -100,7 +100,7 @@ const SECRET: PutBack = {
     return { ...(await copyRows(at, rows)), name: (await entityOfToken(at.tx, entityId))?.name };
   },
   async restrictions(at, rows) {
-    const { key, lost, here } = await sidesOf<MfaSecret>(at, rows);
+    const { key, lost, here } = await lostAndCurrent<MfaSecret>(at, rows);
     const [entityId, methodId] = ownerOf(key);
     // A merge only moves the secret.
     if (here !== undefined) return at.related.get(mergedKey(entityId)) === undefined ? [{}] : [];
@@ -115,7 +115,7 @@ const SECRET: PutBack = {
 const USE: PutBack = {
   ...namedRows('mfa-passcode', USES, 'mfa/passcode/'),
   async plan(at, rows) {
-    const { key, lost = UNUSED, here = UNUSED } = await sidesOf<Use>(at, rows);
+    const { key, lost = UNUSED, here = UNUSED } = await lostAndCurrent<Use>(at, rows);
     const isValid = lost.spentUntil > at.env.clock.now();
     const unspent = isValid ? lost.spent.filter((period) => !here.spent.includes(period)) : [];
     const spentUntil = Math.max(lost.spentUntil, here.spentUntil);
@@ -129,7 +129,7 @@ const USE: PutBack = {
   restrictions: async () => [{}],
 };
 
-async function sidesOf<T>({ tx }: PutBackContext, rows: LostRows) {
+async function lostAndCurrent<T>({ tx }: PutBackContext, rows: LostRows) {
   const [key, stored] = onlyRow(rows);
   return { key, lost: stored && parseJsonEntry<T>(stored), here: await getJson<T>(tx, key) };
 }

@@ -69,7 +69,7 @@ const TABLE = {
 } satisfies Partial<Collection<MountEntry>>;
 
 export function mountRules(core: Core): readonly LostRule[] {
-  const places: Collection<MountEntry> = {
+  const locations: Collection<MountEntry> = {
     ...TABLE,
     kind: 'mount',
     compared: slotOf,
@@ -136,7 +136,7 @@ export function mountRules(core: Core): readonly LostRule[] {
       },
     restricts: ({ lost, here }) => !sameJson(lost?.config, here?.config),
   };
-  return [places, tunes, PATHS_FILTERS];
+  return [locations, tunes, PATHS_FILTERS];
 }
 
 const MOVE = 'remount';

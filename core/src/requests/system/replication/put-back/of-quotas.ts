@@ -63,9 +63,9 @@ function lostQuota(rows: LostRows): Stored | undefined {
 }
 
 async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost: Stored): Promise<void> {
-  const rival = await conflictingQuota(tx, type, lost);
-  if (rival !== undefined)
-    throw badRequest(`the quota "${rival.name}" limits the same path: delete it first`);
+  const conflicting = await conflictingQuota(tx, type, lost);
+  if (conflicting !== undefined)
+    throw badRequest(`the quota "${conflicting.name}" limits the same path: delete it first`);
   if ((await liveChain(tx, lost.namespace)) === undefined)
     throw badRequest('this cluster lacks the namespace of the quota: put that back first');
   await storeQuota(core, tx, type, lost);

@@ -156,9 +156,9 @@ function backupSchedules({ backups, env }: Core): PutBack {
           const sharing = (await readBackups(at.tx)).filter(
             ({ settings }) => lost && shareFiles(settings, lost),
           );
-          const rival = sharing.find((other) => other.name !== name);
-          if (rival !== undefined)
-            throw badRequest(`the backup "${rival.name}" uses the same files: delete it first`);
+          const conflicting = sharing.find((other) => other.name !== name);
+          if (conflicting !== undefined)
+            throw badRequest(`the backup "${conflicting.name}" uses the same files: delete it first`);
           await copy.apply();
           // Restore tests of other files say nothing about these.
           if (sharing.length === 0) at.tx.delete(RESTORE_TESTS_PREFIX + name);

@@ -34,7 +34,7 @@ export type Divergence = {
 };
 
 /** Returns the policy that had this name in the other history, if it is known. */
-type Meant = (name: string) => Promise<PolicyEntry | undefined>;
+type FormerPolicyLookup = (name: string) => Promise<PolicyEntry | undefined>;
 
 export class ReusedPolicies {
   readonly #core: Core;
@@ -56,7 +56,11 @@ export class ReusedPolicies {
    * Looks among `names`, in the namespace of `tx`, for a policy that was created since the divergence and allows more than the
    * former policy of that name. Returns a message about the first one, or undefined.
    */
-  async among(tx: ReadTx, names: Iterable<string>, meant: Meant): Promise<string | undefined> {
+  async among(
+    tx: ReadTx,
+    names: Iterable<string>,
+    formerPolicy: FormerPolicyLookup,
+  ): Promise<string | undefined> {
     for (const given of await expanded(tx, names)) {
       await this.#pace();
       const here = await getPolicy(tx, given);
@@ -68,7 +72,7 @@ export class ReusedPolicies {
         ? this.#created.has(storedKey(tx.namespace, POLICY_PREFIX + name))
         : Date.parse(modified) >= this.#divergence.time;
       if (!isCreated) continue;
-      const then = await meant(name);
+      const then = await formerPolicy(name);
       const allowed = then && sameSettings(here, then) ? then.policy : '';
       if (text !== allowed && (await mayAllowMore(text, allowed, this.#pace)).length > 0)
         return `it would get the policy "${name}", which this cluster ${isKnown ? 'has' : 'may have'} created since${then ? ' with other rules' : ''}`;

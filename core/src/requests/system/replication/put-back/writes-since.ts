@@ -23,13 +23,13 @@ type Search = { readonly reader: WalReader | undefined; isFound: boolean };
 
 export class WritesSince {
   readonly #core: Core;
-  readonly #kept: LocatedStrandedSet;
+  readonly #stranded: LocatedStrandedSet;
   readonly #reading = new Mutex();
   readonly #searches = new Map<string, Search>();
 
-  constructor(core: Core, kept: LocatedStrandedSet) {
+  constructor(core: Core, stranded: LocatedStrandedSet) {
     this.#core = core;
-    this.#kept = kept;
+    this.#stranded = stranded;
   }
 
   /**
@@ -56,7 +56,7 @@ export class WritesSince {
       const family = familyOf(table, below.join('/'));
       return family === undefined || !INCIDENTAL.includes(family.class);
     };
-    const divergence = divergenceOf(this.#core, this.#kept);
+    const divergence = divergenceOf(this.#core, this.#stranded);
     const position = await divergence.position();
     const search: Search = {
       isFound: false,

@@ -200,12 +200,16 @@ async function folded(
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
   const open = keyring && core.barrier.openerOf(keyring);
-  const ownerOf = await owners(core, lostMounts, recovered);
+  const ownerOf = await keyOwnerResolver(core, lostMounts, recovered);
   const pace = paceOf(core.env);
   const changes = new Map<string, LostChange>();
   let bytes = 0;
   let isPurge = false;
-  const take = async (op: Pick<Op, 'key' | 'value'>, replaced: string | undefined, record?: LogRecord) => {
+  const foldOperation = async (
+    op: Pick<Op, 'key' | 'value'>,
+    replaced: string | undefined,
+    record?: LogRecord,
+  ) => {
     await pace();
     const owner = await ownerOf(op.key);
     const uuid = owner?.prefix ? (op.key.split('/')[2] ?? '') : '';
@@ -251,7 +255,8 @@ async function folded(
   for await (const record of walEntriesIn(rows, set)) {
     sees?.(record);
     isPurge = isPurgeStep(record.ops);
-    for (const op of writesIn(record)) await take(op, op.was === undefined ? '' : toHex(op.was), record);
+    for (const op of writesIn(record))
+      await foldOperation(op, op.was === undefined ? '' : toHex(op.was), record);
   }
   const followsSet = core.replication.performance.mode() === 'secondary';
   for await (const entry of replacedIn(rows, set)) {
@@ -259,7 +264,7 @@ async function folded(
     if (followsSet && isSetKey(entry.key)) continue;
     // A resync also replaces what is damaged, or what another branch's keys encrypted.
     if (set.cause === 'damage' && open !== undefined && open(entry.key, entry.value) === undefined) continue;
-    if (!changes.has(entry.key)) await take(entry, undefined);
+    if (!changes.has(entry.key)) await foldOperation(entry, undefined);
   }
   return changes.values();
 }
@@ -270,7 +275,7 @@ function sizeOf(change: LostChange | undefined): number {
   return CHANGE_BYTES + key.length + (value?.length ?? 0) + (first === value ? 0 : (first?.length ?? 0));
 }
 
-async function owners(
+async function keyOwnerResolver(
   { store, backends }: Core,
   lostMounts: readonly MountEntry[],
   recovered: readonly RecoveredMount[],

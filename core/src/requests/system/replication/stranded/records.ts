@@ -19,17 +19,17 @@ const RECORDS_MAX = 1000;
 async function exportSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
   if (from < 0 || limit < 1 || limit > RECORDS_MAX)
     throw badRequest(`limit must be between 1 and ${RECORDS_MAX}`);
-  const whole = await setId(core, id);
+  const fullId = await setId(core, id);
   // Read the keys first: their mounts decide which values may be decrypted.
-  const keys = await core.replication.exportStranded(whole, { from, limit }, () => false);
-  const placeOf = await secretLocator(core, keys.records ?? []);
+  const keys = await core.replication.exportStranded(fullId, { from, limit }, () => false);
+  const locate = await secretLocator(core, keys.records ?? []);
   const { records, next } = await core.replication.exportStranded(
-    whole,
+    fullId,
     { from, limit },
-    (key) => placeOf(key) !== undefined,
+    (key) => locate(key) !== undefined,
   );
   if (records === undefined) throw notFound();
-  const nameOf = await namesOf(core, whole, {
+  const nameOf = await namesOf(core, fullId, {
     changes: records,
     isFirst: from === 0,
     isLast: next === undefined,
@@ -44,12 +44,12 @@ async function exportSet(core: Core, id: string, from: number, limit: number): P
       action,
       ...nameOf({ index, key }),
       version: null,
-      ...placeOf(key),
+      ...locate(key),
       value: value === undefined ? null : await runPaced(readDocument(value), pace),
     });
     await pace();
   }
-  return { data: { id: whole, records: shown, next_index: next ?? null } };
+  return { data: { id: fullId, records: shown, next_index: next ?? null } };
 }
 
 export const strandedRecordsRoutes = systemRoutes(

@@ -26,7 +26,7 @@ export async function survey(run: Run): Promise<State> {
   await checkNodes(run);
   const actives = await allOf(description.sites.map((site) => activeOf(run, site)));
   const kind = (['restore', 'site', 'hosts'] as const)[actives.filter(Boolean).length] ?? 'hosts';
-  if (kind === 'restore') await mustBeLost(run);
+  if (kind === 'restore') await requireFormerNodesDown(run);
   const rebuild: Rebuild = { kind, primary: kind === 'restore' ? 0 : primaryAmong(run, actives), time: '' };
   const siteAt = (at: 0 | 1) => {
     const clusterId = actives[at]?.cluster_id;
@@ -90,7 +90,7 @@ function primaryAmong({ options }: Run, actives: readonly (NodeHealth | undefine
  * Throws Failure 2 if a node with data still responds at the public address or on a former host. The description may name new
  * hosts while the former ones still serve.
  */
-async function mustBeLost({ options: { description, folder, send } }: Run): Promise<void> {
+async function requireFormerNodesDown({ options: { description, folder, send } }: Run): Promise<void> {
   const lock = await orRefused(() => readLock(new Draft(folder)));
   const former = description.sites.flatMap(
     (site, at) => lock?.sites[at]?.formerHosts?.map((host) => apiAddr(site, host)) ?? [],
