@@ -15,8 +15,9 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-refused-write-disarms',
     file: GUARD,
-    find: 'const durability = await this.#await(required, index);',
-    replace: 'await this.confirmWithinLoss(index); const durability = await this.#await(required, index);',
+    find: 'const durability = await this.#awaitDurability(required, index);',
+    replace:
+      'await this.confirmWithinLoss(index); const durability = await this.#awaitDurability(required, index);',
     breaks: 'a synchronous write that is never acknowledged prevents the failover',
     profile: 'witness-wan',
   },

@@ -26,7 +26,7 @@ export const BARRIER_MUTANTS: readonly Mutant[] = [
   {
     name: 'keyring-of-yesterday',
     file: 'storage/barrier/aes-gcm-barrier.ts',
-    find: 'if (written !== undefined && next !== undefined) this.#follow(written, next, sealed);',
+    find: 'if (written !== undefined && next !== undefined) this.#installCommitted(written, next, sealed);',
     replace: 'void sealed;',
     breaks: 'a new epoch keeps using the previous key',
   },

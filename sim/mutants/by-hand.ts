@@ -223,8 +223,8 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'storage/ledger/commit/transaction.ts',
-        find: '      // The pages are new,',
-        replace: '      this.observe(key);\n      // The pages are new,',
+        find: '      // Read again if the index pages were rebuilt,',
+        replace: '      this.observe(key);\n      // Read again if the index pages were rebuilt,',
       },
     ],
     breaks: 'a read takes its sequence number too late, and misses a concurrent commit',

@@ -11,8 +11,8 @@ export const LEDGER_MUTANTS: readonly Mutant[] = [
   {
     name: 'ack-of-a-failed-commit',
     file: 'storage/ledger/commit/committer.ts',
-    find: 'for (const { waiting } of placed) waiting.reject(error);',
-    replace: 'for (const { waiting, result } of placed) waiting.resolve(result);',
+    find: 'for (const { waiting } of accepted) waiting.reject(error);',
+    replace: 'for (const { waiting, result } of accepted) waiting.resolve(result);',
     breaks: 'a failed commit is acknowledged',
     profile: 'disk-trouble',
   },

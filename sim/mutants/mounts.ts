@@ -14,8 +14,9 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-list-is-known-by-its-length',
     file: 'model/mounts/stored-table.ts',
-    find: 'longer(list, JSON.parse(row), bytes.length)',
-    replace: '(parseForm[mounts[0].uuid + bytes.length] ??= longer(list, JSON.parse(row), bytes.length))',
+    find: 'withMountAppended(list, JSON.parse(row), bytes.length)',
+    replace:
+      '(parseForm[mounts[0].uuid + bytes.length] ??= withMountAppended(list, JSON.parse(row), bytes.length))',
     breaks: 'a cached mount list is mistaken for a later one of the same length',
     profile: 'tenants',
   },
@@ -30,7 +31,7 @@ export const MOUNT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-hint-is-believed',
     file: 'model/mounts/stored-table.ts',
-    find: 'over(path, await tree.floorIn(hint, key))',
+    find: 'mountIfCovering(path, await tree.floorIn(hint, key))',
     // Changes of the table ask for the mount's own path, and go on working.
     replace: 'hint.path === path ? undefined : hint',
     also: [

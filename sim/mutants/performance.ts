@@ -18,9 +18,9 @@ export const PERFORMANCE_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-token-is-forwarded',
     file: 'requests/kernel/forwarding/to-primary.ts',
-    find: 'const asked = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };',
+    find: 'const requestFields = { operation, path, body, query: forwardedQuery(request), wrapTtlMs };',
     replace:
-      'const asked = { operation, path, body, query: forwardedQuery(request), wrapTtlMs, token: request.token };',
+      'const requestFields = { operation, path, body, query: forwardedQuery(request), wrapTtlMs, token: request.token };',
     breaks: "a forwarded request carries the caller's service token to the primary",
     profile: 'performance',
   },

@@ -102,8 +102,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'swapped-without-a-majority',
     file: 'cluster/replica/swap.ts',
-    find: 'hasMajority(nodes(), (node) => holds(node, swap))',
-    replace: 'nodes().some((node) => holds(node, swap))',
+    find: 'hasMajority(nodes(), (node) => hasSwapFiles(node, swap))',
+    replace: 'nodes().some((node) => hasSwapFiles(node, swap))',
     breaks: 'restored data is on one disk when it replaces the old',
     profile: 'raft-behind',
   },

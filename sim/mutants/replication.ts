@@ -52,8 +52,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'wakes-up-without-asking',
     file: 'replication/skeleton/process-pause.ts',
-    find: 'this.#paused ||= passed > PROCESS_PAUSE_MS;',
-    replace: 'this.#paused ||= passed > 100 * PROCESS_PAUSE_MS;',
+    find: 'this.#paused ||= elapsedMs > PROCESS_PAUSE_MS;',
+    replace: 'this.#paused ||= elapsedMs > 100 * PROCESS_PAUSE_MS;',
     breaks: 'a paused primary resumes writing without checking for a newer epoch',
     profile: 'zombie-primary',
   },
@@ -316,7 +316,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'stranded-sets-are-not-carried',
     file: 'replication/skeleton/bootstrap.ts',
-    find: 'await copyOwnRows(barrier, beside);',
+    find: 'await copyOwnRows(barrier, stagedBarrier);',
     replace: 'void copyOwnRows;',
     breaks: 'an initial sync discards the existing stranded sets',
   },

@@ -42,8 +42,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'orphans-die',
     file: 'model/tokens/revoke.ts',
-    find: `await end(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);`,
-    replace: `await end(tx, entry, 'die', REVOCATION_INLINE_ROWS_MAX);`,
+    find: "await revokeOne(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);",
+    replace: "await revokeOne(tx, entry, 'die', REVOCATION_INLINE_ROWS_MAX);",
     breaks: 'revoke-orphan also revokes the children',
     profile: 'tenants',
   },
@@ -159,8 +159,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'account-before-its-lease',
     file: 'requests/kernel/matrix/steps.ts',
-    find: 'if (makes === undefined) return;',
-    replace: 'if (makes !== undefined) return;',
+    find: 'if (leaseDataOf === undefined) return;',
+    replace: 'if (leaseDataOf !== undefined) return;',
     breaks: 'an external account created just before a crash has no lease',
     profile: 'borrowed',
   },
