@@ -57,11 +57,16 @@ test('every type that users log in by has a login and something to fill in', asy
   assert.ok(types.length >= 5);
   for (const type of types) {
     const { lists, login } = await declaredOf(type);
-    assert.ok(login !== undefined && lists.length > 0, type);
+    assert.ok(
+      login !== undefined && lists.length > 0,
+      `the auth method ${type} needs an entry with its endpoints in web/src/mount-types.ts`,
+    );
   }
 });
 
 test('an undescribed type is shown by its own name, after the known ones', () => {
+  assert.deepEqual(knownTypes('secret').slice(0, 3), ['kv', 'database', 'ldap']);
+  assert.ok(!knownTypes('secret').includes('openldap') && knownTypes('auth').includes('oidc'));
   assert.deepEqual(mountType('nomad'), { label: 'nomad' });
   assert.deepEqual(inOrder(['nomad', 'transit', 'kv']), ['kv', 'transit', 'nomad']);
 });

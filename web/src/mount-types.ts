@@ -3,7 +3,7 @@
  * forms and logins derive from the declarations. A type without an entry here can still be enabled and tuned.
  */
 import type { Endpoint } from '@holdfast/api';
-import { BACKEND_TYPES, uniqueName } from '@holdfast/api/backend-types';
+import { BACKEND_TYPES, type BackendType, uniqueName } from '@holdfast/api/backend-types';
 import {
   awsRoute,
   databaseRoute,
@@ -145,16 +145,17 @@ export function authName(type: string): string {
     : type;
 }
 
-const typeOfKey = (name: string) => name.replace(/-auth$/, '');
-
-/** Types that can be mounted, by name. */
+/** The built-in types that the UI offers: those of `TYPES` in its order, then the others. A mere alias is left out. */
 export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
-  return Object.keys(TYPES)
-    .filter((name) => {
-      const { login, contents, builtIn } = mountType(name);
-      return builtIn !== true && (kind === 'auth' ? login : contents) !== undefined;
-    })
-    .map(typeOfKey);
+  const keys = Object.keys(TYPES);
+  const rank = (type: BackendType) =>
+    keys.includes(uniqueName(type)) ? keys.indexOf(uniqueName(type)) : keys.length;
+  return BACKEND_TYPES.filter(
+    (type) =>
+      type.kind === kind && !type.isSingleton && (type.aliasOf === undefined || uniqueName(type) in TYPES),
+  )
+    .sort((a, b) => rank(a) - rank(b))
+    .map(({ name }) => name);
 }
 
 /** Known types first and in their order, others behind them. */

@@ -50,7 +50,9 @@ function NewMember({ kind }: { readonly kind: Kind }) {
         act={async () => {
           const named = isGroup ? identityGroupName : identityEntityName;
           if (await itemExists(named, { name }))
-            throw new Error(`A ${kind.one} named "${name}" already exists.`);
+            throw new Error(
+              `${kind.one === 'entity' ? 'An' : 'A'} ${kind.one} named "${name}" already exists.`,
+            );
           const answer = await form.send();
           go(memberRoute(kind.name, String(answer.data['id'])));
         }}
