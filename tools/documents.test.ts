@@ -59,14 +59,16 @@ test('the lock file names no registry, so that every client takes its own', () =
   assert.doesNotMatch(read('.npmrc'), /registry=/);
 });
 
-test('every runtime dependency has a row in the table of dependencies', () => {
+test('every dependency has a row in the table of dependencies', () => {
   const page = read('docs/decisions/dependencies.md');
   const names = globSync('{.,*}/package.json', { cwd: ROOT }).flatMap((path) =>
-    Object.keys((JSON.parse(read(path)) as { dependencies?: object }).dependencies ?? {}),
+    Object.entries(JSON.parse(read(path)) as Record<string, object>).flatMap(([key, named]) =>
+      /^(?:d|devD)ependencies$/.test(key) ? Object.keys(named) : [],
+    ),
   );
   assert.ok(names.includes('classic-level'));
   assert.deepEqual(
-    names.filter((name) => !name.startsWith('@holdfast/') && !page.includes(`\`${name}\``)),
+    names.filter((name) => !/^@(?:holdfast|types)\//.test(name) && !page.includes(`\`${name}\``)),
     [],
     'compare a new dependency with the best alternative in docs/decisions/dependencies.md',
   );

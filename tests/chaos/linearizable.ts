@@ -1,6 +1,6 @@
 /**
  * Checks histories of versioned registers with Porcupine, a third-party linearizability checker
- * (docs/decisions/0033-porcupine.md). A history passes if one order of all operations is consistent with their times and
+ * (docs/decisions/dependencies.md). A history passes if one order of all operations is consistent with their times and
  * responses.
  */
 import { spawn } from 'node:child_process';

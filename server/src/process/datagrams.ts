@@ -1,6 +1,6 @@
 /**
  * Datagrams to a unix socket, for systemd, the Datadog agent and audit devices. Node has no such sockets, so this
- * calls the C library (docs/decisions/0025-systemd.md). Loaded on demand.
+ * calls the C library (docs/decisions/dependencies.md). Loaded on demand.
  */
 import { closeSync } from 'node:fs';
 import koffi from 'koffi';

@@ -2,7 +2,7 @@
  * A key and its certificate from a PKCS#12 file (RFC 7292). Azure's library reads only PEM, and Node.js opens such a file only
  * for TLS. The MAC is not checked: the file is the operator's, and a wrong password yields no key that matches a certificate.
  *
- * `@peculiar/asn1-pfx` parses, and `node-forge` decrypts (docs/decisions/0068-libraries-for-seals.md).
+ * `@peculiar/asn1-pfx` parses, and `node-forge` decrypts (docs/decisions/dependencies.md).
  */
 /// <reference path="./node-forge.d.ts" />
 import { createPrivateKey, X509Certificate } from 'node:crypto';

@@ -52,7 +52,7 @@ function activeOf(run: Run, site: Site): Promise<NodeHealth | undefined> {
       if (holding.length === 0 || active !== undefined) return active;
       const advice =
         2 * holding.length <= site.hosts.length
-          ? 'If it is the primary, fail over (docs/deploy.md#fail-over), or rebuild its quorum (docs/raft-recovery.md#lost-quorum). Empty those data directories only while the other site is the primary, because they may hold writes that it lacks'
+          ? 'If it is the primary, fail over (docs/runbook.md#the-primary-is-down), or rebuild its quorum (docs/raft-recovery.md#lost-quorum). Empty those data directories only while the other site is the primary, because they may hold writes that it lacks'
           : 'Start and unseal its nodes';
       throw new Pending(
         `${site.name} has no active node. Its data on ${holding.map(({ address }) => address).join(', ')} is left as it is. ${advice}.`,
