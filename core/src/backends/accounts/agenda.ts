@@ -5,7 +5,10 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 
-/** Identifies a task: the kind of duty, then the name of its subject, such as a static role. That name may contain slashes. */
+/**
+ * Identifies a task: its kind (such as `static` for a rotation), then the name of its subject, such as a static role. That name
+ * may contain slashes.
+ */
 export type Task = `${string}/${string}`;
 
 /** When a task is next due, and how its recent attempts went. */

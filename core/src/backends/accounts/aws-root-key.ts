@@ -26,7 +26,7 @@ export type RootKey = {
   readonly previous?: { readonly keys: AwsKeys; readonly user?: string };
 };
 
-/** The storage key of the root key, and the name of its task. */
+/** The storage key of the root key, and the name of the background task that rotates it. */
 export const ROOT_KEY = 'root/key';
 
 export const NO_ROOT_KEY: RootKey = { keys: { accessKeyId: '', secretAccessKey: '' }, time: 0 };
@@ -35,6 +35,7 @@ export async function getRootKey(view: ReadTx): Promise<RootKey> {
   return (await getFrozenJson<RootKey>(view, ROOT_KEY)) ?? NO_ROOT_KEY;
 }
 
+/** Whether an access key is configured. Without one, the mount uses the AWS credentials of the server's environment. */
 export function hasOwnKey({ keys }: RootKey): boolean {
   return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
 }

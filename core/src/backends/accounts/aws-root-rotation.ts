@@ -112,12 +112,17 @@ async function rotate(external: ExternalContext, iamAs: IamAs): Promise<RootKey>
   return root;
 }
 
+/**
+ * Creates a new access key and stores it, with the old one as `previous`. The intent is stored first, so that a key whose
+ * response was lost can be found and deleted.
+ */
 async function withNewKey(external: ExternalContext, iamAs: IamAs, root: RootKey): Promise<RootKey> {
   const { keys, time } = root;
   const iam = iamAs(keys);
   const user = textAt(await iam('GetUser').catch(explained('error calling GetUser')), 'User', 'UserName');
   if (user === '') throw badRequest('the root key belongs to no IAM user, so it cannot be rotated');
-  // Vault needs no permission to list keys. Without it, a key that a crash leaves has to be deleted by hand.
+  // Vault does not require the permission to list keys, so it is optional here too. Without it, a key that is orphaned by a crash
+  // has to be deleted by hand.
   const listed = await listKeys(iam, user).catch((error: unknown) =>
     awsFailedAs(error, 'refused') ? undefined : Promise.reject(error),
   );
@@ -130,7 +135,8 @@ async function withNewKey(external: ExternalContext, iamAs: IamAs, root: RootKey
   const pending = listed && { pending: { user, time: external.env.clock.now() } };
   const intended = await replace(external, root, { keys, time, ...pending }, PENDING_MS);
   const created = await createKey(iam, user, listed && [keys.accessKeyId]).catch(async (error: unknown) => {
-    // The key of an earlier attempt may still turn up.
+    // After a lost response AWS may have created a key, so the rotation stays pending. After any other AWS error it is rolled
+    // back.
     if (error instanceof AwsFailure && error.kind !== 'lost') await replace(external, intended, root);
     return explained('error calling CreateAccessKey')(error);
   });

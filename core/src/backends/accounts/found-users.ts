@@ -1,7 +1,8 @@
 /**
- * Keeps each dynamic user to one lease. After a failover, the lost-user search gives a new lease to each user whose lease was
- * lost. If the original lease is then put back, it replaces the search's. Once this cluster has begun to delete a user that it
- * found, no lease of that user is put back or renewed.
+ * A dynamic user is an account that an engine creates in an external system, and deletes when its lease ends. Keeps each dynamic
+ * user to one lease. After a failover, the lost-user search gives a new lease to each user whose lease was lost. If the original
+ * lease is then put back, it replaces the search's. Once this cluster has begun to delete a user that it found, no lease of that
+ * user is put back or renewed.
  */
 
 import { badRequest } from '../../base/refusal.ts';
@@ -18,7 +19,10 @@ export type Takeover =
   | { readonly kind: 'redundant' }
   | { readonly kind: 'possible'; readonly apply: () => void };
 
-/** Decides what putting back the lease `lost` means for its user. `view` is the storage of the lease's mount within `tx`. */
+/**
+ * Decides what putting back the lease `lost` means for its user. In the result, `deleted` means that the user is gone, and
+ * `apply` makes `lost` the user's only lease. `view` is the storage of the lease's mount within `tx`.
+ */
 export async function takeoverBy(
   lost: SecretLease,
   user: UserId,
@@ -34,7 +38,8 @@ export async function takeoverBy(
   return {
     kind: 'possible',
     apply() {
-      // An unconfirmed lease lacks the user's real expiry, and the user may never have been created.
+      // An unconfirmed lease is stored before the external system is asked to create the user. It lacks the user's real expiry,
+      // and the user may never have been created.
       if (lost.unconfirmed) return;
       if (found !== undefined) deleteSecretLease(tx, found);
       if (isFromSearch) noteFound(view, user, lost.id);

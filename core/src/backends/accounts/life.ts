@@ -1,4 +1,7 @@
-/** The lifetime of a dynamic user. */
+/**
+ * Computes the lifetime of a dynamic user: an account that an engine creates in an external system, and deletes when its lease
+ * ends.
+ */
 import type { Context } from '../../model/logical/context.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../model/tokens/ttl.ts';

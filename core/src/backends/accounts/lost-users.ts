@@ -37,7 +37,7 @@ type Listed = { readonly name: string };
 /** A candidate: a user whose name contains the prefix of a mark. */
 export type Suspect<Found> = { readonly id: UserId; readonly hash: Bytes; readonly found: Found };
 
-/** `user` becomes the `internal` of a lease below `creds/<role>`. */
+/** A user whose lease was lost. `user` is stored as the engine's data of the new lease, which is created below `creds/<role>`. */
 export type LostUser = {
   readonly user: UserId & Json & { readonly name: string; readonly role: string };
   readonly expireTime: number;
@@ -72,8 +72,8 @@ type Search<Found extends Listed> = Pick<Finder<Found>, 'engine' | 'connection'>
 };
 
 /**
- * A search stops after this many consecutive serial numbers without a user. A repeated search stops after one for each SERIAL_MS
- * since the last.
+ * A search stops after this many consecutive serial numbers without a user. A repeated search stops sooner: it allows one such
+ * number for each SERIAL_MS since the previous search.
  */
 const GAP_MAX = 20_000;
 const SERIAL_MS = 10;
@@ -196,6 +196,7 @@ async function searchSeries<Found extends Listed>(
   return isDone();
 }
 
+/** Creates a lease for each candidate that is identified as a lost user and has no lease here. */
 async function adoptUnknown<Found extends Listed>(
   search: Search<Found>,
   suspects: readonly Suspect<Found>[],

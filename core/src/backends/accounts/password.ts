@@ -109,7 +109,10 @@ export function derivedPasswordEntropy(
   return derivedEntropy(crypto, seed, JSON.stringify([owner, name, salt, current]));
 }
 
-/** Returns `stored` with the salt for its next rotation, so that later passwords cannot be derived from an old root key. */
+/**
+ * Returns `stored` with the salt for its next rotation. Each rotation of the root key of the cluster yields a new salt, so that
+ * later passwords cannot be derived from an old root key.
+ */
 export async function withActiveSalt(external: ExternalContext, stored: Password): Promise<Password> {
   // An unfinished rotation repeats its password.
   if (stored.pending !== undefined) return stored;

@@ -43,7 +43,8 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
 
 /**
  * Returns the put-back rule for one kind of document with a password. A lost write to a document that still exists here may have
- * removed access, so `restrictions` reports one restriction with all defaults (`{}`), which the `revived` command lists.
+ * removed access. `restrictions` then reports the document as a possibly revived credential, without further details (`[{}]`),
+ * and the `revived` command lists it.
  */
 export function passwordPutBack(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;
@@ -68,6 +69,10 @@ export function passwordPutBack(holder: Holder): PutBack {
   };
 }
 
+/**
+ * Plans the put-back of one document and its password. `rows` are the lost storage entries, and `at.touched` has the keys that
+ * this cluster has written since the failover.
+ */
 async function planOf(
   at: PutBackContext,
   rows: LostRows,

@@ -59,6 +59,10 @@ export function withLastAccount<T>(accountOf: (settings: T) => unknown): Recover
   };
 }
 
+/**
+ * Recovery settings that all account engines share. `caveat` warns that the credentials may be outdated when the writes after the
+ * snapshot are unknown.
+ */
 export const ACCOUNT_RECOVERY: Required<Pick<Recovery, 'caveat' | 'accounts'>> = {
   caveat: ({ later }) => (later.isKnown ? undefined : OLD_CREDENTIALS),
   accounts: async () => [],

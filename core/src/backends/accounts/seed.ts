@@ -15,7 +15,10 @@ export const SEED = 'seed';
 /** For this long after a failover, the engine assumes that the former primary may still be acting. */
 export const AFTERMATH_MS = 7 * 24 * 3_600_000;
 
-/** The epoch of a credential from a snapshot of Vault or OpenBao. It means the first epoch of the converted data. */
+/**
+ * A placeholder for the epoch of a credential that was imported from a snapshot of Vault or OpenBao. It stands for the first
+ * epoch of the converted data.
+ */
 export const SOURCE_EPOCH = 'source';
 
 export async function ensureSeed(view: Tx, entropy: Entropy): Promise<void> {

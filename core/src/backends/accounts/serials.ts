@@ -26,9 +26,9 @@ export type Series = {
 };
 
 /**
- * The state of a dynamic user: `intended` at first, and `leased` once a lease has the user's real expiry. A put-back by an
- * earlier version left some database users with two leases, so their renewals are recorded for both. `createdAs` is the name that
- * an external plugin gave an intended user.
+ * The state of a dynamic user: `intended` before the external system has confirmed its creation, and `leased` once a lease has
+ * the user's real expiry. A put-back by an earlier version left some database users with two leases, so their renewals are
+ * recorded for both. `createdAs` is the name that an external plugin gave an intended user.
  */
 export type UserState =
   | 'intended'

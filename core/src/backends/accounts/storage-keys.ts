@@ -40,6 +40,7 @@ export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
   ];
 }
 
+/** The rows of static roles, which are stored under the prefix `roles`, and of their passwords. */
 export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] {
   return [
     { keys: roles, class: 'grant', putBack: [rule], recover: asLastConfigured },

@@ -49,6 +49,7 @@ const CLAIM_MS = 35_000;
 const RETRY_FIRST_MS = 2000;
 const RETRY_MS_MAX = 60_000;
 const PLANS_PER_RECORD_MAX = 100;
+/** The storage key of the epoch for which all tasks were last scheduled. */
 export const EPOCH_KEY = 'planned-epoch';
 
 type Run = { readonly task: Task; claim: Plan };
@@ -57,6 +58,7 @@ const RUNNING: Slot<Set<Run>> = { create: () => new Set() };
 /** The backward step of the clock after which the agenda was last rebuilt. */
 const PLANNED: Slot<{ after: StepBack | undefined }> = { create: () => ({ after: undefined }) };
 
+/** Returns an engine's background job. Each step claims the due tasks of one mount and starts them concurrently. */
 export function upkeepJob(upkeep: Upkeep): BackendJob {
   return {
     name: `${upkeep.engine} maintenance`,
@@ -83,6 +85,10 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
   };
 }
 
+/**
+ * Claims up to `limit` due tasks, after rebuilding a stale agenda. `isWritable` is false for a shared mount on a performance
+ * secondary.
+ */
 async function claimDue(
   upkeep: Upkeep,
   external: ExternalContext,

@@ -20,8 +20,9 @@ export function rotationWarning(reason: string): string {
 }
 
 /**
- * Returns the warnings for a password read, or undefined if the reader must wait for a rotation that is due or in doubt. It does
- * not wait for a system that is known to be failing, or for another cluster.
+ * Returns the warnings for a password read, or undefined if the reader must wait: a rotation is due (`leftMs`, the time until it,
+ * has run out), or the external system may have another password than the stored one. A reader never waits for a system that is
+ * known to be failing, or for another cluster.
  */
 export async function warningsOfPassword(
   call: Pick<Context, 'tx' | 'view' | 'mount' | 'epochs'>,

@@ -41,7 +41,10 @@ type Find = (ids: ReadTx, env: Env, role: Role, given: string) => Promise<FoundS
 /** How a request identifies its secret ID. */
 type Selector = {
   readonly find: Find;
-  /** Whether the response depends on the other roles, when `role` lacks the secret ID. */
+  /**
+   * Whether the other roles must be searched for a secret ID that `role` lacks. `mayLackWrites` is true if a failover or restore
+   * may have lost writes to the mount.
+   */
   readonly needsSearch: (call: Call, given: string, role: Role | undefined) => Promise<boolean>;
   /** Builds the response for an unknown secret ID. `isUnused`: every role was searched, and none has it. */
   readonly unknown: (
@@ -58,6 +61,7 @@ const ROLES_PER_PAGE = 100;
 
 const OTHER_ROLE_MESSAGE = 'the secret ID belongs to another role or auth method, and was not destroyed';
 
+/** Finds the secret ID to destroy by its value. */
 export const BY_SECRET_ID: Selector = {
   find: findSecretId,
   needsSearch: async (call, _text, role) => role !== undefined || mayLackWrites(call, call.mount),
@@ -72,11 +76,12 @@ export const BY_SECRET_ID: Selector = {
     if (!isUnused) throw badRequest(OTHER_ROLE_MESSAGE);
     for (const one of new Set([text, lowerUuid(text)]))
       await call.markEnded(endedName(mount, 'hash', keyedHash(env, role.key, one)));
-    // Vault and every release return 204.
+    // The status is 204, as in Vault and in all earlier releases.
     return warned([nothingEndedWarning('secret ID of this role')]);
   },
 };
 
+/** Finds the secret ID to destroy by its accessor. */
 export const BY_ACCESSOR: Selector = {
   find: findByAccessor,
   needsSearch: async (call, accessor) => isUuid(accessor) && mayLackWrites(call, call.mount),

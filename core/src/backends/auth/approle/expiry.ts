@@ -58,7 +58,8 @@ export const secretIdExpiry: BackendJob = {
 
 /**
  * Cleans up the local secret IDs of deleted roles, because the performance primary deletes a role without knowing those on this
- * cluster. If a role is absent but not known to be deleted, its secret IDs are retained.
+ * cluster. It runs only in a performance replication set. A role is known to be deleted if it has a tombstone. The secret IDs of
+ * a role that is merely absent are retained, and listed until an operator discards them.
  */
 export const orphanedSecretIds: BackendJob = {
   name: 'cleanup of the local secret IDs of deleted roles',

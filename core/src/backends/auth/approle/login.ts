@@ -50,6 +50,7 @@ async function roleOf({ view, env, fields }: RoleCall<typeof approleLogin>): Pro
   return (await roleOfId(view, env, fields.role_id ?? ''))?.name ?? '';
 }
 
+/** The login route. It also reports the role for quotas, and the request's subject: whether it concerns local or shared data. */
 export const loginRoute = withSubject(withRole(login, roleOf), async ({ view, env, fields }: Call) =>
   subjectOfSecretIds(await roleOfId(view, env, fields.role_id ?? '')),
 );
@@ -66,7 +67,8 @@ async function spend(call: Call, role: Role): Promise<SecretId> {
   // The role's CIDR ranges may have been narrowed since the secret ID was issued.
   checkWithin(cidrList, role.secretIdBoundCidrs);
   checkAddress(request.remoteAddress, cidrList, 'secret ID');
-  // Checked here, so that a first login needs one round trip for both the use and the entity.
+  // A performance secondary cannot decrement a shared use count, so `SharedWrite` forwards the login to the primary. Doing so
+  // here lets a first login consume the use and create the entity in one round trip.
   if (found.secretId.numUses > 0 && !role.localSecretIds && !(await isWritable(call.tx, call.mount)))
     throw new SharedWrite();
   spendSecretId(ids, env, role, found);

@@ -40,6 +40,7 @@ const PERHAPS_DESTROYED =
 /** Caches role names by UUID, for the lost rows of one mount as one request has read them. */
 const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { create: () => ({}) };
 
+/** The put-back rule for roles. It also updates the role ID index. */
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'role/'),
   plan: async (at, rows) => ({
@@ -51,6 +52,10 @@ export const rolePutBack: PutBack = {
   }),
 };
 
+/**
+ * The put-back rule for secret IDs. A lost write to a secret ID that still exists here used or destroyed it, so `restrictions`
+ * reports it as a revived credential.
+ */
 export const secretIdPutBack: PutBack = {
   kind: 'secret-id',
   needs: [ROLES],
@@ -76,7 +81,10 @@ async function replaceRole(
   else if (here !== undefined) await deleteRole(at.view, at.env, here);
 }
 
-/** Plans the put-back of a secret ID. Logins on both clusters count against its uses. */
+/**
+ * Plans the put-back of a secret ID. Logins on both clusters count against its uses. `untouched` means that this cluster has not
+ * changed it since the failover. `wasEnded` reports whether a client asked this cluster to destroy it while it was lost.
+ */
 async function planSecretId(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view, env, untouched } = at;
   const [key, stored] = onlyRow(rows);

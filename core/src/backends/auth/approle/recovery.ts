@@ -1,6 +1,7 @@
 /**
  * Recovery of roles and mounts from a snapshot. A secret ID is recovered only with its mount, and only if it was valid until the
- * mount was disabled. `past` is the snapshot, and `later` has the writes made after it.
+ * mount was disabled. `past` is the snapshot, and `later` has the writes made after it. `later.elsewhere` has those that are not
+ * part of the mount's own history, such as stranded writes. `here` is the role that exists now, if any.
  */
 
 import { uuid } from '../../../base/ids.ts';

@@ -107,6 +107,10 @@ export const secretIdRoutes: readonly Route[] = [
   ),
 ];
 
+/**
+ * Returns whether a request concerns local or shared data, which decides whether a performance secondary serves it or forwards
+ * it.
+ */
 async function subject({ view, fields }: Call): Promise<Subject> {
   return subjectOfSecretIds(await getRole(view, fields.role_name));
 }

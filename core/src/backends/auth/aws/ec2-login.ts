@@ -1,6 +1,7 @@
 /**
- * The EC2 login: AWS has signed the instance's identity, EC2 confirms that it is running, and the nonce proves that it is the
- * same client.
+ * The EC2 login: AWS has signed the instance's identity, EC2 confirms that it is running, and a nonce proves that it is the same
+ * client. The access list stores the nonce of each instance's first login. A role tag is a signed EC2 tag that narrows the role
+ * for one instance.
  */
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';

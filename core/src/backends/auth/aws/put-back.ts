@@ -1,7 +1,7 @@
 /**
  * Put-back for the AWS auth method: reapplies the writes to the client configuration and the identity access list that a failover
- * lost. Without a lost nonce, this cluster would admit clients that the former primary refused. A "restriction" is a lost write
- * that took access away.
+ * lost. That list stores the nonce that an EC2 instance must repeat after its first login. Without a lost nonce, this cluster
+ * would admit clients that the former primary refused. A "restriction" is a lost write that took access away.
  */
 
 import {

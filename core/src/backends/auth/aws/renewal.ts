@@ -1,4 +1,7 @@
-/** A token is renewed while its role admits its principal or its running instance. */
+/**
+ * Token renewal for the AWS auth method. A token is renewed only while its role still admits the IAM principal, or the running
+ * EC2 instance, that logged in.
+ */
 
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';

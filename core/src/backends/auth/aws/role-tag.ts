@@ -1,5 +1,6 @@
 /**
- * Role tags, and auth/<mount>/role/{role}/tag. A tag has Vault's format, so imported roles accept the tags that instances have:
+ * Role tags, and auth/<mount>/role/{role}/tag. A role tag is a signed value, set as a tag on an EC2 instance, that narrows what
+ * the role grants to it. A tag has Vault's format, so imported roles accept the tags that instances have:
  *
  *   v1:<nonce>:r=<role>:d=<bool>:m=<bool>[:p=<policies>][:i=<instance>][:t=<seconds>]:<HMAC-SHA-256 of all before it>
  */

@@ -1,4 +1,7 @@
-/** Removes the expired entries of the access list and the deny list: auth/<mount>/tidy, its settings and its job. */
+/**
+ * The tidy endpoints (auth/<mount>/tidy), their settings and their background job. They remove expired entries from two lists:
+ * the access list of EC2 instances that have logged in, and the deny list of role tags.
+ */
 
 import {
   awsAuthAccessListSettings,

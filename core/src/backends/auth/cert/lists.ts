@@ -1,6 +1,7 @@
 /**
  * Certificate revocation lists (CRLs, or "lists") as they are stored in the mount's own storage: `crl/<name>` records where a CRL
- * came from, and `serials/<group>/<name>` holds one group of its serial numbers, each a DER INTEGER.
+ * came from, and `serials/<group>/<name>` holds one group of its serial numbers, each a DER INTEGER. A serial number's group is
+ * computed from the number itself, so a lookup reads only one group.
  */
 
 import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';

@@ -25,7 +25,10 @@ export type NamedRole = { readonly name: string; readonly role: Role };
 export type Presented = {
   readonly certificate: Certificate;
   readonly others: readonly Certificate[];
-  /** Those of `others` that a proxy may have appended. */
+  /**
+   * Those of `others` that came in a proxy's header after the first certificate. They may belong to another client, so each must
+   * be a CA of the role.
+   */
   readonly appended: readonly Certificate[];
 };
 

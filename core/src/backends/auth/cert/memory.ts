@@ -10,6 +10,7 @@ import { certificatesIn } from './role.ts';
 export type LoginCache = {
   /** Parsed certificates, by their PEM. */
   readonly certificates: Map<string, readonly Certificate[]>;
+  /** Certificate paths (chains) that have already been validated. */
   readonly paths: ValidPaths;
   /** OCSP statuses, by request. */
   readonly verdicts: Map<string, RevocationStatus & { readonly askedAt: number }>;
@@ -51,7 +52,7 @@ export function ocspCacheSize({ verdicts }: Config): number {
   return verdicts || OCSP_CACHE_SIZE_DEFAULT;
 }
 
-/** A cached `certificatesIn`. */
+/** Parses the certificates in a PEM text, through the cache. */
 export function rememberedCertificates(
   { certificates }: LoginCache,
   pem: string,

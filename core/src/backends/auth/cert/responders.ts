@@ -3,7 +3,8 @@
  *
  * An unresponsive responder is retried for a bounded time. Where logins may proceed without a status, a responder that failed
  * recently gets one short attempt, so that it does not delay them. An unusable response affects only one certificate.
- * `ocsp_fail_open` covers only a missing response: a "revoked" is never ignored, even if it is doubtful or was returned earlier.
+ * `ocsp_fail_open` covers only a missing response: a "revoked" is never ignored, even if it was returned earlier, or is doubtful:
+ * in a response that failed validation.
  */
 import { certificatesPem } from '@holdfast/api/pem';
 import { isTransientStatus } from '@holdfast/api/retry';
@@ -112,6 +113,7 @@ export async function isRevoked(
   return result.status === 'revoked';
 }
 
+/** Handles a certificate whose status is unknown: throws, or with `ocsp_fail_open` logs a warning and returns false (not revoked). */
 function withoutStatus(
   { log }: Env,
   { serial }: Certificate,

@@ -32,7 +32,7 @@ export async function configFor(view: ReadTx, { remoteAddress }: Request): Promi
   return config;
 }
 
-/** Looks up the token's user and teams. Throws NoMember, or Refusal 500 if GitHub gives no usable response. */
+/** Looks up the token's user and teams. Throws MembershipDenied, or Refusal 500 if GitHub gives no usable response. */
 export async function membershipOf(
   external: FetchContext,
   config: Config,

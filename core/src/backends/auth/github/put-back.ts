@@ -6,8 +6,9 @@ import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts'
 import { type Mapping, policiesIn } from './mappings.ts';
 
 /**
- * Returns one restriction (`{}` stands for the whole write), unless the lost mapping only grants more than this cluster's. A new
- * mapping can restrict too: its users can log in without it, and its policy may deny.
+ * Reports the lost write as a restriction, which is a write that took access away, unless the lost mapping only grants more than
+ * this cluster's. The result `[{}]` is one restriction without further details. A new mapping can restrict too: its users can log
+ * in without it, and its policy may deny.
  */
 export const restrictions: Restrictions = async ({ tx, view }, rows) => {
   const [key, lost] = onlyRow(rows);

@@ -40,7 +40,7 @@ export function overageOf(claims: Claims, name: string): string {
   return ': the issuer left it out because the user is in too many groups (Entra ID groups overage); have it send only the groups assigned to the application, use app roles, or fetch the groups with provider_config';
 }
 
-/** The claims with `value` at `name`. */
+/** Returns a copy of the claims in which the claim `name` is set to `value`. */
 export function withClaim(claims: Claims, name: string, value: unknown): Claims {
   const replace = (inside: unknown, [first, ...rest]: readonly string[]): unknown => {
     if (first === undefined) return value;

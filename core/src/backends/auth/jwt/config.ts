@@ -25,7 +25,10 @@ export type Config = {
   readonly boundIssuer: string;
   readonly defaultRole: string;
   readonly providerConfig: Json;
-  /** Set if `providerConfig` makes logins query the issuer's directory. The version gate recognizes such an entry by this field. */
+  /**
+   * Set if `providerConfig` makes logins query the issuer's user directory (Entra ID or Google Workspace). Older servers cannot,
+   * and the check for features that need a newer version looks for this field.
+   */
   readonly usesDirectory?: true;
   readonly namespaceInState: boolean;
 };

@@ -1,4 +1,7 @@
-/** `provider_config`: how an issuer formats a user's groups, and what is fetched from its directory. */
+/**
+ * Parses `provider_config`, which says how an issuer formats a user's groups, and what a login fetches from the issuer's user
+ * directory (Entra ID or Google Workspace).
+ */
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Claims } from '../jose/signed-token.ts';
@@ -63,7 +66,7 @@ export function isOn(config: Json, name: Switch): boolean {
   return /^(?:true|1)$/i.test(scalarAt(config, name));
 }
 
-/** Whether the directory overrules what tokens claim. */
+/** Whether logins fetch groups or user info from the directory, which then override the token's claims. */
 export function usesDirectory(config: Json): boolean {
   return switchesOf(config).some((name) => isOn(config, name));
 }

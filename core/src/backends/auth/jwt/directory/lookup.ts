@@ -1,4 +1,7 @@
-/** Queries the issuer's directory between a login's transactions. Only a validated token gets this far. */
+/**
+ * Fetches a user's groups or extra claims from the issuer's user directory (Microsoft Entra ID or Google Workspace), if
+ * `provider_config` asks for it. It runs outside the login's transactions, and only for a token that has been validated.
+ */
 import { sameJson } from '../../../../base/json.ts';
 import { statusForFailure } from '../../../../base/outage.ts';
 import { Fault, Refusal } from '../../../../base/refusal.ts';

@@ -21,6 +21,10 @@ import type { StartedLogin } from './started.ts';
 
 export type Exchanged = { readonly idToken: string; readonly accessToken: string };
 
+/**
+ * An error from the token endpoint. `mayBeTheProof` is true if the cause may be the client authentication method, so that the
+ * other one is worth trying.
+ */
 type Refused = { readonly reason: string; readonly mayBeTheProof: boolean };
 
 /** The timeout for UserInfo. Most logins can do without it. */
