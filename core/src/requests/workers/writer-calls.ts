@@ -1,6 +1,8 @@
 /**
- * Returns the handlers that the writer (the main thread) runs for the calls of its request workers. All state that requests share
- * stays on this thread, so it behaves as without workers. `needsWriter` makes the worker hand the whole request over.
+ * Request workers are threads that serve requests, and call the main thread for every read and commit. `publisher` sends them the
+ * node's state and their grant, which is their permission to serve. Returns the handlers that the writer (the main thread) runs
+ * for the calls of its request workers. All state that requests share stays on this thread, so it behaves as without workers.
+ * `needsWriter` makes the worker hand the whole request over.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -130,7 +132,7 @@ function withOwnBuffer(value: Bytes | undefined): Bytes | undefined {
   return value && value.length < value.buffer.byteLength ? new Uint8Array(value) : value;
 }
 
-/** The writes of one group commit share a header. */
+/** Computes the `X-Vault-Index` response header once for each WAL index, so the writes of one group commit share it. */
 class IndexHeaders {
   readonly #core: Core;
   #last: { readonly index: number; readonly value: Promise<string | undefined> } | undefined;

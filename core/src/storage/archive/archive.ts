@@ -1,6 +1,7 @@
 /**
- * Types that carry a snapshot between the ledger and a file. Core writes and reads the snapshot's state stream; the server packs
- * and unpacks the file (`server/src/snapshot`).
+ * Types that carry a snapshot between the ledger and a file. The state stream is the snapshot's content: a sequence of named
+ * messages with storage entries and WAL entries. The head is a WAL position with its Merkle roots. Core writes and reads the
+ * state stream; the server packs and unpacks the file (`server/src/snapshot`).
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -57,6 +58,7 @@ export interface ArchiveFile {
   read<T>(take: (state: AsyncIterable<Bytes>) => Promise<T>): Promise<ArchiveRead<T>>;
 }
 
+/** What `take` returned, and the file's checksums in plain and encrypted form. */
 export type ArchiveRead<T> = { readonly taken: T; readonly sums: Bytes; readonly sealedSums: Bytes };
 
 /** Consumes a state stream in file order. Throws Divergence for inconsistent content. */
@@ -91,9 +93,12 @@ export type ArchiveBegin = {
 export type ArchiveEnd = { readonly head: Head; readonly entries: number; readonly records: number };
 
 export const ARCHIVE_FORMAT = 1;
-/** Only a key service opens the data. A release without auto-unseal must refuse the file before it replaces its own data. */
+/**
+ * The format of a snapshot under a strict auto seal. Only a key service opens the data. A release without auto-unseal must refuse
+ * the file before it replaces its own data.
+ */
 export const STRICT_ARCHIVE_FORMAT = 2;
-/** The data uses features, and only a version that has them all may restore it. */
+/** The data uses storage features, which are named additions to the format. Only a version that supports them all may restore it. */
 export const FEATURES_ARCHIVE_FORMAT = 3;
 export const BEGIN_NAME = 'holdfast/begin';
 /** First message of an incremental backup, which contains only WAL entries. */

@@ -1,5 +1,6 @@
 /**
- * Loads a snapshot into a ledger that is being repaired.
+ * Loads a snapshot into a ledger in repair mode, in which it accepts patches: direct writes without a WAL entry. `settle` ends
+ * that mode, and checks the data against the snapshot's Merkle roots.
  *
  * Entries in key order use the ledger's bulk load, which is several times cheaper than patches. WAL entries are buffered until it
  * ends: applying them after the entries gives the same state. The load falls back to patches if too many are buffered, or if the

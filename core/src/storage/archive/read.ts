@@ -1,4 +1,7 @@
-/** Reads the state of a snapshot into a ledger that is not in use yet, and verifies it against what was written. */
+/**
+ * Reads the state of a snapshot (its stream of storage entries and WAL entries) into a ledger that is not in use yet, and
+ * verifies it against what was written.
+ */
 
 import { MalformedBinary } from '../../base/binary.ts';
 import { type Bytes, equalConstantTime, fromBase64, text, toHex } from '../../base/bytes.ts';
@@ -25,7 +28,7 @@ import { type Message, messagesIn } from './message.ts';
 export type StateRead = {
   readonly head: Head;
   readonly entries: number;
-  /** The snapshot's `own/` entries, which describe its cluster, in their stored form. */
+  /** The snapshot's entries below `own/`, in their stored form. They describe the cluster that wrote it, and are never replicated. */
   readonly own: readonly Entry[];
   /** The root key under the auto seals of the clusters that wrote the files, newest first. None under a Shamir seal. */
   readonly wrappedRootKeys: readonly Bytes[];
@@ -89,7 +92,7 @@ export async function readMessages(
   }
 }
 
-/** Joins two lists of wrapped root keys. */
+/** Joins two lists of wrapped root keys, without duplicates, and keeps the newest WRAPPED_KEYS_MAX. */
 export function newestFirst(newer: readonly Bytes[], older: readonly Bytes[]): readonly Bytes[] {
   const others = older.filter((old) => !newer.some((wrapped) => equalConstantTime(wrapped, old)));
   return [...newer, ...others].slice(0, WRAPPED_KEYS_MAX);

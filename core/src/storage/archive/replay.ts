@@ -22,7 +22,10 @@ export class IncrementalReplay implements StateSink {
   readonly #isEnd: (writes: readonly Write[]) => boolean;
   /** The head at the target time. Set once the first later WAL entry has been seen. */
   #headAtTarget: Head | undefined;
-  /** Whether all WAL entries since then are dated after the last file, which makes their timestamps meaningless. */
+  /**
+   * Whether all WAL entries since the target time are postdated: dated far later than the last backup file. Their timestamps are
+   * then meaningless.
+   */
   #isPostdated = false;
   readonly #valuesAtTarget = new Map<Key, Bytes | undefined>();
 

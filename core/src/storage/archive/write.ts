@@ -52,11 +52,11 @@ const ENTRY_OVERHEAD_BYTES = 200;
 export type StateWriteOptions = {
   readonly env: Pick<Env, 'clock' | 'timers' | 'crypto' | 'sumOnThread'>;
   readonly software: string;
-  /** Returns the `own/` entries that belong in the snapshot, in their stored form. Called at the end. */
+  /** Returns the unreplicated entries (below `own/`) that belong in the snapshot, in their stored form. Called at the end. */
   readonly own: () => Promise<readonly Entry[]>;
-  /** Undefined under a Shamir seal. */
+  /** Returns the root key as the auto seal has wrapped it. Undefined under a Shamir seal. */
   readonly seal?: () => Promise<ArchiveSeal | undefined>;
-  /** Undefined before the first rotation. */
+  /** Returns the ID of the current root key. Undefined before the first rotation. */
   readonly rootKeyId?: () => Promise<string | undefined>;
   /** Called with the snapshot's head while that is still the head of the ledger. */
   readonly ended: (head: Head) => void;
@@ -207,7 +207,7 @@ function inBackground<T>(work: Promise<T>): Promise<T> {
 function watchFor(ledger: Reading): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
   let isStopped = false;
-  // A rotation has a message of its own.
+  // A root key rotation during the snapshot is allowed, because a separate message at the end reports it.
   const named = [...ledger.features(), 'root-key-rotation'];
   const stops = [
     ledger.onReplace(() => {

@@ -3,7 +3,9 @@
  *
  * The keyring is an ordinary entry and changes only within transactions. The copy in memory is updated after the commit. "The
  * set" is this cluster's performance replication set, whose entries have a keyring of their own. The chain is the stored list of
- * retired root keys. `BarrierControl` documents the public methods.
+ * retired root keys. A term is the version number of a key. Entries below `own/` are never replicated, and have a key of their
+ * own. In `sealKeyring` and the like, to seal is to encrypt and to open is to decrypt. `BarrierControl` documents the public
+ * methods.
  */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY, equalConstantTime, toHex, utf8, wipe } from '../../base/bytes.ts';
@@ -63,7 +65,10 @@ import type { Parse, ReadTx, Tx } from './store.ts';
 
 /** Attempts of a transaction that runs exclusively. Only writes that bypass the barrier can conflict with it. */
 const ALONE_RETRIES_MAX = 64;
-/** A writer that reads more, such as that of a large group, takes seconds. It runs exclusively after its second conflict. */
+/**
+ * A transaction that writes and has more reads than this, such as the update of a large identity group, takes seconds. It runs
+ * exclusively after its second conflict.
+ */
 const LONG_WRITER_READS = 10_000;
 
 type Tries = { left: number };
@@ -75,8 +80,8 @@ const SEALED_AT_ONCE_MAX = 128;
 /** Key terms that a new epoch skips after a possible loss of WAL entries. Enough for years of daily rotation without a secondary. */
 const LOST_TERMS_MAX = 999;
 /**
- * How long a standby node keeps listings. The Merkle index does not reveal a row that one lacks, and the active node's repair of a
- * shared storage is in no WAL entry.
+ * How long a standby node caches listings. They must expire: the Merkle index does not reveal that a listing lacks a row, and
+ * when the active node repairs a shared storage it writes no WAL entry that would invalidate them.
  */
 const STANDBY_LISTING_MS_MAX = 60_000;
 
@@ -429,7 +434,7 @@ class AesGcmBarrier implements BarrierControl {
   async reloadKeyring(next?: Bytes): Promise<void> {
     const before = this.rootKeyInfo().id;
     const rootKey = next?.slice() ?? this.rootKey();
-    // A reload with the former key may end after the one that brought the new key.
+    // Whether another reload has installed a new root key while this one, with the former key, was running.
     const isOvertaken = () => next === undefined && !this.sealed() && this.rootKeyInfo().id !== before;
     try {
       const keyring = await this.#openStored(rootKey);

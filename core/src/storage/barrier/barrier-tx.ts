@@ -1,7 +1,7 @@
 /**
- * One attempt at a transaction. It presents logical keys and plaintext, on top of a ledger transaction. A derived value is a
- * cached result that was computed from entries (see `derive`). `reader` is the namespace whose share of the cache is charged, and
- * `isKept` says whether a read may be cached.
+ * Implements `Tx` for the barrier. One attempt at a transaction. It presents logical keys and plaintext, on top of a ledger
+ * transaction. A derived value is a cached result that was computed from entries (see `derive`). `reader` is the namespace whose
+ * share of the cache is charged, and `isKept` says whether a read may be cached.
  */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
@@ -61,6 +61,7 @@ export class BarrierTx implements Tx {
     this.#derivedCaches = parts.cache.derived();
   }
 
+  /** True if this cluster has never been in a performance replication set, and so has no keyring for one. */
   get isOutsideSet(): boolean {
     return this.#parts.keyring().set === undefined;
   }
@@ -178,14 +179,17 @@ export class BarrierTx implements Tx {
     return names;
   }
 
-  /** `whole` is the derived value that is being computed from this one, if any. */
+  /**
+   * Returns a derived value from the cache, or computes it. Undefined while caching is off. `whole` is the derived value that is
+   * being computed from this one, if any.
+   */
   derived<T>(derivation: Derivation<T>, whole?: Derived): Promise<T> | undefined {
     assert(!this.#ended, 'the transaction has ended');
     const cache = this.#derivedCaches?.values;
     if (cache === undefined) return undefined;
     const known = this.#known(cache, derivation.key);
     const derived = known ?? new Derived();
-    // Also when it fails, for `whole` may catch the error.
+    // Record the dependency even if the computation fails, because the computation of `whole` may catch the error.
     whole?.parts.push(derived);
     // The cache key includes the kind, so the type matches.
     return known ? Promise.resolve(known.value as T) : this.#compute(cache, derivation, derived);
@@ -215,7 +219,10 @@ export class BarrierTx implements Tx {
     };
   }
 
-  /** A hit counts as all the reads that the value was computed from. */
+  /**
+   * Returns the cached value for `key`, unless this transaction has written something that it depends on. For validation, a hit
+   * counts as all the reads that the value was computed from.
+   */
   #known(cache: DerivedCache, key: string): Derived | undefined {
     const derived = cache.get(key);
     if (derived === undefined) return undefined;
@@ -251,8 +258,9 @@ export class BarrierTx implements Tx {
   }
 
   /**
-   * Marks the cached listings that it used as not ahead of the WAL. Call it after a standby node's validation, which has caught
-   * up with the storage.
+   * On a standby node, a listing of the shared storage may show commits whose WAL entries the node has not applied yet. This
+   * marks the cached listings that the transaction used as free of that risk. Call it after a standby node's validation, which
+   * has caught up with the storage.
    */
   confirmListings(): void {
     for (const derived of this.#unconfirmed ?? []) derived.mayBeAhead = false;
@@ -309,7 +317,10 @@ export function checkEntrySize(key: string, value: Bytes, configured: number | u
   if (value.length > bytesMax) throw new Refusal(413, `the entry is larger than ${bytesMax} bytes`);
 }
 
-/** The server cuts its own data, such as mount tables and stranded writes, into entries of the default size. */
+/**
+ * Returns the size limit for `key`. A limit below the default does not apply to the server's internal data, such as mount tables
+ * and stranded writes, which it splits into entries of the default size.
+ */
 function bytesMaxOf(key: string, configured = ENTRY_BYTES_MAX): number {
   return configured < ENTRY_BYTES_MAX && /^(?:own\/|\w+\/core\/(?!policy\/))/.test(key)
     ? ENTRY_BYTES_MAX

@@ -1,7 +1,8 @@
 /**
  * The interface of the barrier, which encrypts everything that is stored: unsealing, key rotation and root key changes. A term is
  * the version number of a key in a keyring. A lineage is all clusters whose data descends from one initialization. Entries below
- * `own/` are never replicated.
+ * `own/` are never replicated. "The set" is a performance replication set: its shared entries are encrypted under the set
+ * keyring, and only its writer, the performance primary, changes them. A frozen ledger refuses replicated writes.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Entry } from '../engine/engine.ts';
@@ -42,10 +43,12 @@ export type RootKeyInfo = {
 /** The primary's new root key, which a secondary is switching to, with the rows from `SealControl.followRootKey`. */
 export type NextRootKey = { readonly rootKey: Bytes; readonly rows: readonly Entry[] };
 
+/** Whether plaintext may be cached. See `setCaching`. */
 export type Caching = boolean | 'caught-up';
 
 export interface BarrierControl extends Store {
   readonly ledger: Ledger;
+  /** Encrypts values that leave the storage, such as batch tokens, with the keyring. */
   readonly cipher: BarrierCipher;
   /** Whether a keyring is stored. */
   initialized(): Promise<boolean>;
@@ -108,12 +111,16 @@ export interface BarrierControl extends Store {
   rotate(tx: Tx, above?: number): Promise<void>;
   /**
    * Makes this cluster the writer of its performance replication set's entries, within `tx`. The first call creates the set
-   * keyring as a copy of this cluster's. Both get a new key. A later call skips the terms that another writer may have used.
+   * keyring as a copy of this cluster's. Both get a new key. A later call skips the key terms that a previous performance primary
+   * may have used.
    */
   writeSet(tx: Tx): Promise<void>;
-  /** From the commit of `tx` on, a transaction that writes an entry of the set fails with SharedWrite. */
+  /**
+   * Makes this cluster a performance secondary: from the commit of `tx` on, a transaction that writes an entry of the set fails
+   * with SharedWrite.
+   */
   followSet(tx: Tx): void;
-  /** Adds the keys of `other`, a stored set keyring of the same origin, to the one that `tx` sees. */
+  /** Adds the keys of `other`, a stored set keyring that descends from the same initialization, to the one that `tx` sees. */
   mergeSetKeyring(tx: Tx, other: Bytes): Promise<void>;
   /**
    * Like `mergeSetKeyring`, on a performance primary, which continues with a new key of its own. It writes nothing if it has all
@@ -147,7 +154,8 @@ export interface BarrierControl extends Store {
   keyringToKeep(tx: ReadTx): Promise<Bytes>;
   /**
    * Returns a function that decrypts entries with `keyring`, which is in stored form or from `keyringToKeep`. Undefined if this
-   * barrier cannot open that keyring. A set keyring that was kept alone opens on every cluster of its replication set.
+   * barrier cannot open that keyring. A saved set keyring without a cluster's keyring opens on every cluster of its replication
+   * set.
    */
   openerOf(keyring: Bytes): ((key: string, stored: Bytes) => Bytes | undefined) | undefined;
   /** The plaintext of a write in the WAL; undefined when no present key opens it. Refusal 503 while sealed. */

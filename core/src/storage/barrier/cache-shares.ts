@@ -1,8 +1,9 @@
 /**
- * Tracks each owner's share of the entry cache, and decides whose entries a full cache does not evict
- * (docs/decisions/0094-shares.md).
+ * An owner is a mount or a built-in store within a namespace, or else the system. This tracks each owner's share of the entry
+ * cache, and decides whose entries a full cache does not evict (docs/decisions/0094-shares.md).
  *
- * SharedCache would cost each hit a second lookup, and thousands of idle mounts would squeeze the busy one, which is the largest.
+ * It does not use the general SharedCache, which evicts from the largest owner: each hit would cost a second lookup, and
+ * thousands of idle mounts would squeeze the busy one.
  */
 import { type Namespace, sameNamespace } from '../../base/namespace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
@@ -19,7 +20,7 @@ const RESERVED_PART = 1 / 4;
 export const SPARED_MAX = 16;
 const OWNERS_MAX = 1024;
 
-/** Mount tables, namespaces, the policies of the root namespace, replication. */
+/** The owner of the server's internal entries: mount tables, namespaces, the policies of the root namespace, replication. */
 const SYSTEM: Owner = [''];
 
 /** The storage of a mount, or another store that clients grow. */
@@ -37,6 +38,7 @@ export class CacheShares extends Shares {
     this.#bytesMax = bytesMax;
   }
 
+  /** Returns the owner that is charged for the entry `key`, when the namespace `reader` reads it. */
   ownerOfKey(key: string, reader: Namespace | undefined): Owner {
     const folder = FOLDER.exec(key)?.[0];
     if (folder === undefined) return SYSTEM;
@@ -47,7 +49,10 @@ export class CacheShares extends Shares {
     return owner;
   }
 
-  /** The key of a listing begins with its prefix. Any other value belongs to its namespace. */
+  /**
+   * Like `ownerOfKey`, for a cached listing or computed value. A listing belongs to the owner of its prefix, with which its key
+   * begins. Any other value belongs to its namespace.
+   */
   ownerOfDerived(key: string, reader: Namespace | undefined): Owner {
     const owner = this.ownerOfKey(key, reader);
     return owner === SYSTEM && reader !== undefined ? ownerOf(reader, '') : owner;

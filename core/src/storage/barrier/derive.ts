@@ -1,4 +1,7 @@
-/** Values that many transactions compute from the same entries (docs/decisions/0126-derived-values.md). */
+/**
+ * Caches values that many transactions compute from the same entries. A value is cached by its `kind` and `name`, its namespace,
+ * and whether the cluster is outside any performance replication set (`isOutsideSet`) (docs/decisions/0126-derived-values.md).
+ */
 import { inNamespace } from './namespace-view.ts';
 import type { DerivedKind, ReadTx } from './store.ts';
 
@@ -6,7 +9,8 @@ import type { DerivedKind, ReadTx } from './store.ts';
  * The result of `compute`, which the barrier keeps until a commit changes anything that it read. It is shared, and so read-only.
  *
  * `compute` depends only on `name`, the namespace, and what it reads through the transaction that it is given: not on the time.
- * It reads nothing below `own/`, and no key material, since `TrackedTx` does not see its reads. A failure is not kept.
+ * It reads nothing below `own/`, and no key material, since the wrapper that records which keys a request uses (`TrackedTx`) does
+ * not see its reads. A failure is not kept.
  */
 export function derive<T>(
   tx: ReadTx,

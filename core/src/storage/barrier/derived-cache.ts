@@ -36,9 +36,12 @@ export class Derived {
   parts: Derived[] = [];
   /** Set when it was read from one entry and nothing else. */
   onlyKey: string | undefined;
-  /** It depends on a listing that no validation has confirmed yet: see `ReadSet`. */
+  /**
+   * It depends on a listing that no validation has confirmed yet. On a standby node, such a listing may show commits whose WAL
+   * entries the node has not applied.
+   */
   mayBeAhead = false;
-  /** Set while the cache counts it. */
+  /** The tenant whose share of the cache it is charged to. Set while the cache holds it. */
   owner: Owner | undefined;
   /** How many cached values have it as a part. */
   users = 0;
@@ -47,6 +50,7 @@ export class Derived {
   /** The cache's count of changes when it was last found current. */
   checkedAt = -1;
 
+  /** Records that the computation read the entry `key`, or listed the folder `key`. */
   readFrom(key: string, isFolder: boolean): void {
     // A standby node does not learn of changes below `own/`.
     assert(!key.startsWith('own/'), 'nothing is derived from own entries');
@@ -55,6 +59,7 @@ export class Derived {
     this.mayBeAhead ||= isFolder;
   }
 
+  /** Stores the computed value, and calculates its memory use. */
   finish(key: string, value: unknown, valueBytes: number): void {
     this.key = key;
     this.value = value;

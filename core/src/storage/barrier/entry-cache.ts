@@ -1,6 +1,7 @@
 /**
  * A cache of plaintext entries, including missing ones, and of their parsed forms. Only a node that serves, or is a DR secondary,
- * has one.
+ * has one. Each entry is charged to an owner (a tenant, or the system), whose share decides what is evicted. Derived values are
+ * listings and other results that were computed from entries.
  *
  * Invariant: an entry here is the durable one. The ledger names each key that changes, in the step in which it does.
  */
@@ -56,10 +57,13 @@ type Entry = CachedEntry & {
   isStale: boolean;
 };
 
-/** Commits in progress that write one key. `events` counts their starts, and the changes of the key since the first. */
+/**
+ * Commits in progress that write one key. `events` counts their starts, and the changes of the key since the first. `wanted` is
+ * set if the key was cached when the first began, so that its new value is cached too.
+ */
 type Writing = { commits: number; events: number; readonly wanted: boolean };
 
-/** The beginning of one commit, and the change that it makes itself. */
+/** The number of events if only one commit touched the key: its start, and its change of the key. */
 const EVENTS_OF_ONE_COMMIT = 2;
 
 export type DerivedCaches = { readonly listings: DerivedCache; readonly values: DerivedCache };
@@ -179,6 +183,10 @@ export class EntryCache {
     }
   }
 
+  /**
+   * Invalidates `key`, and the values derived from it. The two adoption keys mark a forced reindex, which may change any entry,
+   * so they clear the whole cache.
+   */
   forget(key: string): void {
     if (key === ADOPTION_KEY || key === PENDING_ADOPTION_KEY) this.clear();
     this.#derived?.listings.forget(key);

@@ -3,11 +3,11 @@
  *
  *   4 bytes term | 1 byte version | 12 bytes nonce | ciphertext | 16 bytes tag
  *
- * AES-256-GCM. The additional data binds the header, what the bytes are for, the barrier and the logical key:
- * an entry moved to another key, another barrier or another use does not open.
+ * The term is the version number of the key. The cipher is AES-256-GCM. The additional data binds the header, what the bytes are
+ * for, the barrier and the logical key: an entry moved to another key, another barrier or another use does not open.
  *
- * Nonces are random. A key is rotated long before 2^32 encryptions, which keeps the chance of two equal nonces
- * below 2^-32 (NIST SP 800-38D, 8.3); a new epoch always has a new key.
+ * Nonces are random. A key is rotated long before 2^32 encryptions, which keeps the chance of two equal nonces below 2^-32 (NIST
+ * SP 800-38D, 8.3); a new epoch always has a new key.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -30,6 +30,7 @@ export type Use = typeof USE_ENTRY | typeof USE_CIPHER | typeof USE_KEYRING;
 /** The context that a ciphertext is bound to: its use, the barrier's ID (empty for the keyring), and a name within that use. */
 export type EnvelopeContext = { readonly use: Use; readonly barrierId: Bytes; readonly name: Bytes };
 
+/** Encrypts `plaintext` with `key`, whose version is `term`, and binds it to `context`. */
 export function sealEnvelope(
   key: AeadKey,
   term: number,

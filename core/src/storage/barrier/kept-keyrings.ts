@@ -1,10 +1,12 @@
 /**
- * The keyrings that are kept with a stranded set: the cluster's alone, or both of a cluster with a set keyring.
+ * Encodes the encrypted keyrings that are saved with a stranded set, so that its writes can be decrypted later. That is the
+ * cluster's keyring alone or, under performance replication, also the set keyring, which encrypts the data that the clusters
+ * share. Both together are stored as:
  *
  *   1 byte, 1 | 4 bytes length | the cluster's keyring | the set keyring
  *
- * A keyring alone begins with its term, whose first byte is 0. A stranded set of performance replication has only the set
- * keyring, and the length 0.
+ * A keyring alone begins with its key version (term), whose first byte is 0. A stranded set of performance replication has only
+ * the set keyring, and the length 0.
  */
 import { BinaryReader, BinaryWriter } from '../../base/binary.ts';
 import type { Bytes } from '../../base/bytes.ts';

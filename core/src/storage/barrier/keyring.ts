@@ -21,7 +21,7 @@ const ID_BYTES = 16;
 export const KEY_BYTES = 32;
 /** The term in the keyring's own envelope, which is not encrypted under any term's key. */
 const KEYRING_TERM = 0;
-/** In envelopes of `own/` entries: they are under no term's key. */
+/** The term in the envelopes of `own/` entries, which are encrypted under a derived key and not under any term's key. */
 const OWN_TERM = 0;
 const OWN_INFO = utf8('holdfast own entries v1');
 const KEPT_INFO = utf8('holdfast kept keyrings v1');
@@ -37,12 +37,15 @@ export type Keyring = { readonly id: Bytes; readonly active: number; readonly te
 export type OpenKeyring = {
   readonly id: Bytes;
   /**
-   * For `own/` entries; the first one encrypts. Until the root key is rotated it is derived from the oldest key, which keyrings
-   * of one lineage share for ever: what a cluster keeps for itself stays readable when a repair replaces its keyring by that
-   * of another branch. `root-keys.ts` adds the later ones.
+   * The keys for entries below `own/`, which are never replicated. The first key encrypts. Until the root key is rotated it is
+   * derived from the oldest key, which keyrings of one lineage share for ever: what a cluster keeps for itself stays readable
+   * when a repair replaces its keyring by that of another branch. `root-keys.ts` adds the later ones.
    */
   readonly own: readonly { readonly term: number; readonly handle: AeadKey }[];
-  /** For keyrings that are kept with data of another branch, until the root key is rotated. */
+  /**
+   * The key that encrypts a keyring which is saved with the data of another branch, such as stranded writes. It is used until the
+   * root key is rotated.
+   */
   readonly kept: AeadKey;
   /** A MAC key with which clusters of one lineage authenticate each other's messages. Also derived from the oldest key. */
   readonly lineage: MacKey;
@@ -58,6 +61,7 @@ export function keyringFor(keyring: OpenKeyring, key: string): OpenKeyring {
   return keyring.set !== undefined && isSetKey(key) ? keyring.set : keyring;
 }
 
+/** Creates a keyring with a random ID and one key. */
 export function createKeyring(entropy: Entropy, now: number): Keyring {
   const first = { term: 1, installTime: now, key: entropy.bytes(KEY_BYTES) };
   return { id: entropy.bytes(ID_BYTES), active: 1, terms: [first] };
@@ -83,6 +87,7 @@ export function sealKeyring(keyring: Keyring, rootKey: Bytes, crypto: Crypto, en
   return sealKeyringWith(keyring, crypto.aeadKey(rootKey), entropy);
 }
 
+/** Like `sealKeyring`, with a key handle. */
 export function sealKeyringWith(keyring: Keyring, handle: AeadKey, entropy: Entropy): Bytes {
   const out = new BinaryWriter(64 + 64 * keyring.terms.length)
     .uint8(VERSION)

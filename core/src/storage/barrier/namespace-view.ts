@@ -1,9 +1,10 @@
 /**
- * A transaction inside a namespace (docs/formats/namespaces.md).
+ * A view of a transaction that maps logical keys, which are the same in every namespace, to the storage keys of one namespace
+ * (docs/formats/namespaces.md).
  *
- * Policies, quotas, identity and token roles keep their logical keys, and are stored in the namespace's built-in mounts. So whatever
- * filters, deletes or reports the data of a mount covers them too. Mount tables, tokens and leases are one store each for the
- * cluster, and their modules read `tx.namespace`.
+ * Policies, quotas, identity and token roles keep their logical keys, and are stored in the namespace's built-in mounts. So
+ * whatever filters, deletes or reports the data of a mount covers them too. Mount tables, tokens and leases are one store each
+ * for the cluster, and their modules read `tx.namespace`.
  */
 import { assert } from '../../base/assert.ts';
 import type { Bytes } from '../../base/bytes.ts';
@@ -50,6 +51,7 @@ export function inNamespace(tx: ReadTx, namespace: Namespace | undefined): Tx {
   return namespace === undefined ? root : new NamespaceTx(root, namespace);
 }
 
+/** Returns a view of `store` whose transactions all run in `namespace`. */
 export function storeInNamespace(store: Store, namespace: Namespace | undefined): Store {
   if (namespace === undefined) return store;
   return {
@@ -90,6 +92,7 @@ class NamespaceTx implements Tx {
     this.namespace = { id, path };
   }
 
+  /** True if this cluster has never been in a performance replication set. */
   get isOutsideSet(): boolean | undefined {
     return this.root.isOutsideSet;
   }

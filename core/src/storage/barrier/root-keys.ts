@@ -68,7 +68,10 @@ export class RootKeys {
   readonly info: RootKeyInfo;
   /** The value of ROOT_KEYS_KEY. Undefined before the first rotation. */
   readonly chain: Bytes | undefined;
-  /** The cipher rejects ciphertexts of a lower term. */
+  /**
+   * The lowest key term (version) that the barrier still accepts for values outside the storage, such as batch tokens. A rotation
+   * raises it to revoke them.
+   */
   readonly cipherTermMin: number;
   readonly #crypto: Crypto;
   /** By ID, the present one first. */
@@ -92,14 +95,15 @@ export class RootKeys {
     this.#held = held;
   }
 
-  /** Throws OtherRootKey unless the chain is that of `present`. */
+  /** Decrypts the stored root keys with `present`. Throws OtherRootKey unless the chain is encrypted under that key. */
   static open(crypto: Crypto, present: Bytes, { chain, kept }: StoredRootKeys): RootKeys {
     const parsed = chain && parseChain(chain);
     const retired = parsed
       ? openKeys(crypto, present, envelopeContextOf(ROOT_KEYS_KEY, parsed.header), parsed.envelope)
       : [];
     if (retired === undefined) throw new OtherRootKey(chain);
-    // Kept keys under a retired key are in the chain: the rotation has retired them all.
+    // Kept keys that do not decrypt are stored under a retired key. They can be ignored, because the rotation added them all to
+    // the chain.
     const others = [
       ...retired,
       ...((kept && openKeys(crypto, present, envelopeContextOf(KEPT_ROOT_KEYS_KEY), kept)) ?? []),
@@ -172,8 +176,8 @@ export class RootKeys {
   }
 
   /**
-   * Returns the handles of this cluster's keyring. A leaked root key yields the oldest data key, so `own/` entries stop using
-   * that key at the first rotation.
+   * Returns the handles of this cluster's keyring. A leaked root key yields the oldest data key, so the unreplicated `own/`
+   * entries stop using that key at the first rotation.
    */
   handlesOf(keyring: Keyring): OpenKeyring {
     const handles = handlesOf(keyring, this.#crypto);
@@ -186,6 +190,7 @@ export class RootKeys {
     return { ...handles, own: this.chain ? [...derived, ...handles.own] : [...handles.own, ...derived] };
   }
 
+  /** Returns the MAC of `message` under a key derived from the root key `id`. Undefined if that is not held. */
   mac(id: string, message: Bytes): Bytes | undefined {
     const key = this.#held.get(id);
     return key && this.#derive(key, EMPTY, MAC_INFO, (bytes) => this.#crypto.macKey(bytes).mac(message));

@@ -30,7 +30,10 @@ export const MEMBERS_KEY = 'local/replication/performance/members';
 /** The secondaries that a performance primary has no connection to. */
 export const ABSENCES_KEY = 'local/replication/performance/absences';
 
-/** Keys below `shared/` (for format compatibility) of which each cluster has its own. A trailing slash marks a prefix. */
+/**
+ * Keys of which each cluster has its own value, although they are below `shared/` for format compatibility. A trailing slash
+ * marks a prefix.
+ */
 const PER_CLUSTER_KEYS: readonly string[] = [
   EPOCHS_KEY,
   KEYRING_KEY,
@@ -60,7 +63,10 @@ export async function isSetReadOnly(tx: ReadTx): Promise<boolean> {
   return !tx.isOutsideSet && (await tx.get(READ_ONLY_KEY)) !== undefined;
 }
 
-/** Whether a WAL entry holds only what this cluster has learned from or about the others of its set. Its successor learns that again. */
+/**
+ * Whether a WAL entry holds only what this cluster has learned from or about the other clusters of its set. Losing it in a DR
+ * failover does no harm, because the promoted cluster learns the same again.
+ */
 export function isReplicatedEntry({ ops }: LogRecord): boolean {
   return ops.some(
     ({ key, value }) =>

@@ -20,7 +20,10 @@ export type Parse<T> = {
 /** The parsed form of a written value. `build` returns what `parse` would, at less cost. It is called after the commit, or never. */
 export type ParsedForm<T = unknown> = { readonly parse: Parse<T>; readonly build: () => T };
 
-/** A constant for one type of derived values. */
+/**
+ * Describes one kind of derived value: a result that is computed from entries, and cached until one of them changes. Each kind is
+ * a constant.
+ */
 export type DerivedKind<T> = {
   /** A unique word that identifies the kind. */
   readonly name: string;
@@ -30,7 +33,7 @@ export type DerivedKind<T> = {
   readonly replacesEntries?: boolean;
 };
 
-/** See `derive`. */
+/** A request for a derived value: its cache key, the namespace that reads it, and how to compute it on a miss. `derive` builds it. */
 export type Derivation<T> = {
   readonly key: string;
   readonly kind: DerivedKind<T>;
@@ -39,7 +42,10 @@ export type Derivation<T> = {
   readonly compute: (tx: ReadTx) => Promise<T>;
 };
 
-/** Keys begin with their class: `shared/`, `local/` or `own/` (see ledger.ts). */
+/**
+ * A read-only transaction. Keys begin with their class: `shared/` is replicated to all secondaries, `local/` only to DR
+ * secondaries, and `own/` never.
+ */
 export interface ReadTx {
   /** True if this cluster has never been in a performance replication set, which saves reads. Any other value means unknown. */
   readonly isOutsideSet?: boolean | undefined;
@@ -63,7 +69,10 @@ export interface ReadTx {
   ): Promise<readonly string[]>;
   /** All keys below `prefix` in order, whole keys, at most `limit`, beginning after `after`. */
   scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]>;
-  /** For `derive`. Undefined without a cache. A wrapper that changes or watches what is read leaves it out. */
+  /**
+   * Returns a derived value from the cache, or computes it. Only `derive` calls it. Returns undefined without a cache. A wrapper
+   * that changes or watches what is read omits this method.
+   */
   derived?<T>(derivation: Derivation<T>): Promise<T> | undefined;
 }
 

@@ -5,8 +5,8 @@ import type { Position } from '../ledger/ledger.ts';
 import type { Derivation, Parse, ParsedForm, Tx } from './store.ts';
 
 /**
- * The keys that a transaction has read and written. In the order of use, with repetitions. Listings, deletions and the reads of
- * `derive` are not recorded.
+ * The keys that a transaction has read and written. In the order of use, with repetitions. Listings, deletions and the reads
+ * behind a cached computed value (`derived`) are not recorded.
  */
 export type TouchedKeys = { readonly read: string[]; readonly written: string[] };
 
@@ -19,6 +19,7 @@ export class TrackedTx implements Tx {
     this.#touched = touched;
   }
 
+  /** True if this cluster has never been in a performance replication set. */
   get isOutsideSet(): boolean | undefined {
     return this.#tx.isOutsideSet;
   }

@@ -2,7 +2,10 @@
 import type { Bytes } from '../../base/bytes.ts';
 import { type ReadTx, type Tx, withoutWrites } from './store.ts';
 
-/** `tx` with every key below `prefix` (which ends with "/"). */
+/**
+ * Returns a view of `tx` whose keys are relative to `prefix` (which ends with "/"). It passes on `isOutsideSet`, which says that
+ * the cluster has never been in a performance replication set.
+ */
 export function viewOf(tx: Tx, prefix: string): Tx;
 export function viewOf(tx: ReadTx, prefix: string): ReadTx;
 export function viewOf(whole: ReadTx, prefix: string): Tx {

@@ -15,7 +15,10 @@ export type Key = string;
 export type Entry = {
   readonly key: Key;
   readonly value: Bytes;
-  /** In a range with `mayRecall`, the embedded store adds the entry without its row prefix. That spares a copy of each key. */
+  /**
+   * The same entry, with its key stripped of the ledger's row prefix. The embedded store adds it in a range with `mayRecall`,
+   * which spares the ledger a copy of each key.
+   */
   readonly bare?: Entry;
 };
 
@@ -95,15 +98,15 @@ export interface StorageEngine {
   readonly type: string;
   readonly limits: EngineLimits;
   /**
-   * The generation folders, which only the embedded store has. It stores no index rows: the ledger keeps its Merkle index in the
-   * folders.
+   * The folders of the generations (complete copies of the data), which only the embedded store has. It stores no index rows: the
+   * ledger keeps its Merkle index in the folders.
    */
   readonly folders?: GenerationFolders | undefined;
   /** The value of `key`, or undefined. */
   get(key: Key): Promise<Bytes | undefined>;
   /**
-   * The values of `keys`, with every commit that any node has finished before the call. Absent where `get` promises as much.
-   * Rejects when that cannot be confirmed, as without a quorum.
+   * The values of `keys`, with every commit that any node has finished before the call. An engine omits it if `get` already
+   * guarantees that. Rejects when that cannot be confirmed, as without a quorum.
    */
   latest?(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]>;
   /** Entries in key order (descending when `reverse`). */

@@ -1,7 +1,7 @@
 /**
- * The disk of the embedded store: files, and ordered tables. A generation is one complete copy of the data, in its own folder.
- * Paths are relative, with "/". Writing methods reject with NoFreeSpace while the disk accepts no writes, and with Fault after
- * any other failure.
+ * The disk of the embedded store: files, and ordered tables. A generation is one complete copy of the data, in its own folder. A
+ * member is a node of a Raft cluster. Paths are relative, with "/". Writing methods reject with NoFreeSpace while the disk
+ * accepts no writes, and with Fault after any other failure.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import { DamagedData, type SpacePriority, type StorageEngine, type Write } from './engine.ts';
@@ -38,6 +38,7 @@ export interface VolumeFile {
   close(): Promise<void>;
 }
 
+/** An ordered key-value table on the disk, whose writes become durable at `flush`. */
 export interface Table extends Pick<StorageEngine, 'get' | 'range' | 'limits' | 'close'> {
   /** Whether the disk has free space for `bytes` more. If so, they are counted as written. */
   takes(bytes: number, need: SpacePriority): Promise<boolean>;
@@ -63,7 +64,7 @@ export interface Volume {
   /** The names in a folder; none when it is missing. */
   list(folder: string): Promise<readonly string[]>;
   makeFolder(path: string): Promise<void>;
-  /** Undefined when it is missing. */
+  /** Opens a file. Returns undefined if it is missing. */
   open(path: string): Promise<VolumeFile | undefined>;
   /** Creates an empty file, replacing any other. Its name is durable. */
   create(path: string): Promise<VolumeFile>;
@@ -71,7 +72,7 @@ export interface Volume {
   replace(path: string, parts: readonly Bytes[]): Promise<void>;
   /** Gives a file a second name, which need not survive a crash. */
   link(from: string, to: string): Promise<void>;
-  /** A file, or a folder with all that is in it. */
+  /** Removes a file, or a folder with all that is in it. */
   remove(path: string): Promise<void>;
   /** Opens the table in the folder `path`. `create` makes a missing one, which is a Fault otherwise. */
   table(path: string, options: { readonly create: boolean; readonly isSmall: boolean }): Promise<Table>;
@@ -95,13 +96,13 @@ export interface GenerationFolder {
    * durable, but the derived data must still wait.
    */
   sync(): Promise<void>;
-  /** The next commit begins a segment. */
+  /** Makes the next commit begin a new WAL segment. */
   rotate(): Promise<void>;
   /** Retains the WAL from `from` on. Replaces any earlier call. */
   retain(from: WalPosition): void;
   /** Whether `bytes` more can be written without using the disk's reserve. */
   hasFreeSpace(bytes: number): Promise<boolean>;
-  /** Between two commits: `Table.link` for the replicated entries. */
+  /** Like `Table.link`, for the table with the replicated entries. Call it between two commits. */
   linkData(path: string): Promise<readonly FileSize[]>;
   /** Links both tables and the WAL into the folder `path`, while commits go on. They open with every commit before the call. */
   linkAll(path: string): Promise<readonly FileSource[]>;
@@ -114,15 +115,15 @@ export interface GenerationFolders {
   isOpen(generation: number): boolean;
   /** As `GenerationFolder.hasFreeSpace`. True while no generation is open. */
   hasFreeSpace(bytes: number): Promise<boolean>;
-  /** Rejects as a commit of `bytes` would before it writes. */
+  /** Checks the free space for a commit of `bytes`, and rejects as that commit would. */
   checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** As `GenerationFolder.sync`. */
   sync(generation: number): Promise<void>;
   /** Returns the folder of a generation that has had a commit. */
   of(generation: number): GenerationFolder;
-  /** Opens a new generation whose folder has the table of a file copy. */
+  /** Opens a new generation whose folder has the table that was received from a DR primary. */
   openReceived(generation: number): Promise<void>;
-  /** Opens a new generation whose folder has all files of another member's. */
+  /** Opens a new generation whose folder has a copy of all files of another Raft member's generation. */
   openCopied(generation: number): Promise<void>;
   /** Closes a Raft member's damaged generation and continues with an empty one. See `MemberStore.setAside`. */
   setAside(): Promise<void>;

@@ -1,6 +1,7 @@
 /**
  * The in-memory description of one generation, a complete copy of the ledger's data: its head (last WAL position and Merkle
- * roots), its Merkle index and its epochs. It is immutable: a draft (`draft.ts`) produces the next one.
+ * roots), its Merkle index and its epochs. The index has one trie for the `shared/` keys and one for the `local/` keys. The
+ * content is immutable: a draft (`draft.ts`) produces the next one.
  */
 
 import { type Bytes, toHex } from '../../base/bytes.ts';
@@ -19,16 +20,18 @@ export type Content<B extends Backing = Backing> = {
   readonly head: Head;
   /** Index of the oldest retained WAL entry. */
   readonly oldest: number;
+  /** A Merkle sync or a restore is in progress, so the data may be at no WAL position. */
   readonly repairing: boolean;
   /** The Merkle index did not match the head when the ledger was opened, and has not been repaired since. */
   readonly damaged: boolean;
   readonly shared: Trie<B>;
   readonly local: Trie<B>;
   readonly epochs: readonly Epoch[];
+  /** The storage features in use: additions to the format that an older version would misread. */
   readonly features: Features;
 };
 
-/** The contents of the head row. */
+/** The contents of the head row, the stored row that every commit rewrites to describe the generation. */
 export type HeadDocument = Pick<Content, 'oldest' | 'repairing' | 'damaged'> & {
   /** 1, followed by `+` and the name of each feature in use. A version that cannot read it shows it in its error. */
   readonly format: 1 | string;

@@ -1,6 +1,8 @@
 /**
- * Pending changes on top of a `Content`. An `IndexDraft` produces the next content, which is enough where the rows are stored
- * already. A `Draft` also collects the rows of one engine commit, and the changes to report to listeners.
+ * Pending changes on top of a `Content`, the immutable in-memory state of a ledger: its head (WAL position and Merkle roots),
+ * Merkle index and epochs. Entries below `own/` are not replicated, and are not in the index. An `IndexDraft` produces the next
+ * content, which is enough where the rows are stored already. A `Draft` also collects the rows of one engine commit, and the
+ * changes to report to listeners.
  *
  * Invariants
  *   R5  Every replicated write changes the Merkle index in the same call.
@@ -70,7 +72,7 @@ export class IndexDraft<B extends Backing = Backing> {
     return this.#edits[replicatedClassOf(key)].get(this.sha256(slabUtf8(key))) !== undefined;
   }
 
-  /** `undefined` deletes. Returns the hash of the value that it replaces. */
+  /** Writes `key`, or deletes it if `value` is undefined. Returns the hash of the value that it replaces. */
   write(key: Key, value: Bytes | undefined): Bytes | undefined {
     if (key === EPOCHS_KEY) this.set({ epochs: value === undefined ? [] : decodeEpochs(value) });
     const features = featuresAfter(this.base.features, key, value !== undefined);
@@ -113,10 +115,12 @@ export class IndexDraft<B extends Backing = Backing> {
     yield* this.#edits.local.digest();
   }
 
+  /** Returns the Merkle tries with the changes so far. */
   tries(): Tries<B> {
     return { shared: this.#edits.shared.finish(), local: this.#edits.local.finish() };
   }
 
+  /** Returns the ledger's state with the changes so far. */
   content(): Content<B> {
     const { shared, local } = this.tries();
     const head = { ...this.#position, ...rootsOf(shared, local, this.sha256) };

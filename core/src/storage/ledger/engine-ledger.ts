@@ -1,7 +1,9 @@
 /**
  * An open ledger on a storage engine. It assembles the `Ledger` interface and manages generations, which are complete copies of
- * the data. A staged generation is filled beside the current one, and then adopted in its place or discarded. On its own it is
- * the only writer of its engine; `shared-ledger.ts` and `replica/member-ledger.ts` extend it for the nodes of a cluster.
+ * the data. A staged generation is filled beside the current one, and then adopted in its place or discarded. The state machine
+ * holds the in-memory state and commits changes, and the upkeep is the maintenance that depends on the kind of engine. To sweep
+ * is to delete rows that nothing refers to. On its own it is the only writer of its engine; `shared-ledger.ts` and
+ * `replica/member-ledger.ts` extend it for the nodes of a cluster.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -79,6 +81,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
     return this.#upkeep.compact();
   }
 
+  /** Makes the data of `staged` the current data, and deletes the old generation. */
   async adopt(staged: Ledger): Promise<void> {
     const other = this.#ownerOf(staged);
     await this.#upkeep.inbox?.drain();
@@ -97,8 +100,8 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
   }
 
   /**
-   * Switches to the generation that `commit` makes the current one, and deletes the old one. Only for work that runs in
-   * `exclusive`.
+   * Switches to the generation that `commit` makes the current one, and deletes the old one. The caller must hold the commit lock
+   * (`exclusive`).
    */
   async replace(next: Generation<Index>, commit: () => Promise<void>): Promise<void> {
     // Other nodes may see the swap before this one learns of it, so the ledger is not idle meanwhile.

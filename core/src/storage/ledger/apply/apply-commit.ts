@@ -1,6 +1,8 @@
 /**
- * Applies changes that were committed elsewhere, or before a crash, to a draft of the ledger's next state. Its callers differ in
- * where the changes come from, in whether their rows are stored already, and in what they do about another Merkle root.
+ * Applies changes that were committed elsewhere, or before a crash, to a draft of the ledger's next state. The draft collects the
+ * changes in memory. The inbox holds WAL entries that a secondary has stored but not yet applied. Its callers differ in where the
+ * changes come from, in whether their rows are stored already, and in what they do if the resulting Merkle root is not the
+ * expected one.
  *
  *   who                  caller                     rows        another Merkle root
  *   Raft member          cluster/replica/apply.ts   to store    marks its store as damaged, and takes a copy
@@ -22,8 +24,8 @@ import { Divergence, type LogRecord, type Position } from '../ledger.ts';
 import type { WalEntry } from '../wal/record.ts';
 
 /**
- * A change to apply. A WAL entry moves the head. A bare write does not: it is below `own/`, part of a repair, or replayed below a
- * head that is already stored.
+ * A change to apply. A WAL entry advances the head, the ledger's WAL position. A bare write does not: it is unreplicated (below
+ * `own/`), part of a repair, or replayed below a head that is already stored.
  */
 export type Change = WalEntry | Write;
 
@@ -40,6 +42,7 @@ export type IncomingCommit = {
   readonly foreign?: { readonly onMismatch: OnMismatch };
 };
 
+/** The result of comparing the Merkle root. 'unknown' if no expected root was given for the position that was reached. */
 export type RootCheck = 'matches' | 'differs' | 'unknown';
 
 /** Writes of one step: up to a millisecond, when each reads a page of the index. */

@@ -1,6 +1,7 @@
 /**
- * Loads the Merkle index when a ledger is opened: from its stored form and the WAL, or else by scanning the data. The head is the
- * position and the Merkle roots of the last commit.
+ * Loads the Merkle index when a ledger is opened: from its stored form and the WAL, or else by scanning the data. The index has
+ * one trie for each replicated key class, `shared/` and `local/`. The embedded store keeps it in page files, and other engines as
+ * index rows. The head is the position and the Merkle roots of the last commit.
  *
  * Invariant (R5): an index counts as intact only if it has the Merkle root of the stored head.
  */
@@ -20,7 +21,10 @@ import { type PagedIndex, triesOf } from '../pages/paged-index.ts';
 import { type Span, storedBatches, unlessDivergence } from '../wal/stored-entries.ts';
 import { applyCommit } from './apply-commit.ts';
 
-/** The trie of a key class, and where it came from. A `damaged` one describes the data as it is, and does not match the head. */
+/**
+ * The trie of a key class, and where it came from. A `current` one is from the index rows. A `stale` one matches the head, but
+ * had to be rebuilt because the index rows do not. A `damaged` one describes the data as it is, and does not match the head.
+ */
 export type ReadTrie = { readonly trie: Trie<'memory'>; readonly kind: 'current' | 'stale' | 'damaged' };
 
 const REBUILT = 'the Merkle tree is being rebuilt because it does not match the data; the data is intact';
@@ -62,7 +66,10 @@ export async function readPages(
   return tries;
 }
 
-/** A checkpoint names a position in the segments, not a WAL entry, so what follows it is applied as bare writes. */
+/**
+ * Loads the last checkpoint of the index, and replays the later writes. Returns undefined unless the result matches the head. A
+ * checkpoint names a position in the WAL's files and not a WAL entry, so the writes are applied without their WAL entries.
+ */
 async function replayedPages(
   content: Content,
   pages: PagedIndex,

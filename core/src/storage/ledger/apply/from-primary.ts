@@ -1,10 +1,11 @@
 /**
  * Applies and stores what another cluster wrote: the stream of a DR primary, the inbox (WAL entries that were acknowledged but
- * not yet applied), an incremental backup, or the patches of a Merkle sync. Only for work that runs in `exclusive`.
+ * not yet applied), an incremental backup, or the patches of a Merkle sync. A patch is a write without a WAL entry. The head is
+ * the ledger's WAL position with its Merkle roots. The caller must hold the ledger's commit lock (`exclusive`).
  *
  * Invariants
  *   R4  All changes of a call are checked before the first is stored, even if they take several commits of the engine.
- *   -   Another cluster never writes below `own/`.
+ *   -   Another cluster never writes below `own/`, the prefix of this cluster's unreplicated entries.
  */
 import { assert } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
@@ -21,7 +22,10 @@ import { applyCommit, type Change, type OnMismatch } from './apply-commit.ts';
 /** `head` is the primary's after the last WAL entry, if it sent one. */
 type Acknowledged = { readonly head: Head | undefined; readonly onMismatch: OnMismatch };
 
-/** Skips the WAL entries that we have already. Throws Divergence when one does not follow from our head and data. */
+/**
+ * Applies the primary's WAL entries, and skips those that we have already. The writes in `own` are stored in the same commit.
+ * Throws Divergence when an entry does not follow from our head and data.
+ */
 export async function applyWalEntries(
   machine: StateMachine,
   records: readonly EncodedRecord[],

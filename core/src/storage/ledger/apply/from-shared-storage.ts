@@ -1,5 +1,7 @@
 /**
- * A standby node on PostgreSQL or etcd. The active node has stored the rows, so its WAL entries are applied only to memory.
+ * A standby node on PostgreSQL or etcd. The active node has stored the rows, so its WAL entries are applied only to memory. The
+ * head is the last WAL position with its Merkle roots, and is stored in the head row. A generation is one complete copy of the
+ * data; replacing all data starts a new one. A takeover makes this node the active one.
  *
  * Invariants
  *   -   After `follow` the Merkle index has the Merkle root of a stored head, unless the data is damaged or being repaired.
@@ -66,7 +68,10 @@ export class StorageFollower {
     return this.#missing;
   }
 
-  /** Brings the state machine to what was stored at the call, or later. Only for work that runs in `exclusive`. */
+  /**
+   * Brings the state machine to what was stored at the call, or later. The caller must hold the ledger's commit lock
+   * (`exclusive`).
+   */
   async follow(): Promise<void> {
     const machine = this.#machine;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -169,7 +174,7 @@ export class StorageFollower {
       from_index: first.index,
       to_index: content.head.index,
     });
-    // The store may go back further still.
+    // Keep the earlier WAL entries in memory, because the database may lose more commits.
     const remembered = machine.tail.all().filter(({ index }) => index <= head.index);
     const earlier = { ...content, ...undone.tries(), head, oldest, epochs, features: featuresIn(document) };
     machine.replace({ content: earlier, index: machine.index });

@@ -1,6 +1,8 @@
 /**
  * Group commit: one engine commit for all transactions that are waiting when it begins. They are validated in order, each against
- * everything committed since its reads, including the earlier transactions of its group.
+ * everything committed since its reads, including the earlier transactions of its group. The accepted ones are collected in a
+ * draft, which is then stored. Writes below `own/` are not replicated, and are in no WAL entry. The inbox holds WAL entries that
+ * a secondary has received but not yet applied.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -52,6 +54,10 @@ export class Committer {
     this.#commitDelay = machine.membership && new CommitDelay(machine.env);
   }
 
+  /**
+   * Queues `transaction`, and resolves when it is durable. With `epoch`, its WAL entry opens that epoch. With `passesFreeze`, it
+   * commits even after `freeze`.
+   */
   commit(
     transaction: Transaction,
     epoch?: Epoch,
@@ -72,6 +78,7 @@ export class Committer {
     return this.#machine.settled();
   }
 
+  /** Ends a `freeze`. */
   resume(): void {
     this.#frozen = undefined;
   }
@@ -122,7 +129,8 @@ export class Committer {
       }
     }
     this.#queue = this.#queue.slice(dequeued);
-    // A larger group would not fit, or would only have more conflicts.
+    // Wait for a larger group next time only if this one emptied the queue and had no refusals. Otherwise it would not fit, or
+    // would only have more conflicts.
     const mayGrow = this.#queue.length === 0 && refused.length === 0;
     try {
       if (accepted.length > 0 && draft.entries.size > 0) await this.#machine.write(draft, 'noted');
@@ -160,7 +168,7 @@ export class Committer {
         throw new Refusal(503, 'this cluster has yet to apply WAL entries of its primary');
     }
     if (epoch !== undefined) assertFollows(epoch, draft);
-    // A sequence number without an engine commit would make all later reads count as changed.
+    // Nothing to write. Take no sequence number: without an engine commit, it would make all later reads count as changed.
     if (own.length + replicated.length === 0 && epoch === undefined) {
       return { position: draft.position, appended: false };
     }

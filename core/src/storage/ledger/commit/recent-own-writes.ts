@@ -1,6 +1,6 @@
 /**
- * This node's latest writes below `own/`. They are in no WAL entry, so if a database fails over and loses its last commits, they
- * can be put back only from here.
+ * Remembers this node's latest writes below `own/`, the prefix of unreplicated entries. They are in no WAL entry, so if a
+ * database fails over and loses its last commits, they can be put back only from here.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';

@@ -2,7 +2,9 @@
  * A transaction over the durable state. It records what it read and when, and buffers its writes.
  *
  * A read is dated with the number of the last durable commit when it began. The engine may already show a newer commit. The read
- * then counts as changed, which costs a needless retry but never gives a wrong result.
+ * then counts as changed, which costs a needless retry but never gives a wrong result. ¶  ¶ Replicated values are verified
+ * against the Merkle index as they are read; entries below `own/` are not replicated and have no hash there. `machine.reads` and
+ * `machine.catchUp` are set on a node that follows another node's commits.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';
@@ -79,6 +81,7 @@ export class Transaction implements LedgerTransaction {
     }
   }
 
+  /** Records a read of `key` that was served from a cache, so that the commit validates it too. */
   observe(key: Key): void {
     if (!this.#reads.has(key)) this.#reads.set(key, this.machine.sequence);
   }
@@ -89,14 +92,17 @@ export class Transaction implements LedgerTransaction {
     for (const { from, to } of ranges) this.#ranges.push({ from, to, sequence });
   }
 
+  /** Like `observe`, for all the reads behind a cached value. */
   observeAll(reads: ReadSet): void {
     this.#sets.push({ reads, sequence: this.machine.sequence });
   }
 
+  /** Whether none of `reads` was written since this transaction began. */
   allUnchanged(reads: ReadSet): boolean {
     return !this.machine.recent.changedAmong(reads, this.#begunAt);
   }
 
+  /** Whether `key` was read, and has not been written since. */
   unchanged(key: Key): boolean {
     const sequence = this.#reads.get(key);
     return sequence !== undefined && !this.machine.recent.changed(key, sequence);
@@ -127,6 +133,7 @@ export class Transaction implements LedgerTransaction {
     this.writes.set(key, undefined);
   }
 
+  /** Whether it depends on a range read, directly or through a cached listing that no validation has confirmed. */
   get hasRanges(): boolean {
     return this.#ranges.length > 0 || this.#sets.some(({ reads }) => reads.mayBeAhead);
   }

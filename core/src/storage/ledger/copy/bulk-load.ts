@@ -3,7 +3,8 @@
  * in hash order: the engine only appends, and each node of the trie is hashed once. The next commit is prepared while one is
  * under way.
  *
- * The head row describes no entry until the end. That is safe only in a staged generation, which is discarded after a crash.
+ * The head row, which stores the ledger's Merkle roots, covers none of the loaded entries until the end. That is safe only in a
+ * staged ledger, which is discarded after a crash.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -47,10 +48,12 @@ export class BulkLoader implements BulkLoad {
     this.#gathered = { shared: new GatheredIndex(machine.sha256), local: new GatheredIndex(machine.sha256) };
   }
 
+  /** Whether `finish` has begun, so that no more entries can be added. */
   get isFull(): boolean {
     return this.#indexRows !== undefined;
   }
 
+  /** Makes the added entries durable, and returns the last key and their number. */
   async last(): Promise<{ readonly key: Key; readonly entries: number }> {
     await this.#storeAll();
     return { key: this.#last, entries: this.#entries };
@@ -77,6 +80,7 @@ export class BulkLoader implements BulkLoad {
     if (this.#added.rows >= COMMIT_ROWS || this.#added.bytes >= COMMIT_BYTES) await this.#beginStoring();
   }
 
+  /** Writes the Merkle index and then the head row. `progress` gets the number of entries indexed so far. */
   async finish(progress: (entries: number) => void): Promise<void> {
     const machine = this.#machine;
     const pace = paceOf(machine.env);

@@ -39,7 +39,7 @@ export type ResumableExport = FileExport & {
 /** Options of a receive. `progress` is called with 0 bytes when the list of files is accepted, and then with the bytes so far. */
 export type ReceiveOptions = { progress(bytes: number, totalBytes: number): void; readonly signal: Signal };
 
-/** The replicated entries and their Merkle index, exactly as they are at `head`. */
+/** The replicated entries and their Merkle index, exactly as they are at `head`, a WAL position with its Merkle roots. */
 export type Checkpoint = {
   readonly head: Head;
   /** How many entries it holds, for progress only. */
@@ -52,7 +52,10 @@ export interface FileCopies {
   /** Version of the files' format. Both sides of a copy need the same. */
   readonly format: number;
   export(): Promise<Checkpoint & ResumableExport>;
-  /** The staged ledger at the checkpoint's head. Throws Divergence unless the index has the Merkle roots of that head. */
+  /**
+   * Receives the files into a staged ledger, a copy beside the current data that is not in use yet. Throws Divergence unless the
+   * index has the Merkle roots of the checkpoint's head.
+   */
   import(checkpoint: Checkpoint & FileStream, receiving: ReceiveOptions): Promise<Ledger>;
 }
 

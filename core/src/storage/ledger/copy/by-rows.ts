@@ -45,7 +45,10 @@ export type GenerationCopy = Pick<RowCopy, 'target' | 'progress'> & {
   readonly pageBytesMax: number;
   /** Pages in memory at once. With 1, a page is read only after `progress` has returned for the previous one. */
   readonly pagesMax: number;
-  /** Called when all entries are copied. Returns the head that they belong to. */
+  /**
+   * Called when all entries are copied. Returns the head that they belong to: the WAL position and Merkle roots, as the head row
+   * stores them.
+   */
   readonly head: () => Promise<HeadDocument> | HeadDocument;
 };
 
@@ -55,6 +58,7 @@ export type ResumePoint = { readonly source: string; readonly next: Key };
 const START: Cursor = { key: '', rows: 0, bytes: 0 };
 const PAGE_ROWS_MAX = 4096;
 
+/** Copies pages from `source` to `target` until the source ends, and returns the final cursor. */
 export async function copyInKeyOrder({
   source,
   target,

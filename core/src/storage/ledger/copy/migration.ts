@@ -1,5 +1,6 @@
 /**
- * `operator migrate`: a row-level copy of everything that one engine holds, while no server writes.
+ * `operator migrate`: a row-level copy of everything that one engine holds, while no server writes. The data is in a generation
+ * (one complete copy), whose head row stores the last WAL position and the Merkle roots.
  *
  * - The resume point is in the destination, in the same commits as the rows.
  * - The row that names the current generation is written last, after the comparison. Until then no server starts there.

@@ -1,6 +1,7 @@
 /**
- * Repair: brings the data to another cluster's state entry by entry, without the WAL. Until the repair is settled, the data is
- * partially synced and no index describes it. The head row records this, so it survives a crash.
+ * Repair: brings the data to another cluster's state entry by entry, without the WAL. Until `settle` ends the repair, the data is
+ * partially synced and at no WAL position. The head row, which stores the ledger's WAL position and Merkle roots (its head),
+ * records this, so it survives a crash.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -11,6 +12,7 @@ import type { Content } from '../content.ts';
 import { Divergence, type Head } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 
+/** Marks the ledger as being repaired, unless it already is. */
 export async function beginRepair(machine: StateMachine): Promise<void> {
   if (machine.content.repairing) return;
   const draft = machine.draft();
@@ -18,7 +20,10 @@ export async function beginRepair(machine: StateMachine): Promise<void> {
   await machine.write(draft);
 }
 
-/** Ends the repair at `head`, if our Merkle roots match it. WAL rows before it are left to `sweepLog`. */
+/**
+ * Ends the repair at `head`, if our Merkle roots match it. The unreplicated writes in `own` are part of the same commit. WAL rows
+ * before it are left to `sweepLog`.
+ */
 export async function settle(machine: StateMachine, head: Head, own: readonly Write[] = []): Promise<void> {
   const { content } = machine;
   assert(content.repairing, 'settle: no repair is under way');

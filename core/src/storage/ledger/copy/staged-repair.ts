@@ -1,6 +1,8 @@
 /**
- * A repair of live data, which must stay promotable without its source. The differences are stored beside the data, below `own/`,
- * and replace it only when they are complete. docs/formats/ledger-rows.md has the rows.
+ * A Merkle sync of a secondary that must stay promotable if it loses its source, the primary, halfway. A head is a WAL position
+ * with its Merkle roots, and the plan is a stored row with the old and the new head. The fetched differences are stored beside
+ * the data, below the unreplicated prefix `own/`, and replace it only when they are complete. docs/formats/ledger-rows.md has the
+ * rows.
  *
  *   staging ── commit ──▶ applying ──▶ settled at the source's head
  *      └────── endRepair ─────────────▶ at the old head; the differences stay for the next attempt
@@ -51,6 +53,7 @@ const MIB = 1024 * 1024;
 const PAGE_BYTES = MIB;
 const NO_PLAN: Write = { key: PLAN_KEY, value: undefined };
 
+/** The differences fetched so far. Its reads show the data as if they had been applied. */
 export class Differences implements StagedRepair {
   readonly #machine: StateMachine;
   /** The data with the differences so far. */
@@ -81,6 +84,7 @@ export class Differences implements StagedRepair {
     return this.#bytes;
   }
 
+  /** Returns the node of the Merkle trie at `path`. */
   node(keyClass: ReplicatedClass, path: string): TrieNode | undefined {
     const view = viewAt(this.#index.tries()[keyClass], path, this.#machine.sha256);
     return view && trieNode(keyClass, path, view);
@@ -102,6 +106,7 @@ export class Differences implements StagedRepair {
     return entries;
   }
 
+  /** Stores `writes` as differences. The data does not change yet. */
   async patch(writes: readonly Write[]): Promise<void> {
     const machine = this.#machine;
     for (const { key } of writes) assertReplicated(key);
@@ -125,6 +130,10 @@ export class Differences implements StagedRepair {
     return this.patch(records.flatMap((encoded) => verified(this.#machine, encoded).record.ops));
   }
 
+  /**
+   * Marks the differences as complete, once they lead to the Merkle roots of `head`. The differences of `first.keys` are applied
+   * in that same commit, with the unreplicated writes that `first.adopt` adds.
+   */
   async commit(head: Head, first: Parameters<StagedRepair['commit']>[1]): Promise<void> {
     const machine = this.#machine;
     mustBeAt(this.#index.content(), head);

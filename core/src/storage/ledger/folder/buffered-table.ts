@@ -35,6 +35,7 @@ export class BufferedTable {
     return this.#newerBytes + this.#olderBytes;
   }
 
+  /** Whether enough rows are buffered that the owner should call `drain`. */
   get isDue(): boolean {
     return this.#newer.size >= BATCH_ROWS || this.#newerBytes >= BATCH_BYTES;
   }
@@ -82,7 +83,7 @@ export class BufferedTable {
 
   async #writeOlder(): Promise<void> {
     if (this.#older.size === 0) return;
-    // A row may reach the disk as soon as the table has it.
+    // Sync the WAL first, because a row may reach the disk as soon as the table has it.
     await this.#syncWal();
     let batch: Write[] = [];
     let bytes = 0;

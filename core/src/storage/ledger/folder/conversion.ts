@@ -36,7 +36,10 @@ const PROGRESS_ROW = 'conversion';
 const PROGRESS_MS = 5000;
 const PAGE_BYTES_MAX: number = 1024 * 1024;
 
-/** Converts `root` to the current format, which takes no work for a new store. Afterwards its rows below `g/` are obsolete. */
+/**
+ * Converts `root` to the current format, which takes no work for a new store. Afterwards its rows below `g/`, where the old
+ * formats kept the generations, are obsolete.
+ */
 export async function convertStore(root: StorageEngine, volume: Volume, env: FolderEnv): Promise<void> {
   const sha256 = (message: Bytes) => env.crypto.sha256(message);
   if (await hasFormatMarker(root, sha256)) return;
@@ -50,7 +53,7 @@ export async function convertStore(root: StorageEngine, volume: Volume, env: Fol
     ...(await root.range({ from: COPY_ROW, to: keyAfter(CURRENT_ROW), limit: 2 })),
     ...(await root.range({ from: prefixEnd(GENERATIONS), limit: root.limits.rangeEntriesMax })),
   ];
-  // An unfinished copy restarts, and its row still keeps a server from starting.
+  // An unfinished `operator migrate` into this store must start over. Its progress row remains, and keeps a server from starting.
   const restarted = encodeDocument({ format: 1, source: '', next: '' }, sha256);
   const moved = others.map(({ key, value }) => ({
     key: rootRow(key),
@@ -59,6 +62,7 @@ export async function convertStore(root: StorageEngine, volume: Volume, env: Fol
   await root.commit([...moved, formatMarker(sha256)], fence, 'urgent');
 }
 
+/** Whether `root` still has rows of a generation in the old format. */
 export async function hasOldRows(root: StorageEngine): Promise<boolean> {
   const range = { from: GENERATIONS, to: prefixEnd(GENERATIONS), limit: 1, keysOnly: true };
   return (await root.range(range)).length > 0;

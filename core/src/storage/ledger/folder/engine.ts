@@ -1,8 +1,12 @@
 /**
  * The embedded store. It has the ledger's rows, except those of the Merkle index, which the ledger keeps in pages beside them.
- * Each generation, a complete copy of the data, is a folder. The few other rows are in a small engine of their own, the root.
+ * Each generation, a complete copy of the data, is a folder. The few other rows are in a small engine of their own, the root. Its
+ * row `current` names the generation in use. A member is a node of a Raft cluster; it may also have a prepared generation, which
+ * is about to replace the current one.
  *
- * A commit is atomic within one generation, and within the root. One that writes both writes the generation first.
+ * A commit is atomic within one generation, and within the root. Its row `current` names the generation in use. A member is a
+ * node of a Raft cluster; it may also have a prepared generation, which is about to replace the current one. One that writes both
+ * writes the generation first.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
@@ -142,7 +146,10 @@ export class FolderEngine implements StorageEngine {
     this.#stores.set(generation, store);
   }
 
-  /** The root stays as it is, so a start deletes the empty generation and tries the damaged one again. */
+  /**
+   * Closes a member's damaged generation, and continues with an empty one. The root stays as it is, so the next start deletes the
+   * empty generation and tries the damaged one again.
+   */
   async #setAside(): Promise<void> {
     const generation = await readCurrent(this, this.#sha256);
     assert(this.isMember && generation !== undefined, 'only a member can replace its data');
@@ -161,6 +168,7 @@ export class FolderEngine implements StorageEngine {
     return (await store.range({ from: data, to: prefixEnd(data), limit: 1, keysOnly: true })).length > 0;
   }
 
+  /** Returns the store of an open generation. */
   storeOf(generation: number): GenerationStore {
     const store = this.#storeIfAny(generation);
     assert(store !== undefined, 'the generation has had a commit');

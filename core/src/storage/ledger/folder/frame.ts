@@ -1,4 +1,7 @@
-/** The payload of a frame of the WAL: one commit of the embedded store. docs/formats/embedded-store.md has the bytes. */
+/**
+ * The payload of a frame, which stores one commit of the embedded store in its WAL files. A commit has WAL entries (`records`),
+ * whose writes are called ops, and key-value rows. docs/formats/embedded-store.md has the bytes.
+ */
 import { BinaryReader, BinaryWriter } from '../../../base/binary.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { slabUtf8 } from '../../../base/slab.ts';
@@ -8,11 +11,11 @@ import { decodeRecord } from '../wal/record.ts';
 import { FRAME_HEADER_BYTES } from './segments.ts';
 
 const KINDS = [
-  /** `rows` has all its rows. */
+  /** `rows` lists every row that the commit wrote. */
   'rows',
-  /** The ops of its WAL entries count as rows too. */
+  /** The commit wrote the ops of its WAL entries, in addition to `rows`. */
   'records',
-  /** Only a second copy of WAL entries, which changes nothing. */
+  /** A copy of older WAL entries, made so that their file can be deleted. It changes no row. */
   'moved',
 ] as const;
 
@@ -26,7 +29,10 @@ export type Frame = {
   readonly first: number;
   /** WAL entries, encoded as log rows. */
   readonly records: readonly Bytes[];
-  /** The head row under `HEAD`, a Raft member's position in the commit log under `APPLIED`, and entries under their own keys. */
+  /**
+   * The head row (the ledger's WAL position and Merkle roots) under `HEAD`, a Raft member's position in the commit log under
+   * `APPLIED`, and entries under their own keys.
+   */
   readonly rows: readonly Write[];
 };
 

@@ -1,7 +1,8 @@
 /**
- * Stores one generation, a complete copy of the embedded store's data, in its folder. A commit is a frame of the WAL. Log rows
- * stay there, the head row is in memory, and entries follow into two tables, so that the one with the replicated entries can be
- * sent to a secondary.
+ * Stores one generation, a complete copy of the embedded store's data, in its folder. Each commit is appended as one frame to the
+ * WAL's segment files. Log rows (encoded WAL entries) stay there, and the head row (WAL position and Merkle roots) is in memory.
+ * Entries are written later into two tables: `data` for the replicated ones, so that it can be sent to a secondary, and `own` for
+ * the others. A checkpoint flushes the tables, and writes the file `state`.
  *
  * Invariant: `state` describes a position of the WAL, the tables hold at least every commit before it, and the WAL has every
  * commit after it. Writing a commit into the tables again changes nothing. No table gets a commit before the WAL has synced it.
@@ -55,7 +56,7 @@ export const GENERATIONS_FOLDER = 'generations';
 /** Holds the hard links of file copies that are being sent. */
 export const EXPORTS_FOLDER: string = `${GENERATIONS_FOLDER}/exports`;
 
-/** A member of a Raft cluster defers the syncs of its WAL. */
+/** What all generations of a store share. `isMember` is set on a node of a Raft cluster, which defers the syncs of its WAL. */
 export type StoreHome = { readonly volume: Volume; readonly log: Log; readonly isMember: boolean };
 
 type State = {
@@ -249,7 +250,7 @@ export class GenerationStore implements GenerationFolder {
         oldest_index: left.oldest,
       });
     this.#log = left;
-    // Ranges would have to sort the replayed rows.
+    // Write the replayed rows to the tables now, or range reads would have to sort them.
     if (this.#data.isDue) await this.#drain().catch(unlessNoFreeSpace);
   }
 
@@ -309,6 +310,7 @@ export class GenerationStore implements GenerationFolder {
     });
   }
 
+  /** Throws NoFreeSpace unless a commit of `bytes` with the priority `need` can be stored. */
   async checkRoom(bytes: number, need: SpacePriority): Promise<void> {
     this.#segments.checkWritable();
     const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
@@ -607,7 +609,10 @@ export async function linkFile(
   return { name, link, bytes: await file.size().finally(() => file.close()) };
 }
 
-/** A row of the table `own`. No Merkle index covers that table, so only this shows that it went back to an older state. */
+/**
+ * Returns the key that checkpoint `number` writes to the table `own`. No Merkle index covers that table, so only a missing mark
+ * shows that it went back to an older state.
+ */
 function checkpointMark(number: number): Key {
   return MARKS + number;
 }

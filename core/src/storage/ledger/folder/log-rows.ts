@@ -1,7 +1,7 @@
 /**
- * Locates the encoded WAL entries (log rows) of the embedded store. They stay in the segment files, inside the frames that
- * committed them. Their indexes are consecutive, so memory holds only the first and last index, and the file position of one
- * entry in every few hundred.
+ * Locates the encoded WAL entries (log rows) of the embedded store. They stay in the segment files, inside the frames (one for
+ * each commit) that wrote them. "The log" is the range of WAL entries that is retained. Their indexes are consecutive, so memory
+ * holds only the first and last index, and the file position of one entry in every few hundred.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
@@ -49,7 +49,7 @@ export function changeOf(
   return { oldest, first, records };
 }
 
-/** The log after the frame at `position`. */
+/** Returns the log's bounds after the frame at `position`. A 'moved' frame only copies older entries, and changes nothing. */
 export function advanced(
   log: LogBounds,
   { kind, oldest, first, records }: Frame,

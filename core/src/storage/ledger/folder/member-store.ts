@@ -28,7 +28,8 @@ export async function isMemberStore(engine: Pick<StorageEngine, 'get'>): Promise
 
 /**
  * Converts a single node's store to a Raft member's, in one commit with `rootWrites`. Earlier versions refuse the store
- * afterwards. The ledger's inbox must be empty by then.
+ * afterwards. `rootWrites` are rows outside any generation. The ledger must have applied all WAL entries that it received from a
+ * primary.
  */
 export function becomeMemberStore(
   engine: StorageEngine,
@@ -55,6 +56,7 @@ export async function resetMemberStore(
   await engine.commit([...pointers, ...rootWrites, { key: MEMBER_ROW, value: undefined }], fence, 'urgent');
 }
 
+/** Opens a member's store. A prepared generation that is damaged is discarded. */
 export async function openMemberStore(
   engine: StorageEngine,
   fence: FencingToken,
@@ -91,7 +93,10 @@ class FolderMemberStore implements MemberStore {
     this.#prepared = prepared;
   }
 
-  /** NoFreeSpace only concerns the sync mark. A failed sync of the WAL is a Fault. */
+  /**
+   * Syncs the generation's WAL. NoFreeSpace is ignored: it only means that the synced position could not be recorded. A failed
+   * sync of the WAL itself is a Fault.
+   */
   async sync(generation: number): Promise<void> {
     if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoFreeSpace);
   }
@@ -114,6 +119,7 @@ class FolderMemberStore implements MemberStore {
     this.#prepared = prepared;
   }
 
+  /** Closes the damaged current generation, and continues with an empty one. */
   async setAside(): Promise<void> {
     const current = await readCurrent(this.engine, this.#sha256);
     if (this.#prepared?.generation === current) await this.setPrepared(undefined);

@@ -23,6 +23,7 @@ export function rootRow(key: Key): Key {
   return ROOT_PREFIX + key;
 }
 
+/** Returns the write of the row `current` that names this store's format, and so makes older versions refuse it. */
 export function formatMarker(sha256: Sha256, isMember = false): Write {
   return {
     key: CURRENT_ROW,

@@ -3,7 +3,7 @@
  * (docs/decisions/0075-durable-before-applied.md).
  *
  * Invariants
- *   R4  Its WAL entries continue the hash chain from the head, in the head's epoch. Only their old values are not checked yet.
+ *   R4  Its WAL entries continue the hash chain from the head (the last applied WAL entry), in the head's epoch. Only their old values are not checked yet.
  *   R1  A file is removed only when its entries are in the WAL, or cannot be read any more.
  *   -   None of them changes the keys, the seal, the epochs or the features, so the applied ones are current.
  */
@@ -62,6 +62,7 @@ export class FileInbox implements Inbox {
     this.#files = new InboxFiles(this.#folder);
   }
 
+  /** The index of the last WAL entry that waits to be applied. Undefined if none does. */
   get lastIndex(): number | undefined {
     const { index } = this.#tip();
     return index > this.#machine.content.head.index ? index : undefined;
@@ -93,6 +94,10 @@ export class FileInbox implements Inbox {
     await this.drain().catch(() => this.#workInBackground());
   }
 
+  /**
+   * Makes the primary's WAL entries durable: in the inbox if possible, and otherwise by applying them at once. `head` is the
+   * primary's position and Merkle root after them, if it sent one.
+   */
   async receive(records: readonly EncodedRecord[], head: Head | undefined): Promise<void> {
     const machine = this.#machine;
     if (machine.content.repairing) throw new Divergence('a repair is in progress');
@@ -104,11 +109,13 @@ export class FileInbox implements Inbox {
     await machine.applying(records.length, () => applyWalEntries(machine, records));
   }
 
+  /** Applies all WAL entries that were received before the call. */
   async drain(): Promise<void> {
     const { index } = this.#tip();
     while (this.#files.all.some(({ first }) => first <= index)) await this.#applyOldest();
   }
 
+  /** Throws, once, a mismatch with the primary's data that was found while entries were applied in the background. */
   throwDivergence(): void {
     const divergence = this.#divergence;
     this.#divergence = undefined;

@@ -76,6 +76,7 @@ export class Integrity {
     return [...this.#findings.values()];
   }
 
+  /** Whether the entry `key` is known to be damaged. */
   has(key: Key): boolean {
     return this.#findings.size > 0 && this.#findings.has(this.#hashOf(key));
   }
@@ -92,6 +93,7 @@ export class Integrity {
     this.requestRepair();
   }
 
+  /** Marks the damage as new, and notifies the scrubber. */
   requestRepair(): void {
     this.#isNew = true;
     this.onChange?.();

@@ -12,7 +12,10 @@ const PAUSE_MS_MIN: number = 5 * 60 * 1000;
 export const PAUSE_MS_MAX: number = 24 * 60 * 60 * 1000;
 /** The length of a step. Each commit that falls into one is slower. */
 const WORK_MS = 2;
-/** On a busy node each step waits for a turn of the event loop, so short steps would not reach the guaranteed share. */
+/**
+ * The length of a step while somebody waits for the result. The scrub then has a guaranteed share of the node's time, which short
+ * steps would not reach: on a busy node each waits for a turn of the event loop.
+ */
 const AWAITED_WORK_MS = 20;
 export const SLEEP_MS_MAX = 1000;
 /** With more entries than this, a scrub sleeps first, so that a new secondary can connect and catch up. */

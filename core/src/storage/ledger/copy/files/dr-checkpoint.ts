@@ -1,11 +1,14 @@
 /**
- * The files that a DR secondary gets, by the names under which they are sent (docs/formats/frames.md):
+ * The initial sync of a DR secondary by copying files. The Merkle index of each key class (`shared`, `local`) is a file of pages,
+ * plus a directory that locates them. The head is a WAL position with its Merkle roots. The files are sent under these names
+ * (docs/formats/frames.md):
  *
  *   directory-<class>-<depth>   the directory of the Merkle index, as it is in memory
  *   pages-<class>               its pages
  *   data/<name>                 a file of the table with the replicated entries
  *
- * - None of them has ever held an entry of `own/`. Those are in the WAL and in a table of their own, and the secondary begins both empty.
+ * - None of them has ever held an unreplicated entry (below `own/`). Those are in the WAL and in a table of their own, and the
+ *   secondary begins both empty.
  * - The table is linked, and a checkpoint of the index begins, between the same two commits. So both are exactly at one head.
  */
 import { paceOf, runPaced } from '../../../../base/pace.ts';
@@ -75,7 +78,10 @@ export function exportCheckpoint(
   });
 }
 
-/** Creates a staged generation beside `current`, at the head of the checkpoint. */
+/**
+ * On the secondary: receives the files into a staged generation, a complete copy of the data beside `current` that is not in use
+ * yet. It is at the head of the checkpoint.
+ */
 export function importCheckpoint(
   current: StateMachine<IndexPages>,
   generations: Generations<IndexPages>,
@@ -105,7 +111,10 @@ export function importCheckpoint(
   });
 }
 
-/** The memory of the directory is bounded by the size of the pages, for which the disk has free space. */
+/**
+ * Validates the sizes of one class's index files, and decides where they go. The memory of the directory is bounded by the size
+ * of the pages, for which the disk has free space.
+ */
 function planIndex(keyClass: ReplicatedClass, sizes: Sizes, refuse: (why: string) => never): ReceivedIndex {
   const pages = `pages-${keyClass}`;
   const bytes = sizes.get(pages) ?? refuse('the index pages are missing');

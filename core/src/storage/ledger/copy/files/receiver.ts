@@ -4,7 +4,8 @@
  * - The list of files is untrusted. Nothing is written until the disk is known to have enough free space, and the plan has a
  *   target for every name.
  * - Every file is durable, and has its announced size, before the generation is opened.
- * - A failure leaves nothing of the generation. No root row names it yet, so a start after a crash deletes it too.
+ * - A failure leaves nothing of the generation. The store does not list it as current yet, so a start after a crash deletes it
+ *   too.
  */
 import { assert } from '../../../../base/assert.ts';
 import type { Bytes } from '../../../../base/bytes.ts';
@@ -21,9 +22,9 @@ export type Sizes = ReadonlyMap<string, number>;
 export type FileSet<Opened> = {
   /** The sender, for messages. */
   readonly whose: string;
-  /** The tables that it includes. Their files keep their names. */
+  /** The tables that it includes: `data` has the replicated entries, and `own` the others. Their files keep their names. */
   readonly tables: readonly ('data' | 'own')[];
-  /** Calls `refuse` if a file is missing. */
+  /** Decides from the announced names and sizes where each file goes. Calls `refuse` if a file is missing. */
   plan(sizes: Sizes, refuse: (why: string) => never): Plan<Opened>;
 };
 
@@ -38,6 +39,7 @@ const MIB: number = 1024 * 1024;
 const SYNC_BYTES: number = 16 * MIB;
 const TABLE_FILE = /^([a-z]+)\/[A-Za-z0-9][A-Za-z0-9-]*(\.[a-z]+)?$/;
 
+/** Writes the files of `stream` as the new generation `generation`, and returns what the plan of `set` opens from them. */
 export async function receiveFiles<Opened>(
   folders: GenerationFolders,
   generation: number,
