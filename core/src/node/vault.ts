@@ -1,6 +1,6 @@
 /**
- * Builds a `Vault`: all components of one server node, wired over one ledger (its storage and WAL). This file holds no state and
- * decides nothing: the life cycle is in `node/node.ts`.
+ * Builds a `Vault`: all components of one server node, wired over one ledger (its storage and WAL). An `edge` dependency is an
+ * interface to I/O that the server supplies. This file holds no state and decides nothing: the life cycle is in `node/node.ts`.
  */
 
 import { createLockout } from '../backends/auth/lockout/lockout.ts';
@@ -61,7 +61,7 @@ export type { VaultDeps };
 
 /** One instance of the server over one ledger. A cluster node replaces its vault when it steps down. */
 export interface Vault extends RequestHandler {
-  /** On a Raft node: no join begins while `work` runs. */
+  /** On a Raft node: runs `work`, and keeps this node from starting to join a cluster meanwhile. */
   withoutJoin?<T>(work: () => Promise<T>): Promise<T>;
   readonly core: Core;
   /** Seals, and stops everything that runs. The ledger and its engine stay open. */
@@ -87,7 +87,7 @@ const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatu
 /** Builds a sealed vault over an open ledger. */
 export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
-  // TTLs are measured on this clock, which notices when the system time is set back (R26).
+  // TTLs are measured on this clock, which notices when the system time is set back, so that this cannot extend them (R26).
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock, deps.env.log.named('core')) };
   // A point-in-time recovery compares the times of WAL entries with those of deletions, audit entries and backup files.
   ledger.useClock(env.clock);
@@ -344,7 +344,8 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
   };
   const handleUnlimited: Vault['handle'] = afterLoading(handlers, createPipeline(pipeline));
 
-  // The leader loop starts the seal of a cluster node, once this vault is its current one.
+  // A single node starts its seal here. On a cluster node the leader election loop starts it, once this vault is the node's
+  // current one.
   if (deps.ha === undefined) seal.start();
 
   return {

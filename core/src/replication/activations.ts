@@ -37,6 +37,7 @@ export function activationKindAt(path: string): Kind | undefined {
   return KINDS.find((kind) => ISSUED_AT[kind].test(path));
 }
 
+/** Keeps unused activation tokens valid after a rekey, and reports those that a root key rotation has invalidated. */
 export class Activations {
   readonly #deps: Deps;
   readonly #issuers: Issuers;

@@ -1,4 +1,7 @@
-/** The interface through which sys/replication/* controls this cluster's replication. */
+/**
+ * The interface through which the `sys/replication/*` endpoints control this cluster's replication. Most methods implement the
+ * endpoint of the same name.
+ */
 
 import type { DrStatus } from '@holdfast/api/dr-status';
 import type { ObservedCluster, Readiness, WhoServes } from '@holdfast/api/failover';
@@ -43,6 +46,7 @@ export type DrMode = Mode;
 
 export interface ReplicationControl {
   readonly performance: Performance;
+  /** Keeps a new storage feature unused until the other nodes and clusters support it. */
   readonly versionGate: VersionGate;
   readonly performanceMonitor: Pick<PerformanceMonitor, 'readiness' | 'promote' | 'topology'> & {
     readonly history: ClusterHistory;
@@ -57,10 +61,13 @@ export interface ReplicationControl {
   readonly forwarding: Forwarding;
   /** Whether this primary has `stop_reads` and its write lease has lapsed. A standby node reports what the active node stored. */
   isOutOfService(asked?: 'of a standby node'): boolean;
-  /** Key material that the secondaries have not confirmed. */
+  /** Tracks new key material until the secondaries have confirmed it. */
   readonly keys: KeyGuard;
+  /** Checks the other clusters before and after a rekey or root key rotation. */
   readonly rekeyGuard: RekeyGuard;
+  /** Handles unused activation tokens when the root key changes. */
   readonly activations: Activations;
+  /** Resolves a rekey that this cluster has and its new primary lacks, because a failover lost it. */
   readonly lostRekey: LostRekeyControl;
   /** The warm standby of a Vault or OpenBao cluster. */
   readonly source: {
@@ -85,23 +92,23 @@ export interface ReplicationControl {
   settled(): Promise<void> | undefined;
   /** The `data` of dr/status. */
   status(): Promise<DrStatus>;
-  /** This and `whoServes` also work on a sealed node. */
+  /** Returns the readiness for a failover. This and `whoServes`, which names the active primary, also work on a sealed node. */
   readiness(): Promise<Readiness>;
   whoServes(): Promise<WhoServes>;
-  /** These two contact no other cluster, and work while this node is sealed. */
+  /** Returns this cluster's own state. This and `peerAddresses` contact no other cluster, and work while this node is sealed. */
   observeOwnCluster(): Promise<ObservedCluster | undefined>;
   peerAddresses(): Promise<readonly string[]>;
   topology(): Promise<readonly TopologyCluster[]>;
-  /** `address` must be that of a node of the replication set. */
+  /** Returns the health of the node at `address`, which must belong to the replication set. */
   nodeHealth(address: string): Promise<NodeHealth>;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
   /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 
   enablePrimary(options: { readonly primaryClusterAddr: string }): Promise<Response>;
-  /** Refusal 400 if `cluster` is the name or ID of another cluster. */
+  /** Demotes this primary. Refusal 400 if `cluster` is the name or ID of another cluster. */
   demote(cluster?: string): Promise<Response>;
-  /** With `force`, disables replication even if another cluster has replaced this one. */
+  /** Disables DR replication. With `force` it does so even if another cluster has replaced this one. */
   disable(options?: { readonly force: boolean }): Promise<Response>;
   secondaryToken(tx: Tx, options: SecondaryTokenOptions): Promise<Response>;
   revokeSecondary(options: { readonly id: string }): Promise<Response>;
@@ -122,6 +129,7 @@ export interface ReplicationControl {
   ): Promise<Response>;
   examineNode(membership: Membership): Promise<NodeFindings>;
   doctor(mode: ReplicationKind, options: DoctorOptions): Promise<Response>;
+  /** Restarts replication: closes every connection and starts the current role again. */
   recover(): Promise<Response>;
   reindex(force: boolean): Promise<Response>;
   merkleCheck(): Promise<Response>;
@@ -130,6 +138,7 @@ export interface ReplicationControl {
   ownEntries(): Promise<readonly Entry[]>;
   /** Restores this cluster from a snapshot. Nothing changes until the whole file has been read and verified. */
   restore(options: RestoreOptions): Promise<Restored>;
+  /** Replaces this cluster's data with data that was converted from a Vault or OpenBao snapshot. */
   restoreConverted(options: ConvertedOptions): Promise<void>;
 
   /**

@@ -36,8 +36,9 @@ export async function rotatedKeyIdOf(ledger: Ledger): Promise<string | undefined
 }
 
 /**
- * Unwraps the root key of `staged` with this cluster's seals. It leaves the candidate that worked in `staged`, or else the first,
- * which the seal then retries after the swap.
+ * Unwraps the root key of `staged`, the restored data that is not yet in use, with this cluster's seals. `candidates` are the
+ * wrapped keys in the archive. The one that worked stays in `staged`. If none did, the first stays, and the seal retries it once
+ * `staged` has replaced the current data.
  */
 export async function unwrapArchived(
   seal: OwnSeal,

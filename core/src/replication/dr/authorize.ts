@@ -1,4 +1,7 @@
-/** Which kinds of token may run a DR operation, by the role of this cluster. operation-token.ts checks the token itself. */
+/**
+ * Which kinds of token may run a DR operation, by the role of this cluster. The mode `bootstrapping` is a new secondary during
+ * its initial sync. operation-token.ts checks the token itself.
+ */
 import { pastedText } from '@holdfast/api/text';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import type { Caller } from '../../model/logical/context.ts';

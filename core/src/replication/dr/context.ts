@@ -1,4 +1,4 @@
-/** The read-only view of the DR state, and the only interface through which `dr/` calls the layer above it. */
+/** The read-only view of the DR state, and the only interface through which `dr/` calls the layer above it (`DrObserver`). */
 import type { Log, Signal } from '../../base/env.ts';
 import type { ReplicationDeps } from './deps.ts';
 import type { LocalCluster } from './local-cluster.ts';
@@ -13,6 +13,7 @@ import type { Claim, Outage } from './witness/view.ts';
 /** Read-only access to the role. Each call returns a snapshot. */
 export interface DrState {
   role(): Role;
+  /** The stored form of the role, with its certificates and settings. */
   row(): RoleRow;
   /** What this cluster knows of its primary. Blank unless it is a secondary or is bootstrapping. */
   view(): Readonly<SecondaryView>;
@@ -20,7 +21,10 @@ export interface DrState {
   sessions(): readonly SessionView[];
   /** Aborted when the node is sealed. */
   signal(): Signal;
-  /** Resolves when this cluster may act in its role. Undefined when it may act at once. */
+  /**
+   * Resolves when a primary has finished checking that no other cluster was promoted. Undefined when there is nothing to wait
+   * for.
+   */
   settled(): Promise<void> | undefined;
 }
 
@@ -44,7 +48,10 @@ export interface DrObserver {
   isTestingForFailover(): boolean;
   /** Promotes this cluster under `claim`. A rejection abandons the claim. */
   failOver(claim: Claim): Promise<void>;
-  /** In observe mode: called once per outage, and again if its obstacle clears. */
+  /**
+   * In observe mode, where no automatic failover happens: reports that one would have. Called once per outage, and again if its
+   * obstacle clears.
+   */
   wouldFailOver(outage: Outage): void;
   readonly handleRpc: RpcHandler;
   /** The role has stopped because the node is being sealed. Storage is still open. */

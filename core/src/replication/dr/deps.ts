@@ -40,6 +40,7 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly relay?: Relay;
   /** The backends, which declare which of their entries are key material. Absent without a kernel. */
   readonly backends?: () => readonly Backend[];
+  /** Tracks when a quorum of key holders last used the key shares. */
   readonly keyProofs?: KeyProofs | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
@@ -52,7 +53,10 @@ export type ReplicationDeps = SkeletonDeps & {
     /** On a standby node: asks the active node to disarm automatic failover. Resolves with false unless it confirms. */
     announceSeal(): Promise<boolean>;
   };
-  /** `createReplication` supplies it, because it is built on this layer. */
+  /**
+   * Keeps a new storage feature unused until the other nodes and clusters support it. `createReplication` supplies it, because it
+   * is built on this layer.
+   */
   readonly versionGate?: () => {
     useIfSupported(tx: Tx, feature: Feature): Promise<void>;
     check(tx: ReadTx, feature: Feature): Promise<void>;
@@ -60,8 +64,9 @@ export type ReplicationDeps = SkeletonDeps & {
     remember(): Promise<void>;
     nodesLack(): readonly string[];
   };
+  /** Returns the nodes of this cluster that lack a plugin binary. */
   readonly siteBinaries?: () => SiteBinaries | undefined;
-  /** For a warm standby. Absent in an isolated copy. */
+  /** Loads the code that reads the snapshots of a warm standby's source. Absent in an isolated copy, such as a drill. */
   readonly loadSourceReader?: (() => Promise<SourceReader>) | undefined;
   /** Cluster addresses of the other nodes of this cluster. */
   readonly otherAddresses?: () => readonly string[];

@@ -1,4 +1,7 @@
-/** A cluster without DR replication. It accepts writes and runs no tasks. */
+/**
+ * The role of a cluster without DR replication. Its start clears the tracking of unreplicated key material and lets the ledger
+ * accept writes. It runs no tasks.
+ */
 import type { DrParts } from './parts.ts';
 
 export class DisabledRole {

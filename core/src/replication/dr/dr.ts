@@ -19,13 +19,17 @@ import { StrandedTally } from './stranded/tally.ts';
 import { AutoFailover } from './witness/auto-failover.ts';
 import { defaultSettings } from './witness/settings.ts';
 
+/**
+ * All components of DR replication on one node. `roles` runs the current role and the commands that change it. `report` writes to
+ * the log and to the replication history.
+ */
 export type Dr = DrParts & {
   readonly roles: DrRoleMachine;
   readonly observer: ObserverSlot;
   readonly report: WriteGuardDeps['report'];
 };
 
-/** Attach an observer before the first start. */
+/** Builds the DR layer. Attach an observer to `observer` before the first start. */
 export function createDr(deps: ReplicationDeps): Dr {
   const observer = new ObserverSlot();
   const { env, barrier, backends = () => [] } = deps;

@@ -1,7 +1,7 @@
 /**
- * Keeps clients served across a switchover. The successor holds their requests until it is promoted. The former primary holds
- * them until it follows the successor, and forwards them for a while. During the overlap, the former primary also keeps passing
- * health checks, so that a load balancer finds the successor first.
+ * Keeps clients served across a switchover. The successor is the secondary that takes over. It holds their requests until it is
+ * promoted. The former primary holds them until it follows the successor, and forwards them for a while. During the overlap, the
+ * former primary also keeps passing health checks, so that a load balancer finds the successor first.
  *
  * Invariants
  *   -    Only a request that has not begun to run is held or forwarded.
@@ -54,6 +54,7 @@ export class Forwarding {
     this.#deps = deps;
   }
 
+  /** Records a health check, which shows that this node is behind a load balancer. */
   noteHealthCheck(): void {
     this.#healthChecked = this.#deps.env.clock.monotonic();
   }
@@ -73,7 +74,10 @@ export class Forwarding {
     return this.#sinceMs(handedOver) < handedOver.overlapMs + (handedOver.followed ? 0 : HOLD_MS_MAX);
   }
 
-  /** Call it when this secondary has connected to its primary. */
+  /**
+   * Restarts the overlap when the former primary first connects to its promoted successor. Call it whenever this secondary has
+   * connected to its primary.
+   */
   async linked(): Promise<void> {
     const handedOver = this.#handedOver();
     if (handedOver === undefined || handedOver.followed || !this.overlaps()) return;

@@ -7,7 +7,10 @@ export const SECONDARIES_PREFIX = 'own/replication/dr/secondaries/';
 export type KnownSecondary = EnrolledSecondary & {
   /** It has once proved that it has the replication set's keys (a lineage proof), and must do so on every connection from then on. */
   readonly proves?: boolean;
-  /** A former secondary from before a root key rotation. It cannot be revoked, so it fences only with the present root key. */
+  /**
+   * It is a former secondary from before a root key rotation. It cannot be revoked, so it may fence this primary only if it
+   * proves that it has the current root key.
+   */
   readonly isRetired?: true;
   /** It was the primary until a switchover to this cluster, and may forward its clients' requests. */
   readonly handedOver?: boolean;
@@ -21,7 +24,10 @@ export type KnownSecondary = EnrolledSecondary & {
    * former primaries that may revoke it.
    */
   readonly origin?: { readonly pin: string; readonly primaries: readonly string[] };
-  /** It stopped at a rekey of `time` that this primary lacks. `against` is the nonce of this primary's shares then. */
+  /**
+   * Set when it refused to follow, because it has a rekey (made at `time`) that this primary lacks. `against` identifies this
+   * primary's key shares at that moment.
+   */
   readonly lostRekey?: { readonly against: string; readonly time: number | undefined } | undefined;
 };
 

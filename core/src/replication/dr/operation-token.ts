@@ -1,7 +1,8 @@
 /**
- * Authorization of DR operations. The DR operation token is one per cluster, and only its hash is stored, under `own/`. An orphan
- * batch token whose policies grant the exact path is accepted too. So are ordinary tokens where the data is the cluster's own:
- * during a secondary's initial sync, and for leaving the role of a replaced primary.
+ * Authorization of DR operations. The DR operation token is one per cluster, and only its hash is stored, under `own/`. A
+ * workflow is a multi-step command such as `failover`. An orphan batch token whose policies grant the exact path is accepted too.
+ * So are ordinary tokens where the data is the cluster's own: during a secondary's initial sync, and for leaving the role of a
+ * replaced primary.
  */
 
 import { equalConstantTime, fromHex, toHex, utf8 } from '../../base/bytes.ts';
@@ -64,8 +65,8 @@ export async function deleteOperationToken(barrier: BarrierControl): Promise<voi
 }
 
 /**
- * Marks the token as spent before a workflow's promotion deletes it, so that its holder can repeat the request and get the
- * report.
+ * Keeps the operation token's hash as the spent token, before a workflow's promotion deletes it. Its holder can then repeat the
+ * request and get the report.
  */
 export async function spendOperationToken(tx: Tx): Promise<void> {
   const stored = await tx.get(OPERATION_TOKEN_KEY);

@@ -13,14 +13,23 @@ import type { StrandedTally } from './stranded/tally.ts';
 import type { AutoFailover } from './witness/auto-failover.ts';
 
 export type DrParts = DrContext & {
+  /** The stored role. */
   readonly store: RoleStore;
+  /** Enforces the write lease and synchronous mode on a primary. */
   readonly guard: WriteGuard;
+  /** Tracks new key material until the secondaries have it. */
   readonly keys: KeyGuard;
+  /** Grants the write lease, on a secondary. */
   readonly grantor: LeaseGrantor;
   readonly witness: AutoFailover;
+  /** Holds and forwards client requests during a switchover. */
   readonly forwarding: Forwarding;
+  /** Detects that this process was paused. */
   readonly pause: PauseDetector;
+  /** Counts the stranded writes. */
   readonly stranded: StrandedTally;
+  /** Tracks data that an initial sync copied as files, until it is verified. */
   readonly copy: UnverifiedCopy;
+  /** A warm standby's connection to its Vault or OpenBao cluster. */
   readonly source: SourceLink;
 };

@@ -1,6 +1,6 @@
 /**
- * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow therefore needs no network route
- * or CA that replication does not already need.
+ * Peer RPC: one request and one response between two clusters, over the cluster port. A workflow, such as a switchover, therefore
+ * needs no network route or CA that replication does not already need.
  *
  * Each message is encrypted under a key from the lineage MAC, which only clusters with the replication set's keys can compute, so
  * a stolen certificate can neither read nor forge one. A response is bound to its request's salt.
@@ -29,10 +29,16 @@ import { ALPN_DR, type Channel, channelOver } from './protocol/frames.ts';
 import type { RpcFrame } from './protocol/handshake.ts';
 import type { Peer } from './rows.ts';
 
-/** `rekey` is JSON. `proof` is its MAC under the lineage key, so a token alone cannot install key shares of its choice. */
+/**
+ * A rekey that a failover lost, sent by the former primary to the new one. `rekey` is JSON. `proof` is its MAC under the
+ * replication set's keys, so a token alone cannot install key shares of its choice.
+ */
 export type CarriedRekey = { readonly rekey: string; readonly proof: string };
 
-/** Kinds and field names are part of the wire format. */
+/**
+ * A request to another cluster. `introduce` asks for its identity, epoch and peers, `enroll` for an activation token, and
+ * `hand-over` asks a primary to demote itself and follow the caller. Kinds and field names are part of the wire format.
+ */
 export type PeerRequest =
   | { readonly kind: 'introduce' }
   | {
@@ -53,18 +59,18 @@ export type PeerRequest =
       /** The target waits while the primary drains its calls to external systems. Earlier releases do not. */
       readonly awaitsCalls?: true;
     }
-  /** The credentials with which the primary follows the caller after an automatic failover. */
+  /** Gives the primary the credentials with which it will follow the caller after an automatic failover. */
   | { readonly kind: 'agree-failover'; readonly heir: Peer; readonly activation: ActivationPayload }
-  /** A fenced primary asks whether it may use them. */
+  /** A fenced primary asks its successor whether it may now follow with those credentials. */
   | { readonly kind: 'rejoin' }
-  /** Another secondary of that primary asks for credentials. */
+  /** After an automatic failover, another secondary of the former primary asks the new one for credentials. */
   | {
       readonly kind: 'readmit';
       readonly id: string;
       readonly packageKey: string;
       readonly keyProofs: readonly string[];
     }
-  /** A former primary names the enrolments that it has revoked, by their `origin`. */
+  /** A former primary names the secondaries that it has revoked, each by the fingerprint of its first certificate. */
   | { readonly kind: 'revocations'; readonly pins: readonly string[] }
   | { readonly kind: 'observations'; readonly observations: readonly Observation[] }
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */

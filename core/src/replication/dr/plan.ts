@@ -1,6 +1,7 @@
 /**
- * A role change, as a command hands it to the DrRoleMachine. Exactly one step commits. A failure before it leaves the old
- * role, and everything after it is repeated by the next start. So a crash leaves one role or the other (R9).
+ * A role change, as a command hands it to the DrRoleMachine. Exactly one step commits. A failure before it leaves the old role,
+ * and everything after it is repeated by the next start. The steps run in this order: stop the old role, `prepare`, `commit`,
+ * `reopen`, start the new role. So a crash leaves one role or the other (R9).
  */
 import type { Tx } from '../../storage/barrier/store.ts';
 import type { Transition } from './role.ts';
@@ -16,7 +17,10 @@ export type RoleChangePlan<T = void> = {
    * continue.
    */
   readonly reason?: string;
-  /** The commit needs the old role: a demoted primary its connections, a bootstrap its staged data. */
+  /**
+   * Stops the old role only after the commit. A demoted primary needs its connections until then, and an initial sync its staged
+   * data.
+   */
   readonly stopsAfterCommit?: true;
   /** Work that must not overlap with requests or with the old role. */
   prepare?(): Promise<void>;
@@ -25,7 +29,7 @@ export type RoleChangePlan<T = void> = {
   undo?(): void;
   /** Unseals the data that the commit has swapped in. */
   reopen?(): Promise<void>;
-  /** For a bootstrap: the primary's root key, which the command has fetched already. */
+  /** For an initial sync: the primary's root key, which the command has fetched already. */
   readonly rootKey?: Uint8Array;
 };
 

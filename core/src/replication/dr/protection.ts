@@ -19,7 +19,7 @@ export interface DrProtection {
   mode(): Mode;
   /** `lapsed`: the write lease has lapsed, and `stop_reads` is set. */
   service(): 'serving' | 'fenced' | 'lapsed';
-  /** The startup check of a DR primary; undefined when none runs. */
+  /** Resolves when a DR primary has checked that no other cluster was promoted. Undefined when no check is running. */
   settled(): Promise<void> | undefined;
   /** The other clusters that hold data of this DR primary, connected or not. */
   members(): Promise<
@@ -57,7 +57,7 @@ type DrSecondary = {
 type Writes = {
   readonly keys: readonly string[] | undefined;
   readonly last: Pick<Head, 'index' | 'time'>;
-  /** The mounts of these keys. Called only in synchronous mode. */
+  /** Returns the durability that the mounts of these keys require. Called only in synchronous mode. */
   demandsOf(keys: readonly string[]): Promise<readonly DurabilityDemand[]>;
 };
 

@@ -1,9 +1,9 @@
 /**
  * Records the storage areas in which this cluster's restores have lost writes. The entry outlives the stranded sets, which an
- * operator may drop.
+ * operator may drop. Each restore also leaves a marker entry, its note, which is copied to the secondaries with the losses.
  *
- * Invariant: it applies only while it covers every restore. One by an older version, or of another cluster's data, makes the
- * losses unknown.
+ * Invariant: the entry applies only while it covers every restore. A restore by an older version, or of another cluster's data,
+ * makes the losses unknown.
  */
 
 import { type MountEntry, uuidStem } from '../../model/mounts/mount.ts';

@@ -1,7 +1,8 @@
 /**
  * Notes of past restores. A restore loses WAL entries as a crash failover does, but opens no epoch. It stores a marker entry (a
  * note) instead, so that engines check what the lost writes did in external systems. A note has only a key and no value, because
- * the data of another cluster is restored while sealed.
+ * the data of another cluster is restored while sealed. This file also records which epochs began without a loss: by a
+ * switchover, or by a cut-over, the planned promotion of a warm standby.
  */
 
 import { EMPTY } from '../../base/bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * The owner of the running DR role. Every role change, a command's or a finished bootstrap's, is one call of
- * `#transition`: stop the old role, commit, start the new one. The node holds requests meanwhile.
+ * The owner of the running DR role. A command, or the end of an initial sync (a bootstrap), describes a role change as a plan.
+ * Every plan is one call of `#transition`: stop the old role, commit, start the new one. The node holds requests meanwhile.
  *
  * Invariants
  *   C14  Only the command that holds the lock can change the role.
@@ -65,7 +65,7 @@ export class DrRoleMachine implements DrState {
   async #change<T>(plan: RoleChangePlan<T>): Promise<T> {
     if (this.signal().aborted) throw sealedRefusal();
     if (plan.reason === undefined) return this.#transition(plan);
-    // The node closes its gate and ends its own jobs. Afterwards it starts those of the new role and opens the gate.
+    // The node holds new requests and ends its own jobs. Afterwards it starts those of the new role and admits requests again.
     return this.#parts.deps.changeRole(plan.reason, () => this.#transition(plan));
   }
 
@@ -112,7 +112,7 @@ export class DrRoleMachine implements DrState {
       assert(plan.reason !== undefined || row.mode === store.row().mode, 'the mode changes behind the gate');
       store.change(tx, plan.transition, row);
       if (sourceIn(store.row()) && !sourceIn(row)) forgetSource(tx);
-      // A copy that follows a primary is an ordinary secondary.
+      // A restored copy of another cluster is an ordinary secondary once it follows a primary, so its marker is deleted.
       if (row.mode === 'secondary' && row.link !== undefined) tx.delete(COPY_NOTE.key);
     });
   }
@@ -241,6 +241,10 @@ export class DrRoleMachine implements DrState {
     return this.#runner.scope.signal;
   }
 
+  /**
+   * Resolves when a primary has finished checking that no other cluster was promoted. Undefined when there is nothing to wait
+   * for.
+   */
   settled(): Promise<void> | undefined {
     return this.primary()?.settled();
   }

@@ -129,7 +129,10 @@ export class RoleStore {
     }
   }
 
-  /** Records that a fenced primary has heard from its successor. Only a different successor is committed. */
+  /**
+   * Records that a fenced primary was contacted by its successor, the promoted cluster. It commits only if the successor or its
+   * epoch has changed.
+   */
   async noteSuccessor(fence: FencedState): Promise<void> {
     const before = fenceIn(this.#row);
     assert(before !== undefined, 'only a fenced primary has a successor');
@@ -163,8 +166,8 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
 }
 
 /**
- * Encodes a row for disk and snapshots, in a form that keeps an earlier release from misreading it: that would promote a warm
- * standby without settling its journal, and ignore the witness.
+ * Encodes a row for disk and snapshots. The row of a warm standby, or with automatic failover on, gets a newer entry format that
+ * earlier releases cannot read. They would promote a warm standby with a half-applied snapshot, or ignore the witness.
  */
 export function storedForm(row: RoleRow): Bytes {
   const isRestricted = sourceIn(row) !== undefined || failoverIn(row)?.mode === 'on';

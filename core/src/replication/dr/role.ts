@@ -43,10 +43,12 @@ type Allowed = {
   readonly to: Role;
   /** `replace`: the data is exchanged for the primary's, by one swap after it was fetched and verified. */
   readonly data: 'keep' | 'replace';
+  /** What happens to the replication set: it is created, joined, kept or left. */
   readonly set: 'new' | 'adopt' | 'same' | 'none';
   /** A new writer needs a new epoch and a new data key (R7, R30). */
   readonly epoch: 'same' | 'next';
 };
+/** A refused command. `forcible` is the decision that applies instead with `force`. */
 export type Refused = { readonly status: number; readonly text: string; readonly forcible?: Allowed };
 export type Decision = Allowed | Refused;
 
@@ -257,7 +259,7 @@ const MODES: { readonly [role in Role]: Mode } = {
   'warm-standby': 'secondary',
 };
 
-/** The role changes around a bootstrap that have no command of their own. */
+/** The role changes around an initial sync (a bootstrap) that have no command of their own. */
 const BOOTSTRAP_TRANSITIONS = {
   /** update-primary with `force`, and the token of another replication set. */
   'join-other-set': { from: 'secondary', to: 'bootstrapping' },

@@ -36,7 +36,7 @@ export const ROSTER_KEY = 'local/replication/dr/roster';
  * delivering a revocation that was also replicated does no harm.
  */
 const REVOCATIONS_KEY = 'own/replication/dr/revocations';
-/** A whole roster, and as many again that were enrolled before the write lease lapsed. */
+/** Enough for a full roster, and for as many secondaries again that were enrolled before the write lease lapsed. */
 const REVOCATIONS_MAX = 2 * SECONDARIES_MAX;
 
 type Member = {
@@ -67,7 +67,7 @@ export type Inheritance = Pick<Roster, 'certificates'> & {
   readonly keys: readonly StoredKeyPair[];
 };
 
-/** Keeps the roster current on a primary, until `scope` ends. A pair without a further secondary has no roster. */
+/** Keeps the roster current on a primary, until `scope` ends. No roster is created while the designated secondary is the only one. */
 export function maintainRoster(dr: DrParts, scope: Scope): void {
   const { deps, state, guard } = dr;
   const { clock } = deps.env;
@@ -110,6 +110,7 @@ export async function readRevocations(tx: ReadTx): Promise<readonly string[]> {
   return (await getJson<readonly string[]>(tx, REVOCATIONS_KEY)) ?? [];
 }
 
+/** Deletes the revocations that were `delivered` to a successor. */
 export async function forgetRevocations(tx: Tx, delivered: readonly string[]): Promise<void> {
   const left = (await readRevocations(tx)).filter((pin) => !delivered.includes(pin));
   if (left.length === 0) tx.delete(REVOCATIONS_KEY);

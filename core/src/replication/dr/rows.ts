@@ -1,6 +1,8 @@
 /**
- * The rows that DR replication stores. All are under `own/`, so they are in no WAL entry and never leave this cluster.
- * Only role-store.ts writes the role row.
+ * The rows that DR replication stores. All are under `own/`, so they are in no WAL entry and never leave this cluster. Only
+ * role-store.ts writes the role row. A `Link` holds the addresses and credentials for connecting to a primary. A successor is a
+ * cluster that was promoted in a primary's place. A copy is a cluster that was restored from a primary's snapshot on another
+ * server, and that primary is its original.
  */
 
 import type { Epoch, Head } from '../../storage/ledger/ledger.ts';
@@ -101,10 +103,11 @@ export type Handover = {
    */
   readonly time: number;
   readonly followed?: true;
-  /** How long health checks still pass. */
+  /** How long this cluster still passes load balancer health checks. */
   readonly overlapMs: number;
 };
 
+/** The stored DR role of this cluster. `bootstrapping` is a secondary during its initial sync. */
 export type RoleRow =
   | { readonly mode: 'disabled' }
   | {
@@ -131,13 +134,22 @@ export type RoleRow =
       readonly original?: Link | undefined;
       /** The link to its last primary. That primary's other secondaries know this cluster by it. */
       readonly formerly?: Link | undefined;
-      /** After an automatic failover: for inherited secondaries that have missed earlier ones too. */
+      /**
+       * After an automatic failover: the certificates with which this primary answers the secondaries that it took over, even
+       * those that missed earlier failovers.
+       */
       readonly successorCertificates?: readonly SuccessorCertificate[];
-      /** Its own and those that it has inherited, newest first (succession-key.ts). Snapshots omit them. */
+      /**
+       * The key pairs with which a successor proves itself to the other secondaries after an automatic failover: this primary's
+       * own and those that it inherited, newest first (succession-key.ts). Snapshots omit them.
+       */
       readonly successionKeys?: readonly StoredKeyPair[] | undefined;
       /** A snapshot was taken: a copy may serve somewhere, which no secondary knows of. */
       readonly copied?: boolean | undefined;
-      /** Where the secondaries of that cluster listen once they are promoted, `host:port`: a copy seeks its successor there. */
+      /**
+       * On a copy: the `host:port` at which the original's secondaries listen once they are promoted. The copy looks for a
+       * successor there.
+       */
       readonly successorsAt?: readonly string[] | undefined;
     }
   | {
@@ -241,7 +253,7 @@ export type Promotion = {
   readonly lackedEpoch?: true;
   /** This cluster had been fenced, or knew of a promoted one that it did not follow. */
   readonly wasOutdated?: true;
-  /** The old primary ran release 0.1.0, which rejoins past a lost rekey. */
+  /** The old primary ran release 0.1.0, which rejoins without checking whether it has a rekey that the new primary lacks. */
   readonly formerIgnoresRekeys?: true;
   /** The old primary came back with its WAL. One that was wiped or rolled back cannot report what it had. */
   readonly formerReturned?: true;

@@ -1,4 +1,8 @@
-/** demote: writes stop, connected secondaries get the remaining WAL entries, then the role changes (R11). */
+/**
+ * The `demote` command turns a primary into a secondary. Writes stop, connected secondaries get the remaining WAL entries, and
+ * then the role changes (R11). A "row" is the cluster's stored role, and a `link` holds the addresses and credentials with which
+ * a secondary connects to a primary.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Env } from '../../../base/env.ts';
 import { HEARTBEAT_MS, SECONDARIES_MAX } from '../../../base/limits.ts';
@@ -32,13 +36,14 @@ export type FollowAfterDemotion = {
   readonly link: Link;
   /** The switchover target. Unless it confirms the last WAL entry, this cluster remains the primary. */
   readonly target?: KnownSecondary;
-  /** Present when this cluster is to forward requests to the target. */
+  /** Present when this cluster is to forward requests to the target: how long it keeps passing load balancer health checks. */
   readonly overlapMs?: number;
 };
 
 /** Silence after which a secondary counts as unreachable. A network partition leaves the connection open for longer. */
 const SILENCE_MS_MAX = 3 * HEARTBEAT_MS;
 
+/** Demotes this primary. Without `onward` it becomes a secondary that has no primary yet. */
 export function demote(dr: Dr, onward?: FollowAfterDemotion): Promise<Response> {
   const { barrier, env } = dr.deps;
   return dr.roles.command(async (change) => {
@@ -75,7 +80,7 @@ export function demote(dr: Dr, onward?: FollowAfterDemotion): Promise<Response> 
         }),
     };
     const demotion = () => change(plan);
-    // A switchover has drained already, and forwards the requests that it holds.
+    // A switchover has already waited for running requests, and forwards the new ones that it holds.
     const drain = onward === undefined ? dr.deps.drain : undefined;
     const isDue = mayBeReplaced(env, primary, drain ? await barrier.read(listSecondaries) : []);
     await dr.witness.whileDisarmed(
@@ -123,6 +128,10 @@ async function checkFollowTarget(dr: Dr, onward: FollowAfterDemotion | undefined
     throw new Refusal(400, 'the role of the primary or its secondaries have changed meanwhile');
 }
 
+/**
+ * Builds the stored role after the demotion. Without `onward` it keeps the primary's certificates and secondaries, for a later
+ * promotion. `announceTo` is an earlier primary that must still be told of the next promotion.
+ */
 function secondaryRow(
   was: PrimaryRow,
   enrolled: readonly KnownSecondary[],

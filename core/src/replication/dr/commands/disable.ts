@@ -1,4 +1,8 @@
-/** disable, on either side: this cluster leaves its replication set and keeps its data. */
+/**
+ * The `disable` command, on a primary or a secondary: this cluster leaves its replication set and keeps its data. A secondary or
+ * a fenced primary becomes writable this way, so it opens a new epoch. A warm standby first checks that its source, the Vault or
+ * OpenBao cluster, has stopped, and gives leases a grace period.
+ */
 
 import type { Response } from '../../../model/logical/request.ts';
 import { beginGrace } from '../../../model/tokens/grace.ts';
@@ -71,6 +75,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
   });
 }
 
+/** Returns the cluster that was promoted in this one's place, if any is known. */
 function successorOf(dr: Dr): ServingCluster | undefined {
   const role = dr.state.role();
   return role === 'fenced' || role === 'replaced' ? servingClusterOf(servingFacts(dr)) : undefined;

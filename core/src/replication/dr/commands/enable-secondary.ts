@@ -1,4 +1,8 @@
-/** enable as secondary. This cluster keeps its own data until it has all of the primary's data. */
+/**
+ * The command that enables this cluster as a DR secondary and starts its initial sync (the bootstrap). The cluster keeps its own
+ * data until it has all of the primary's data. A `link` holds the addresses and credentials for connecting to the primary. If the
+ * primary's seal is `strict`, recovery keys cannot open the data, so this cluster needs an auto seal.
+ */
 
 import { wipe } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';

@@ -3,8 +3,9 @@ import type { Dr } from '../dr.ts';
 import { dropLiveWrites } from '../stranded/own-writes.ts';
 
 /**
- * Call it after the follower has stopped. Returns whether partially synced data was accepted as this cluster's state. That needs
- * `force`, and happens only if the data is damaged or an earlier release began the sync.
+ * Ends the sync. Call it after this secondary has disconnected from its primary. Returns whether partially synced data was
+ * accepted as this cluster's state. That needs `force`, and happens only if the data is damaged or an earlier release began the
+ * sync.
  */
 export async function endSync({ deps, state, stranded }: Dr): Promise<boolean> {
   const { ledger } = deps.barrier;

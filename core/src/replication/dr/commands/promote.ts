@@ -1,6 +1,9 @@
 /**
  * The `promote` command: the only way from secondary to primary (R12). An operator runs it, or an automatic failover does after
- * it has won a claim at the witness.
+ * it has won a claim, its bid at the witness to become primary. `contact` is this secondary's last knowledge of its primary, and
+ * `contact.sealed` means that the primary was demoted and has announced its last WAL entry. For automatic failover the two
+ * clusters have exchanged credentials beforehand (the `agreement`), and the new primary inherits the other secondaries of the old
+ * one.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -51,6 +54,7 @@ import { primaryRow } from './enable-primary.ts';
 import { endSync } from './end-sync.ts';
 import { mustEnforceRestrictions, mustHaveStoppedSource } from './source.ts';
 
+/** The result of the caller's checks before a promotion. */
 export type Preflight = {
   /** Warnings to return in the response. */
   readonly warnings: readonly string[];
@@ -77,6 +81,7 @@ type Prepared = PromoteOptions & {
   readonly record: Preflight['record'];
 };
 
+/** Promotes this secondary, once the old primary's write lease has ended. The response warns of every write that may be lost. */
 export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
   const { state, grantor, deps } = dr;
   const { ledger } = deps.barrier;
@@ -229,6 +234,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
   return { promotion: opened.result, isSuspended: suspension !== undefined, inheritedIds };
 }
 
+/** Records that `epoch` began with a switchover, or with a planned cut-over from the source of a warm standby. */
 function notePlanned(tx: Tx, { epoch, planned, wasOutdated, source }: Promotion, lastSnapshots = 0): void {
   if (source === undefined && planned && !wasOutdated) noteSwitchover(tx, epoch);
   if (lastSnapshots > 0 && source?.writtenAfter !== 'yes') noteCutOver(tx, epoch);

@@ -62,7 +62,7 @@ import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts'
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
 
 export type RestoreOptions = {
-  /** One snapshot, or a function that fills the staged ledger from several files. */
+  /** The snapshot to restore, or a function that fills the staged ledger from several files. */
   readonly file: ArchiveFile | ((staged: Ledger) => Promise<ArchiveRead<StateRead>>);
   /** Accepts a snapshot whose unseal keys differ from this cluster's. */
   readonly force: boolean;
@@ -80,7 +80,7 @@ export type GivenKeys = {
    * keys.
    */
   rootKeyOf(staged: Ledger, wrappedRootKeys: readonly Bytes[]): Promise<Bytes | undefined>;
-  /** Writes to the restored data. */
+  /** Makes the caller's changes to the restored data, before it replaces the current data. */
   prepare(restored: BarrierControl): Promise<void>;
 };
 
@@ -142,12 +142,16 @@ export class Restorer {
   }
 
   async restore(options: RestoreOptions): Promise<Restored> {
-    // The restored data would lack the marker, and this cluster would serve beside the target.
+    // The restored data would lack the marker of the export to Vault or OpenBao, so this cluster would serve beside the server
+    // that it was exported to.
     if (isExported(this.#dr.deps.barrier.ledger)) throw badRequest(SAFETY_TEXT.exported);
     return this.#runExclusively(() => restore(this.#dr, { ...options, hooks: this.#hooks }));
   }
 
-  /** Converted data has no replication role, so this cluster leaves its set. Its secondaries keep the former data. */
+  /**
+   * Restores data that was converted from a Vault or OpenBao snapshot. It has no replication role, so this cluster leaves its
+   * replication set. Its secondaries keep the former data.
+   */
   restoreConverted({ fill, seal }: ConvertedOptions): Promise<void> {
     const dr = this.#dr;
     return this.#runExclusively(() =>
@@ -203,7 +207,7 @@ async function restore(dr: Dr, options: Restore): Promise<Restored> {
   return { shares, warnings: ofSecondaries, risks };
 }
 
-/** Discards the staged ledger unless `work` adopts it. */
+/** Runs `work` with an empty staged ledger, which is discarded unless `work` adopts it. */
 async function withStaged<T>(
   dr: Dr,
   work: (ledger: Ledger, adopt: Staged['adopt']) => Promise<T>,
@@ -258,7 +262,8 @@ async function sharesAfter(
 ): Promise<'present' | 'restored'> {
   if (
     options.keepsKeys ||
-    // Nobody holds those shares, and with them a token could replace the recovery keys without a quorum.
+    // The snapshot's key shares were never handed out. If they became valid, a token could replace the recovery keys without a
+    // quorum.
     (await readSealConfig(staged))?.unissued ||
     !(await wasRekeyed(barrier.ledger, staged)) ||
     (await barrier.read(isSetReadOnly)) ||
@@ -269,7 +274,7 @@ async function sharesAfter(
   return 'restored';
 }
 
-/** The data of the snapshot becomes the newest state of this cluster, which keeps its role and its own rows. */
+/** Makes the data of the snapshot the newest state of this cluster, which keeps its role and its unreplicated `own/` entries. */
 async function restoreInPlace(
   dr: Dr,
   change: ChangeRole,
@@ -395,7 +400,7 @@ async function continueAfter(env: Env, ledger: Ledger, staged: Ledger): Promise<
   if (last === undefined) throw new Refusal(503, 'this cluster has not begun to write');
   await staged.beginRepair();
   await staged.patch([{ key: EPOCHS_KEY, value: encodeEpochs(epochs) }]);
-  // It may list a secondary that was revoked since.
+  // The replicated list of secondaries is deleted, because it may name one that was revoked since.
   if ((await staged.begin().get(ROSTER_KEY)) !== undefined)
     await staged.patch([{ key: ROSTER_KEY, value: undefined }]);
   const then = staged.head();

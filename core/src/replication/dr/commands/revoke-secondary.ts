@@ -1,4 +1,8 @@
-/** revoke-secondary: deletes the enrolment and closes its connection at once. */
+/**
+ * The `revoke-secondary` command deletes a secondary's enrolment and closes its connection at once. It also removes the secondary
+ * from the roster, the replicated list of secondaries that a new primary inherits in an automatic failover. The designated
+ * secondary is the one that may promote itself.
+ */
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { checkSecondaryId } from '../../link/enroll/registry.ts';
@@ -41,6 +45,7 @@ export function revokeSecondary(dr: Dr, options: Options): Promise<Response> {
   });
 }
 
+/** Whether `clusterId` is the former primary, which has not rejoined since an automatic failover. */
 function isAbsentPrimary({ state }: Dr, clusterId: string | undefined): boolean {
   const settings = failoverIn(state.row());
   return settings?.mode === 'on' && clusterId !== undefined && clusterId === settings.absentPrimary;

@@ -1,6 +1,7 @@
 /**
  * The `update-primary` command: points a secondary at another primary, or at another address of the same one, without a wipe. A
- * link holds the addresses and credentials with which a secondary connects to its primary.
+ * link holds the addresses and credentials with which a secondary connects to its primary. A connection opens with the
+ * secondary's hello and the primary's welcome. A lineage proof in them shows that the sender has the replication set's keys.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -41,6 +42,10 @@ export type UpdatePrimaryOptions = ConnectOptions & {
   readonly force: boolean;
 };
 
+/**
+ * Follows the primary of an activation token, or the current primary at one of `updatePrimaryAddrs`. An empty token leaves this
+ * secondary without a primary. A token of another replication set needs `force`, and starts an initial sync.
+ */
 export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Response> {
   return dr.roles.command(async (change) => {
     mustAllow(dr.state.role(), 'update-primary');
@@ -72,7 +77,7 @@ export function updatePrimary(dr: Dr, options: UpdatePrimaryOptions): Promise<Re
   });
 }
 
-/** update-primary with a link that `verifyLink` has checked. `check` runs under the command lock, and may refuse. */
+/** Makes this secondary follow `link`, which `verifyLink` has checked. `check` runs under the command lock, and may refuse. */
 export function followLink(dr: Dr, link: Link, check?: () => Promise<unknown>): Promise<void> {
   return dr.roles.command(async (change) => {
     if (dr.state.row().mode !== 'secondary') throw badRequest(TEXT.notSecondary);

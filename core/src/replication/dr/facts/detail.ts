@@ -5,7 +5,10 @@ import type { Command, Role } from '../role.ts';
 import { outlookSummary, promotionOutlook } from './outlook.ts';
 import { describePrimary, type ServingFacts, servingClusterOf, servingFacts } from './serving.ts';
 
-/** Returns the detail, or '' if the refusal needs none. Vault's own messages stay unchanged, because clients compare them. */
+/**
+ * Returns the detail for a cluster that was fenced or replaced by a promotion, and '' for any other. Vault's own messages stay
+ * unchanged, because clients compare them.
+ */
 export function refusalDetailFor(facts: ServingFacts & { readonly role: Role }, command: Command): string {
   const { role } = facts;
   if (role !== 'fenced' && role !== 'replaced') return '';

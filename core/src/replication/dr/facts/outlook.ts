@@ -1,4 +1,8 @@
-/** Predicts the outcome of promoting this cluster now: which cluster it fences, and what would be missing. Pure. */
+/**
+ * Predicts the outcome of promoting this cluster now: which cluster it fences, and what would be missing. Pure. The head is the
+ * position of the newest WAL entry, and `contact.sealed` means that the primary was demoted and has announced its last head. The
+ * role `replaced` is a secondary that knows of a promoted cluster and does not follow it yet.
+ */
 
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import type { Head, Ledger } from '../../../storage/ledger/ledger.ts';

@@ -1,4 +1,8 @@
-/** Which cluster is the active primary of this replication set, as far as this one knows. Pure. */
+/**
+ * Which cluster is the active primary of this replication set, as far as this one knows. Pure. A successor is a cluster that was
+ * promoted in place of this one, or of its primary. The source is the Vault or OpenBao cluster that a warm standby follows.
+ * `contact.sealed` means that the primary was demoted.
+ */
 
 import { HEARTBEAT_MS, RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import type { Epoch, Ledger } from '../../../storage/ledger/ledger.ts';

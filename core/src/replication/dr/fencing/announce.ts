@@ -1,6 +1,8 @@
 /**
  * Announces a promoted DR cluster's epoch to its former primary, which fences itself before it responds (R8). The response may
- * instead show a threat: evidence that this cluster is the outdated one, and must fence itself.
+ * instead show a threat: evidence that this cluster is the outdated one, and must fence itself. Such evidence counts only with a
+ * lineage proof, a MAC that shows that the peer has the replication set's keys. `link` holds the addresses and credentials for
+ * calling the former primary.
  */
 
 import type { Env, Signal } from '../../../base/env.ts';
@@ -26,13 +28,16 @@ export type AnnounceDeps = {
   readonly barrier: BarrierControl;
   readonly identity: Identity;
   readonly link: Link;
-  /** The threat that any response of the peer implies. Undefined when the peer's history decides. */
+  /**
+   * Returns a threat if the mere fact that the peer responds is one, as for a restored copy whose original still runs. Otherwise
+   * the two histories are compared.
+   */
   readonly threat?: () => Threat | undefined;
   /** Called when the other side has the newer epoch. */
   readonly fence: (threat: Threat, from: Peer) => Promise<void>;
 };
 
-/** Creates the announcement. It ends if this cluster turns out to have the older epoch. */
+/** Creates the announcement, which the caller repeats at intervals. It ends if this cluster turns out to have the older epoch. */
 export function announcementOf(deps: AnnounceDeps): Announcement {
   const { env, network, link } = deps;
   const log = env.log.named('replication');
@@ -82,6 +87,10 @@ function helloFrom({ env, barrier, identity, link }: AnnounceDeps): Hello {
   return withLineageProof(barrier, helloOf(env, identity, link.secondaryId, 'announce', barrier.ledger));
 }
 
+/**
+ * Fences this cluster if the peer's welcome (its handshake response) shows a threat. Returns `ignored` if the peer lacks the
+ * current root key, so that its report does not count.
+ */
 async function checkResponse(
   deps: AnnounceDeps,
   { channel, welcome }: Dialled,

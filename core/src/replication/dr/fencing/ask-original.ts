@@ -16,7 +16,10 @@ import { ALPN_DR, channelOver } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { Link } from '../rows.ts';
 
-/** Whether the original behind `link` answers at one of its addresses within STARTUP_CHECK_MS_MAX. */
+/**
+ * Whether the original answers at one of the addresses in `link` within STARTUP_CHECK_MS_MAX, with the TLS key whose fingerprint
+ * is `link.primaryPin`.
+ */
 export async function originalRuns(
   env: Env,
   network: ReplicationNetwork,

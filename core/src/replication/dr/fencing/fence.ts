@@ -8,6 +8,11 @@ import type { FencedState, Peer, Successor } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import type { Threat } from './threat.ts';
 
+/**
+ * Builds the state that a primary stores when the cluster `from` reports `threat`. The kind `epoch` means that another cluster
+ * was promoted, `log` that a peer has WAL entries which this primary lacks, and `original` that this cluster was restored from a
+ * snapshot of a primary which still runs.
+ */
 export function fenceOf(threat: Threat, from: Peer, now: number): FencedState {
   const epoch = threat.kind === 'log' ? undefined : threat.epoch;
   // A secondary may report the epoch too. Only the cluster that opened it is the successor.
@@ -36,6 +41,7 @@ export function withSuccessor(
   return { ...fence, epoch, successor: successorOf(from, now) };
 }
 
+/** Returns `from` as a successor that was last in contact at `now`. */
 export function successorOf(from: Peer, now: number): Successor {
   const { clusterId, clusterName, apiAddress, clusterAddresses } = from;
   return { clusterId, clusterName, apiAddress, clusterAddresses, heard: now };

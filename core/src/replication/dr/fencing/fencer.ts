@@ -1,5 +1,6 @@
 /**
- * Fences a running primary that has learned of another writer in its replication set.
+ * Fences a running primary that has learned of another writer in its replication set. To raise the fence is to stop all commits
+ * (freeze the ledger) and then store the fenced state.
  *
  * Invariants
  *   R8  First the ledger is frozen, then the fence is stored, and only then does status show it and the peer get its response.
@@ -74,6 +75,7 @@ export class ClusterFencer {
     return this.stored();
   }
 
+  /** Resolves when the fence, if there is one, is durable. Rejects if it could not be stored. */
   async stored(): Promise<void> {
     if (this.#state.kind !== 'open') await this.#state.stored;
   }
@@ -90,7 +92,7 @@ export class ClusterFencer {
     return { epoch: fence.epoch, peer: fence.successor };
   }
 
-  /** A promoted cluster has called this fenced one. It may be a later successor than the one that caused the fence. */
+  /** Records the promoted cluster that has called this fenced one. It may be a later successor than the one that caused the fence. */
   noteSuccessor({ epochs, ...from }: Hello): void {
     const { deps, log, store } = this.#parts;
     const before = fenceIn(store.row());

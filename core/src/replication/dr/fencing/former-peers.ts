@@ -1,7 +1,10 @@
 /**
  * Prevents split brain after a promotion or restore (R8). The new primary announces its epoch to its former primary until that
  * one follows it. It also answers the calls of that primary's other secondaries (its siblings), and asks them whether one of them
- * was promoted too. For a cluster that was restored on a new server, the original is the cluster that the snapshot came from.
+ * was promoted too. For a cluster that was restored on a new server, the original is the cluster that the snapshot came from. The
+ * stored role (the row) has links, that is addresses and credentials, to these peers: `announceTo` to a former primary that has
+ * not rejoined, `original` to the original, and `formerly` to this cluster's last primary. `successorsAt` lists the addresses of
+ * the siblings.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -91,7 +94,11 @@ export class FormerPeers {
     );
   }
 
-  /** The identity under which the listener accepts calls for the former primary's successor. Undefined when there is none. */
+  /**
+   * Returns the second TLS identity of this cluster's listener: the certificate that it had as a secondary. The former primary
+   * and its other secondaries use it to find out who was promoted. Undefined when this cluster is fenced or has no former
+   * primary.
+   */
   successorIdentity(): AlternateIdentity | undefined {
     const { fence, formerly, successorCertificates = [] } = this.#row;
     const former = this.#announcements()[0] ?? (formerly && this.#announceDepsFor(formerly));

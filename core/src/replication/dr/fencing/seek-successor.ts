@@ -25,7 +25,7 @@ export type SeekDeps = {
   readonly accept: (connection: Connection) => void;
 };
 
-/** Calls once a second while `parent` lasts. A call that hangs delays no other. */
+/** Dials each address once a second until `parent` is aborted. A call that hangs delays no other. */
 export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<void> {
   const { env, network, material } = deps;
   if (network.connectAlternate === undefined) return;
@@ -34,7 +34,7 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   const call = async (address: string, signal: Signal) => {
     underWay.add(address);
     try {
-      // The successor may have missed a root key rotation.
+      // The successor may have missed a root key rotation, so the certificates from before it are tried too.
       const present = material();
       for (const one of [present, ...(present.retired ?? [])]) {
         try {

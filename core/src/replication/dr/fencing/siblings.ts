@@ -1,8 +1,9 @@
 /**
  * Siblings are the secondaries of one primary. When that primary is lost and one of them is promoted, the others would wait for
  * it for ever. So they call each other at the addresses that the primary gave them, where only a promoted one listens. Each
- * presents the certificate that it had there. Two that were both promoted find out this way, and the total order of epochs
- * fences exactly one.
+ * presents the certificate that it had there. Two that were both promoted find out this way, and the total order of epochs fences
+ * exactly one. The caller sends a hello, and a promoted sibling responds with a welcome. Both carry a lineage proof, a MAC that
+ * shows that the sender has the replication set's keys.
  */
 
 import type { Env, Signal } from '../../../base/env.ts';
@@ -29,7 +30,7 @@ export type SiblingDeps = {
   readonly network: ReplicationNetwork;
   readonly barrier: BarrierControl;
   readonly identity: Identity;
-  /** The link to the primary that both had. */
+  /** The addresses and credentials with which this cluster connected to the common primary. */
   readonly link: Link;
 };
 
@@ -69,7 +70,8 @@ async function callSibling(deps: SiblingDeps, address: string, signal: Signal): 
     const hello = helloOf(env, identity, link.secondaryId, 'follow', barrier.ledger);
     await channel.sendWithin(withLineageProof(barrier, hello), STARTUP_CHECK_MS_MAX);
     const welcome = expectFrame(await channel.receiveWithin(STARTUP_CHECK_MS_MAX), 'welcome');
-    // A revoked secondary has a certificate of the old CA too. Only one that the primary still awaited may lack the root key.
+    // A revoked secondary has a certificate of the old CA too, so the sibling must prove that it has the current root key. The
+    // exception is a sibling that the primary listed as not yet having renewed its credentials after the rotation.
     const rotation = rotationOf(barrier);
     const isAwaited = link.rotation === rotation && link.awaited?.includes(peerPin(env, connection));
     return hasLineageProof(barrier, welcome, isAwaited ? undefined : rotation) ? welcome : undefined;

@@ -1,4 +1,7 @@
-/** Decides from two histories whether a primary must fence itself. Pure. */
+/**
+ * Decides whether a primary must fence itself, by comparing its history with a peer's. A history is a cluster's list of epochs
+ * and its head, the position of its newest WAL entry. Pure.
+ */
 import type { Epoch } from '../../../storage/ledger/ledger.ts';
 import { compareHistories, currentEpoch, type History } from '../../sync/lineage.ts';
 

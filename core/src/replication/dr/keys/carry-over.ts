@@ -1,7 +1,7 @@
 /**
  * Transfers a lost rekey, which the former primary made but a failover lost, to the new primary. The primary receives the public
- * key of the shares and seals a fresh root key to it, so the rekey retires the old root key a second time. Neither a share nor
- * the lost root key is sent.
+ * key of the shares and seals a fresh root key to it, so the rekey retires the old root key a second time. A MAC (the `proof`)
+ * shows that the sender has the replication set's keys. Neither a share nor the lost root key is sent.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -142,7 +142,7 @@ async function rotatedKeyOfPrimary(
   const { channel, welcome } = await dialPrimary(env, network, link, hello, dr.state.signal());
   try {
     const [id, ...retired] = welcome.rootKeyIds ?? [];
-    // It would store the sealed root key as it is, and no shares would unseal it.
+    // A primary of an earlier release would store the sealed root key unchanged, and no key shares would then unseal it.
     if (id === undefined && barrier.rootKeyInfo().generation > 1)
       throw new Declined(KEY_TEXT.carryNeedsUpgrade);
     if (id === undefined || retired.length === 0) return undefined;

@@ -2,7 +2,7 @@
  * Tracks key material on a DR primary from its commit until the secondaries have it. Every commit of the barrier passes through
  * here, whether from a request, a job or a key ceremony. A commit of key material also stores a note that lists the unconfirmed
  * keys; the note is "spent" once they are confirmed. A demand is the durability that a mount requires. The loss gate holds a
- * response while an automatic failover could lose more than `max_loss`.
+ * response while an automatic failover could lose more than `max_loss` of writes.
  *
  * Invariants
  *   R34  A key counts as unconfirmed from before its commit, so any reader of the key finds it here. In synchronous mode
@@ -70,10 +70,11 @@ type Unconfirmed = {
 
 type Noted = Pick<Unconfirmed, 'note'>;
 
+/** Options of `KeyGuard.awaiting`. */
 export type Coverage = {
-  /** The request waits at the loss gate itself, so the store need not. */
+  /** The request already waits at the loss gate, so the wrapped store does not wait there again. */
   readonly isCovered?: boolean | undefined;
-  /** An external system may have been changed already, so no write is refused for a lack of secondaries. */
+  /** Whether an external system may have been changed already. If so, no write is refused for a lack of secondaries. */
   readonly hasActed?: () => boolean;
 };
 
@@ -133,12 +134,16 @@ export class KeyGuard {
     this.#sweepSoon();
   }
 
+  /** Drops all tracking from memory. The stored notes remain. */
   forget(): void {
     this.#unconfirmed.clear();
     this.#spent.clear();
   }
 
-  /** Call it when a secondary has confirmed WAL entries. */
+  /**
+   * Records which secondaries now have which keys, and wakes the waiting requests. Call it when a secondary has confirmed WAL
+   * entries.
+   */
   wake(): void {
     if (this.isIdle) return;
     const sessions = this.#deps.sessions();
@@ -230,7 +235,7 @@ export class KeyGuard {
     );
   }
 
-  /** `unprotected` for a request, which may run on a worker. */
+  /** Like `unprotected`, but names only the keys in the mounts of `keys`. It serves a request, which may run on a worker. */
   async unprotectedAmong(keys: readonly string[]): Promise<readonly string[]> {
     return namesOf(await this.#shownTo(keys, [{ note: { names: this.unprotected(keys) } }]));
   }
@@ -241,7 +246,7 @@ export class KeyGuard {
     if (entry?.index === undefined) return undefined;
     const members = await this.members();
     const lacking = members.filter(({ clusterId }) => !entry.holders.has(clusterId));
-    // A former primary may never return: once a secondary has the key, only secondaries keep the note.
+    // A former primary may never return. So once a secondary has the key, the note waits only for the other secondaries.
     if (entry.holders.size > 0 && !lacking.some(({ isSecondary }) => isSecondary)) return undefined;
     return lacking.map(({ name }) => name);
   }
@@ -348,9 +353,11 @@ export class KeyGuard {
     if (!opensEpoch && sealNote === undefined && !this.#admitted.has(tx)) await guard.admit(demands);
     const isSynchronous = demands.some(({ secondaries = guard.settings.durability }) => secondaries > 0);
     const members = membersOf(row, await listSecondaries(tx));
-    // After a failover the former primary counts too, but not for the keyring of the promotion itself.
+    // No note is needed if no other cluster could take over. A former primary counts as such a cluster, except for the keyring
+    // that the promotion itself writes.
     if (!isSynchronous && !members.some(({ isSecondary }) => isSecondary || !opensEpoch)) return undefined;
-    // A note keeps its first keys, and the next rekey may write more of them than this one.
+    // The key list of a note never changes, so it names all root key entries: the next rekey may write more of them than this
+    // one.
     if (sealNote !== undefined)
       return this.#note(tx, sealNote, {
         names: [sealNote === SHARES_ID ? 'sys/rekey' : 'sys/rotate/root'],
@@ -362,7 +369,10 @@ export class KeyGuard {
     return this.#note(tx, `${this.#deps.barrier.ledger.head().index}-${this.#noteSequence++}`, note);
   }
 
-  /** A rotation of the root key also writes the sealed root key, but for the same shares. */
+  /**
+   * Returns the ID of the note for a rekey or a root key rotation, or undefined if `keys` belong to neither. A rotation also
+   * writes the sealed root key, but keeps the key shares.
+   */
   async #sealNoteOf(tx: Tx, keys: readonly string[]): Promise<string | undefined> {
     if (!keys.includes(ROOT_KEYS_KEY)) return keys.includes(SEALED_ROOT_KEY) ? SHARES_ID : undefined;
     const [before, after] = [

@@ -11,12 +11,17 @@ import { sealReportOf } from '../protocol/seal-report.ts';
 
 const LAST_QUORUM_KEY = 'own/replication/dr/last-quorum';
 
+/** Loads the stored time into `keyProofs`, the in-memory record of the last quorum. Does nothing under a Shamir seal. */
 export async function loadLastQuorum({ barrier, keyProofs, seal }: ReplicationDeps): Promise<void> {
   if (sealReportOf(seal) === undefined) return;
   const stored = await barrier.read((tx) => getJson<KeyProof>(tx, LAST_QUORUM_KEY));
   if (stored !== undefined) keyProofs?.note(stored);
 }
 
+/**
+ * Stores the time from `keyProofs` if it is newer. The seal configuration's nonce identifies the current key shares. Does nothing
+ * under a Shamir seal or during a Merkle sync.
+ */
 export async function saveLastQuorum({ barrier, keyProofs, seal }: ReplicationDeps): Promise<void> {
   if (sealReportOf(seal) === undefined || barrier.ledger.repairing()) return;
   await barrier.transact(async (tx) => {

@@ -1,9 +1,11 @@
 /**
- * A rekey that this cluster has and its new primary lacks. Following that primary would replace the key shares that the holders
- * were told to keep, so every way of rejoining stops here until an operator has chosen.
+ * Detects a lost rekey: one that this cluster has and its new primary lacks, because a failover lost it. Following that primary
+ * would replace the key shares that the holders were told to keep, so every way of rejoining stops here until an operator has
+ * chosen which shares to keep. The stored state of that choice is the conflict. `mine` and `theirs` are the seal configurations
+ * of this cluster and of the primary: `nonce` identifies a set of shares, and `replaces` lists the earlier sets.
  *
  * Invariants
- *   R35  A cluster gives up its key shares only for their successors, or after a quorum of the other shares was shown.
+ *   R35  A cluster gives up its key shares only for those of a later rekey, or after a quorum of the other shares was shown.
  */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -60,7 +62,10 @@ export async function spentActivation(
   return activationOf(dr, setId, token).sha256 === sha256 ? { setId, link } : undefined;
 }
 
-/** Whether `mine` may replace `theirs`. A later rekey on the primary is never undone, nor is a migration to Shamir. */
+/**
+ * Whether this cluster's key shares may be installed on the primary. A later rekey on the primary is never undone. Nor may strict
+ * shares, which need an auto seal, replace shares that are not strict.
+ */
 export function canCarryOver({ mine, theirs }: Pick<ShareConflict, 'mine' | 'theirs'>): boolean {
   if (mine.strict && !theirs.strict) return false;
   return mine.replaces?.includes(theirs.nonce) ?? theirs.replaces === undefined;
@@ -71,8 +76,8 @@ export function haveSameShares(one: SealConfig, other: SealConfig): boolean {
 }
 
 /**
- * Compares key shares before a command makes this cluster follow `link`, which it greets with `hello`. Refusal 400 for a lost
- * rekey.
+ * Compares this cluster's key shares with those of the primary at `link`, before a command makes it follow that primary. `hello`
+ * opens the connection. Refusal 400 for a lost rekey.
  */
 export async function checkSharesAt(
   dr: DrContext,

@@ -20,7 +20,10 @@ export type UnconfirmedKeyNote = {
   readonly demands?: readonly DurabilityDemand[];
 };
 
-/** Beyond this many notes, writes share one. The unseal key, the root key and a restore have one each. */
+/**
+ * The most notes that are stored. Further writes share the note OVERFLOW_ID. A rekey (SHARES_ID), a root key rotation and a
+ * restore each have a note with a fixed ID.
+ */
 export const NOTES_MAX = 1000;
 export const OVERFLOW_ID = 'overflow';
 export const SHARES_ID = 'shares';

@@ -1,6 +1,8 @@
 /**
- * Checks the other clusters before (`admit`) and after (`confirm`) a rekey or root key rotation. Each keeps the old keys until it
- * has received the change. `only` is set for a rotation of the root key alone, which keeps the key shares.
+ * Checks the other clusters before (`admit`) and after (`confirm`) a rekey or root key rotation, because each of them keeps the
+ * old keys until it has received the change. Both steps return warnings, and in synchronous mode `admit` refuses while a
+ * secondary is unreachable. `only` is set for a rotation of the root key alone, which keeps the key shares. With `probes`, a
+ * secondary counts as reachable only after a fresh heartbeat.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { RekeyGuard } from '../../../storage/seal/ceremonies.ts';

@@ -1,4 +1,7 @@
-/** A restore that brings back earlier key shares is a rekey like any other, for this cluster and for its secondaries. */
+/**
+ * Handles a restore from a snapshot that has other key shares than this cluster. Bringing those shares back counts as a rekey,
+ * for this cluster and for its secondaries. `present` is the current data, and `restored` the snapshot's.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -15,7 +18,10 @@ import { readSealConfig, replacing, type SealConfig } from '../../../storage/sea
 import { haveSameShares } from './lost-rekey.ts';
 import { putNote, SHARES_ID } from './notes.ts';
 
-/** Makes the shares in `restored` the successors of those in `present`, under a new nonce. */
+/**
+ * Records the shares in `restored` as a new rekey that replaces the shares in `present`, and notes that no secondary has
+ * confirmed it yet.
+ */
 export async function noteRestoredShares(env: Env, present: Reading, restored: Store): Promise<void> {
   const before = await readSealConfig(present);
   const nonce = uuid(env.entropy);
@@ -27,7 +33,10 @@ export async function noteRestoredShares(env: Env, present: Reading, restored: S
   });
 }
 
-/** Keeps the current rekey backup: the stored copies must be of the shares that stay valid. */
+/**
+ * Copies the current rekey backup (the stored, encrypted key shares) into `restored`, because it must hold the shares that stay
+ * valid.
+ */
 export async function keepRekeyBackup(present: Store, restored: Store): Promise<void> {
   const backup = await present.read(readRekeyBackup);
   await restored.transact(async (tx) => {
@@ -42,7 +51,10 @@ export async function wasRekeyed(present: Reading, restored: Reading): Promise<b
   return now === undefined || then === undefined ? now !== then : !haveSameShares(now, then);
 }
 
-/** Whether the cluster has left the strict mode since `restored`. Its clusters with a Shamir seal could not open those shares. */
+/**
+ * Whether the cluster has left the strict mode, in which recovery keys cannot open the data, since the snapshot. Clusters with a
+ * Shamir seal could not be unsealed with the snapshot's shares.
+ */
 export async function hasLeftStrictMode(present: Reading, restored: Reading): Promise<boolean> {
   const [now, then] = await Promise.all([present, restored].map(readSealConfig));
   return then?.strict === true && now?.strict !== true;

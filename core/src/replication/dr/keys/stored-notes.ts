@@ -1,7 +1,7 @@
 /**
- * Unconfirmed key material as a standby node sees it. Only the active node receives the secondaries' confirmations, so whatever
- * has a stored note counts as unconfirmed here (R34). A note is stored in the commit of its keys, and the WAL announces that
- * commit.
+ * Unconfirmed key material as a standby node sees it. Only the active node receives the secondaries' confirmations, so every key
+ * with a stored note counts as unconfirmed here (R34). A note lists new keys that the DR secondaries may lack. It is stored in
+ * the commit of its keys, and the WAL announces that commit.
  */
 
 import { Reloader } from '../../../base/reloader.ts';
@@ -27,6 +27,7 @@ export class StoredNotes {
     );
   }
 
+  /** Reloads the notes if a WAL entry that changed `keys` may have written key material. */
   changed(keys: readonly string[]): void {
     if (keys.some((key) => mayBeKeyMaterial(this.#backends, key))) this.reload();
   }

@@ -1,4 +1,7 @@
-/** Messages about key material that the secondaries lack. */
+/**
+ * Messages about key material that the secondaries lack, and about a lost rekey: one that a former primary has and the new
+ * primary lacks.
+ */
 import { utc } from '../../skeleton/words.ts';
 import type { ShareConflict } from './share-conflict.ts';
 

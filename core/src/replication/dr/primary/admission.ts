@@ -31,7 +31,7 @@ export type AdmissionFacts = {
   readonly row: KnownSecondary | undefined;
   /** The sender is a former secondary, of an earlier epoch. It may report a promotion, but not follow. */
   readonly former: boolean;
-  /** The sender was restored from a snapshot of this primary. */
+  /** The sender is a copy: a cluster that was restored from a snapshot of this primary. */
   readonly copy: boolean;
   /** The hello has a valid lineage proof (`protocol/lineage-proof.ts`). */
   readonly proven: boolean;

@@ -1,7 +1,8 @@
 /**
  * Enrolment of secondaries: what a primary stores about a secondary on first use of its activation token, and who may get the
  * root key. The root key is sent encrypted to the secondary's X25519 public key, its package key. A lineage proof shows that a
- * peer already has the replication set's keys.
+ * peer already has the replication set's keys. The hello is a connection's first frame, and a pin is a certificate's fingerprint.
+ * An `inherited` secondary was taken over from the former primary in an automatic failover, and has not yet followed this one.
  */
 
 import { type Bytes, toBase64, wipe } from '../../../base/bytes.ts';
@@ -90,8 +91,9 @@ export async function mayFollowRootKey(deps: Deps, admitted: Admitted, packageKe
 }
 
 /**
- * Each secondary has one package key. It is bound by the request that follows the first use of the activation token, or by
- * a peer that holds the lineage's keys anyway. A stolen certificate therefore yields only a box that cannot be opened.
+ * Stores `packageKey` for this secondary if it has none, and returns whether it is the secondary's package key. A key is bound by
+ * the request that follows the first use of the activation token, or by a peer that holds the lineage's keys anyway. A stolen
+ * certificate therefore yields only a box that cannot be opened.
  */
 function bindPackageKey(
   { env, barrier }: Deps,

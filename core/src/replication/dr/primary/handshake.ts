@@ -1,6 +1,9 @@
 /**
- * A peer opens a connection with a hello, and gets a welcome or a refusal. Its lineage proof shows that it has the replication
- * set's keys. The primary's side of one handshake: gathers the facts for `decideAdmission` and acts on the result.
+ * The primary's side of one handshake. A peer opens a connection with a hello, and gets a welcome or a refusal. This file gathers
+ * the facts for `decideAdmission` and acts on the result. The peer's lineage proof shows that it has the replication set's keys.
+ * A threat is evidence of another primary, and fences this one. A copy is a cluster that was restored from a snapshot of this
+ * one, and presents the same certificate. In the startup check, a primary waits for its secondaries to confirm that none was
+ * promoted.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Log, Signal } from '../../../base/env.ts';

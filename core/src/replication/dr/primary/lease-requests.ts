@@ -1,6 +1,6 @@
 /**
- * Tracks write lease requests on one connection. A grant counts from when it was requested, because it may be in transit for a
- * long time.
+ * Tracks write lease requests on one connection. The primary requests the lease in each heartbeat reply, and the secondary
+ * responds with a grant. A grant counts from when it was requested, because it may be in transit for a long time.
  */
 import type { Clock } from '../../../base/env.ts';
 import { momentOf } from '../safety/quorum.ts';
@@ -31,7 +31,10 @@ export class LeaseRequests {
     if (this.#recent.length > REQUESTS_MAX) this.#recent.shift();
   }
 
-  /** Records a grant. A grant for an unknown request is ignored. */
+  /**
+   * Records a grant. `isStored` is false if the secondary could not store whether automatic failover is armed. A grant for an
+   * unknown request is ignored.
+   */
   granted(sequence: number, isStored: boolean): void {
     const request = this.#recent.find((each) => each.sequence === sequence);
     if (request?.leaseMs !== undefined) this.#granted = { ...request.sent, ttlMs: request.leaseMs };

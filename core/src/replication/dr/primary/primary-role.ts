@@ -1,6 +1,8 @@
 /**
  * A primary, fenced or not, from its start to its stop. It serves the secondaries, announces its epoch to former primaries, and
- * checks that no other cluster was promoted: at its start, and again after a process pause.
+ * checks that no other cluster was promoted: at its start, and again after a process pause. A copy (`copyOf`) is a primary that
+ * was restored from a snapshot on another server: it opens its own epoch after that check. Siblings are the other secondaries of
+ * this cluster's former primary.
  *
  * Invariants
  *   R8   While a check runs or a fence is being raised, `settled` holds every request and every response.
@@ -134,14 +136,20 @@ export class DrPrimaryRole {
     return this.#server.sessions.views();
   }
 
+  /** Returns the WAL positions that the secondaries still need. */
   async followers(): Promise<readonly WalFollower[]> {
     return this.#server.sessions.followers(await this.#parts.deps.barrier.read(listSecondaries));
   }
 
+  /** Returns a reader for the stranded sets that the secondary `id` keeps. */
   strandedRows(id: string): StrandedRows {
     return this.#server.sessions.strandedRows(id);
   }
 
+  /**
+   * Repairs damaged entries with the copies of the secondary `id`, and resolves with their number. Undefined if it is not
+   * connected.
+   */
   repairFrom(id: string): Promise<number> | undefined {
     return this.#server.sessions.connected(id)?.repair();
   }

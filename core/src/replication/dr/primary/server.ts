@@ -1,4 +1,8 @@
-/** A DR primary on the cluster port: a handshake and a `WalSender` for each connection. Ends with the role. */
+/**
+ * A DR primary's listener on the cluster port, which ends with the role. Each connection gets a handshake and then a `WalSender`.
+ * The server also renews the secondaries' certificates after a root key rotation, and looks for a successor: a cluster that was
+ * promoted in this one's place.
+ */
 import type { Signal } from '../../../base/env.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
@@ -22,7 +26,7 @@ import { Handshake } from './handshake.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
 
-/** Addresses that secondaries are told for each other: a load balancer, and the node behind it. */
+/** How many addresses of each secondary the other secondaries (its siblings) are told: a load balancer, and the node behind it. */
 const ADDRESSES_PER_SIBLING = 2;
 
 export class DrServer {

@@ -1,4 +1,7 @@
-/** A snapshot of one secondary's session, for status and for the primary's quorums. */
+/**
+ * A snapshot of one secondary's connection to this primary. The status shows it, and the write lease and synchronous mode count
+ * secondaries from it. A ping is the secondary's heartbeat.
+ */
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import type { Abilities } from '../../link/program.ts';
@@ -27,14 +30,17 @@ export type Heartbeat = {
   readonly clusterAddresses: readonly string[];
   readonly clockSkewMs: number;
   readonly roundTripMs: number;
+  /** The replication lag in time: how long ago the state that the secondary holds was current. */
   readonly canaryAgeMs: number;
   readonly strandedRecords: number;
   readonly seal?: SealReport | undefined;
+  /** Features that one of its standby nodes does not support. */
   readonly nodesLack?: readonly string[] | undefined;
   readonly plugins?: SiteBinaries | undefined;
+  /** Its data came by a file copy, and is not yet verified. */
   readonly unverified?: boolean | undefined;
   readonly failover?: FailoverReport | undefined;
-  /** Its head; undefined before the first ping and while it syncs. */
+  /** The position of its newest WAL entry; undefined before the first ping and while it syncs. */
   readonly held: Head | undefined;
   /** Unix time in ms of the last ping whose Merkle root matched the primary's. */
   readonly provedEqual?: number | undefined;

@@ -67,9 +67,9 @@ export type WalSenderDeps = {
   readonly session: Session<Frame>;
   readonly hello: Hello;
   readonly files: FileConnection;
-  /** Returns what the next pong to this secondary requests. */
+  /** Returns what the next pong asks of this secondary, such as a grant of the write lease. */
   readonly ask: (to: SessionView) => PongRequest;
-  /** The last grant of this secondary's previous session. */
+  /** When the write lease that this secondary last granted, in its previous session, was requested. */
   readonly leaseAsked: LeaseRequest | undefined;
   readonly keyProofs?: KeyProofs | undefined;
   readonly isStrict: () => boolean;
@@ -375,7 +375,7 @@ export class WalSender implements Sender<SessionView> {
   async #onSyncRequest(request: SyncRequest): Promise<void> {
     const { ledger } = this.#deps;
     const send = (response: Frame) => this.#send(response);
-    // A secondary that streams only fetches entries that are damaged there.
+    // A secondary that is streaming fetches entries only to repair its own damaged ones.
     if (request.kind === 'fetch-request' && this.#stage.kind === 'shipping')
       return serveTrieRequest(intactEntriesOf(ledger), request, send);
     if (ledger.integrity.isDamaged) return this.#refuseWhileDamaged();

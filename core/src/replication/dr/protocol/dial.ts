@@ -1,4 +1,7 @@
-/** The client's side of the DR handshake: send a hello, receive a welcome or a refusal. */
+/**
+ * The client's side of the DR handshake: send a hello, receive a welcome or a refusal. A `Link` holds the addresses and
+ * credentials for connecting to a primary.
+ */
 import type { Env, Signal } from '../../../base/env.ts';
 import {
   type ClientProtocol,
@@ -15,6 +18,7 @@ import type { Link } from '../rows.ts';
 import { ALPN_DR, DR_CODEC, type Frame, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN } from './frames.ts';
 import type { Hello, Refuse, RefuseCode, Welcome } from './handshake.ts';
 
+/** The primary's refusal of a connection. A fenced primary names its `successor`, the promoted cluster, if it knows it. */
 export class DrRefusal extends RefusedByPrimary {
   readonly code: RefuseCode;
   readonly successor: Refuse['successor'];
@@ -26,7 +30,10 @@ export class DrRefusal extends RefusedByPrimary {
   }
 }
 
-/** Whether `error` means that the peer does not know the link's credentials. It may know retired ones. */
+/**
+ * Whether `error` means that the peer does not know the link's current credentials. It may still know those from before a root
+ * key rotation.
+ */
 export function isUnknownLink(error: unknown): boolean {
   return isUnknownAuthority(error) || (error instanceof DrRefusal && error.code === 'revoked');
 }

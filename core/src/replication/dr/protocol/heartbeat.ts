@@ -1,6 +1,6 @@
 /**
- * Heartbeats. The secondary pings and the primary responds at once. So neither direction is ever idle, the primary's head,
- * Merkle root and time arrive at least every second (R5, R29), and both sides know the round trip and the clock skew.
+ * Heartbeats. The secondary pings and the primary responds at once with a pong. So neither direction is ever idle, the primary's
+ * head, Merkle root and time arrive at least every second (R5, R29), and both sides know the round trip and the clock skew.
  */
 
 import { LINK_LOAD } from '../../link/frames/bulk-lane.ts';
@@ -34,7 +34,10 @@ const LEASE_MS = checked(number, (ms) => ms <= WRITE_LEASE_MS_MAX, 'write lease 
 
 export const PLUGIN_NODES_MAX = 32;
 
-/** The nodes of a cluster that lack a binary of the plugin catalog with that hash. `problems` is '' where that is unknown. */
+/**
+ * The nodes of a cluster that lack a plugin binary. `catalog` is the hash of the plugin catalog that was checked. `problems` is
+ * '' for a node whose state is unknown.
+ */
 const SITE_BINARIES = struct({
   catalog: text,
   findings: list(PLUGIN_NODES_MAX, struct({ node: shown(256), problems: shown(1000) })),
@@ -76,7 +79,7 @@ const PONG = frame(12, 'pong', {
   successor: SUCCESSOR,
   /** The sender requests a write lease of this length. */
   leaseMs: appended(LEASE_MS, 0),
-  /** The last quorum of key holders that the sender knows of. */
+  /** When a quorum of key holders last used the key shares that `nonce` identifies, as far as the sender knows. */
   keyProof: appended(struct({ nonce: text, time: number }), { nonce: '', time: 0 }, ({ nonce }) => !nonce),
   seal: appended(SEAL_REPORT, undefined),
   verified: appended(VERIFIED, undefined),
@@ -88,7 +91,7 @@ export type Pong = Of<typeof PONG>;
 /** The secondary grants the write lease that the pong with this sequence number requested. */
 const GRANT = frame(25, 'grant', {
   sequence: number,
-  /** It could not store whether it is armed. */
+  /** The secondary could not store whether automatic failover is armed. */
   isUnstored: appended(flag, false),
 });
 

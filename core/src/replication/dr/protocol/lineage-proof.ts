@@ -22,7 +22,10 @@ export function withLineageProof<F extends Hello | Welcome>(barrier: BarrierCont
   return { ...frame, rootKeyIds: rootKeyIdsOf(barrier), proof, keyProofs: keyProofsOf(barrier, proof) };
 }
 
-/** Whether the sender of `frame` holds the keyring of this lineage, and the root key of `rotation`. */
+/**
+ * Whether the sender of `frame` holds the keyring of this lineage. If `rotation` is given, it must also hold the root key with
+ * that ID.
+ */
 export function hasLineageProof(barrier: BarrierControl, frame: Hello | Welcome, rotation?: string): boolean {
   if (frame.proof === undefined || !provesKey(barrier, rotation, frame.proof, frame.keyProofs)) return false;
   return equalConstantTime(barrier.lineageMac(statementOf(frame)), frame.proof);

@@ -22,7 +22,7 @@ export class LeaseGrantor {
     this.#bind(this.#stored());
   }
 
-  /** Resolves when the grant may be sent. `ttlMs` is undefined for a primary that requests no lease. */
+  /** Records a grant of `ttlMs`, and resolves when it may be sent. `ttlMs` is undefined for a primary that requests no lease. */
   async grant(ttlMs: number | undefined): Promise<void> {
     const stored = this.#stored();
     // A longer grant, perhaps to another primary, stays on disk until it has run out.
@@ -42,6 +42,7 @@ export class LeaseGrantor {
     return this.#stored() === undefined ? undefined : this.remainingMs();
   }
 
+  /** How much longer this cluster must not serve, because of the leases that it has granted. */
   remainingMs(): number {
     return Math.max(0, Math.ceil(this.#boundUntil - this.#env.clock.monotonic()));
   }

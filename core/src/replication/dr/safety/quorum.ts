@@ -1,4 +1,7 @@
-/** Counts a primary's secondaries from their sessions. A cluster counts once, even if it has connected under several IDs. */
+/**
+ * Counts a primary's secondaries from their sessions. A cluster counts once, even if it has connected under several IDs. A grant
+ * is a secondary's promise not to take over before the write lease ends.
+ */
 import type { Clock } from '../../../base/env.ts';
 import type { LeaseRequest, Moment, SessionView } from '../primary/session-view.ts';
 

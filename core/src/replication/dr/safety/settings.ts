@@ -16,9 +16,9 @@ export type SafetySettings = {
    */
   readonly suspendOnPromotion: boolean;
   readonly writeLease: WriteLeaseSettings | undefined;
-  /** Longest grace of leases after a crash failover; 0 gives none. */
+  /** The longest grace period that leases get after an unplanned failover, which may have lost their renewals; 0 gives none. */
   readonly leaseGraceMs: number;
-  /** Renewable tokens share that grace. */
+  /** Whether renewable tokens get that grace period too. */
   readonly tokenGrace: boolean;
   /** How long the former primary passes its health checks after a switchover. */
   readonly overlapMs: number;

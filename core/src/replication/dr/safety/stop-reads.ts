@@ -1,7 +1,11 @@
-/** Whether `stop_reads` has taken this primary out of service. Standby nodes see no grants, and read it in the role row. */
+/**
+ * With the `stop_reads` setting, a primary whose write lease has lapsed refuses reads too, and so is out of service. Standby
+ * nodes do not know the state of the lease, so the active node stores a flag for them in the cluster's role.
+ */
 import type { RoleStore } from '../role-store.ts';
 import type { WriteGuard } from './write-guard.ts';
 
+/** Whether this primary is out of service now. */
 export function stopsReads(guard: WriteGuard): boolean {
   return guard.guardsReads && !guard.mayWrite();
 }

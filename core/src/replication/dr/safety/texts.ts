@@ -4,6 +4,10 @@ import { goDuration } from '../../../base/time.ts';
 const REMEDY = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
 const IN_DOUBT = 'This cluster has stored the write, and a failover may lose it';
 
+/**
+ * `probation` is for a lapsed write lease that the witness is already renewing. `beyondLoss` and `keyBeyondLoss` are for a write,
+ * or new key material, that an automatic failover could still lose.
+ */
 export const SAFETY_TEXT = {
   exported:
     'the data of this cluster was exported to Vault or OpenBao, and it serves no requests: use that server. If it lacks the data, or is given up, stop it: then "holdfast operator export -cancel -force" makes this cluster serve again',

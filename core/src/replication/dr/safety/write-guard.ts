@@ -306,6 +306,7 @@ export class WriteGuard {
     return [...new Set(known.filter(({ proves }) => proves).map(({ usedBy = '' }) => usedBy))];
   }
 
+  /** Returns the current state of the write lease. Undefined unless this is a primary that uses one. */
   lease(): WriteLease | undefined {
     const [failover, { writeLease }] = [this.#failover(), this.settings];
     const ttlMs = (failover ?? writeLease)?.ttlMs;
@@ -332,6 +333,7 @@ export class WriteGuard {
     return this.#promotable ?? [];
   }
 
+  /** Returns the secondaries that are receiving WAL entries now. */
   following(): readonly SessionView[] {
     return followingSessions(this.#deps.sessions());
   }
@@ -370,6 +372,7 @@ export class WriteGuard {
     this.wake();
   }
 
+  /** Ends the suspension, if there is one. */
   async resume(): Promise<void> {
     if (this.suspension() === undefined) return;
     await this.#store(undefined);

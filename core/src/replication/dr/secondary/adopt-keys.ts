@@ -1,6 +1,7 @@
 /**
- * Returns the function with which a DR secondary commits its primary's keyring and root key entries, from the stream or from a
- * Merkle sync. If they need a new root key, it first fetches that over `connection`, and reloads the keyring afterwards.
+ * Returns the function with which a DR secondary commits its primary's keyring and root key entries, whether they arrive in the
+ * WAL stream or in a Merkle sync. If they need a new root key, it first fetches that over `connection`, encrypted to this
+ * secondary's X25519 key pair (`packageKey`), and reloads the keyring afterwards.
  */
 
 import type { KeyEntries } from '../../../storage/ledger/ledger.ts';

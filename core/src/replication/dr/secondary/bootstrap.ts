@@ -1,6 +1,7 @@
 /**
- * The initial sync of a DR secondary. It copies files where both sides can. If that fails, or has to start again too often, later
- * attempts copy by rows.
+ * The initial sync of a DR secondary. It builds a staged copy of the primary's data beside this cluster's own, and one commit
+ * then swaps the two. It copies the files of the embedded store where both sides can. If that fails, or has to start again too
+ * often, later attempts copy entry by entry.
  *
  * Invariant: this cluster's writes that the primary lacks are saved as a stranded set before the swap (R14).
  */
@@ -122,7 +123,7 @@ export class DrBootstrap extends Bootstrap {
     this.#tracker.disconnected(error);
   }
 
-  /** Undefined when this attempt copies no files. */
+  /** Copies the primary's files, and returns the staged ledger. Undefined when this attempt copies no files. */
   async #copyFiles(source: Omit<FileCopyOptions, 'copies'>, signal: Signal): Promise<Ledger | undefined> {
     const { barrier } = this.#parts.deps;
     const copies = barrier.ledger.fileCopies();

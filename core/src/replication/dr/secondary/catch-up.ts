@@ -1,6 +1,7 @@
 /**
  * Brings a secondary to a position from which its primary can stream. WAL entries that the primary lacks are saved as a stranded
- * set before a sync overwrites them (R14).
+ * set before a sync overwrites them (R14). The fork is the last WAL entry that both clusters share. The quarantine keeps other
+ * entries that a Merkle sync replaces, until the primary has verified its own data.
  */
 
 import { assert } from '../../../base/assert.ts';

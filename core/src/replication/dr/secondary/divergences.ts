@@ -13,6 +13,7 @@ export class Divergences {
     return this.#unrepaired;
   }
 
+  /** Whether syncing has repeatedly failed to help, so that replication must stop. */
   get tooMany(): boolean {
     return (this.#series?.count ?? 0) >= DIVERGENCES_MAX;
   }

@@ -1,4 +1,8 @@
-/** The two role changes that end an initial sync. Both run under the command lock. */
+/**
+ * The two role changes that end an initial sync (a bootstrap). The sync stages the primary's data beside this cluster's own, and
+ * a `Swap` replaces the latter in one commit. Both changes run under the command lock, which allows one replication command at a
+ * time.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Swap } from '../../skeleton/bootstrap.ts';
 import type { DrParts } from '../parts.ts';
@@ -8,7 +12,10 @@ import { DISABLED } from '../rows.ts';
 /** Runs `work` under the command lock. */
 export type RunCommand = (work: (change: ChangeRole) => Promise<void>) => Promise<void>;
 
-/** Swaps the staged data in, and makes this cluster a secondary. */
+/**
+ * Swaps the staged data in, and makes this cluster a secondary. `isUnverified` marks a file copy that the scrub has yet to
+ * verify.
+ */
 export async function finishBootstrap(
   { deps, store, stranded, copy }: DrParts,
   change: ChangeRole,

@@ -1,4 +1,8 @@
-/** Fetches the root key from the primary: a new secondary's first step, before it discards anything. */
+/**
+ * Fetches the root key from the primary: a new secondary's first step, before it discards anything. The key arrives in the
+ * bootstrap package, encrypted to the secondary's X25519 key pair (`packageKey`). `link` holds that pair, and the addresses and
+ * credentials for connecting to the primary.
+ */
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';

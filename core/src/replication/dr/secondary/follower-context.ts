@@ -31,7 +31,9 @@ export type FollowerDeps = {
   readonly disks: Disks;
   readonly network: ReplicationNetwork;
   readonly identity: Identity;
+  /** The addresses and credentials for connecting to the primary. */
   readonly link: Link;
+  /** Records the state of the connection and the lag, for the status. */
   readonly tracker: SecondaryTracker;
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
@@ -45,9 +47,10 @@ export type FollowerDeps = {
   readonly siteBinaries: () => SiteBinaries | undefined;
   /** WAL entries in the stranded sets that this cluster keeps. */
   readonly strandedRecords: () => number;
+  /** Whether the data came by a file copy that is not yet verified. */
   readonly isUnverified: () => boolean;
   readonly saveLink: (link: Link) => Promise<void>;
-  /** Stores the tracker's current contact. */
+  /** Stores the last known state of the primary, from `tracker`. */
   readonly saveContact: () => Promise<void>;
   /** The primary has admitted this secondary. */
   readonly linked: () => void;

@@ -1,4 +1,8 @@
-/** How a DR secondary connects to its primary, and what each failure means for it. */
+/**
+ * Keeps a DR secondary connected to its primary, and decides after each failure whether to retry, run a Merkle sync or stop.
+ * `link` holds the addresses and credentials for the primary, and its retired credentials are those from before a root key
+ * rotation. The hello, a connection's first frame, states this cluster's epochs and WAL position.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
@@ -123,7 +127,10 @@ export class DrFollower extends Follower<WalReceiver> {
     if (greeted.some(({ status }) => status === 'fulfilled')) this.#renewer.forgotten();
   }
 
-  /** The hello names the head, which must cover every WAL entry that was acknowledged: it may have to fence the primary (R8). */
+  /**
+   * Applies the WAL entries that were acknowledged but are still queued in the inbox. The position in the hello must cover all of
+   * them, because it may have to fence a primary that lacks some (R8).
+   */
   async #applyInbox(): Promise<void> {
     const { inbox } = this.#context.barrier.ledger;
     await inbox?.drain();

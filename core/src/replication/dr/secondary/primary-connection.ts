@@ -1,6 +1,8 @@
 /**
  * The secondary's side of the DR protocol on one session: which frame responds to which. What the frames mean for the secondary's
- * data is up to a `FrameHandler`.
+ * data is up to a `FrameHandler`. The reader is the loop that receives the frames. The secondary sends a ping as its heartbeat,
+ * and the primary replies with a pong, which may request a grant of the write lease. A rotation frame carries the WAL entry of a
+ * root key rotation.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -75,7 +77,7 @@ export class PrimaryConnection {
     );
   }
 
-  /** As `Session.run`. */
+  /** Resolves or rejects when the session has ended, as `Session.run` does. */
   get ended(): Promise<void> {
     return this.#ended;
   }
@@ -94,6 +96,7 @@ export class PrimaryConnection {
     this.#ended.catch(() => undefined);
   }
 
+  /** Sets how long the primary may be silent before the connection is closed. */
   limitSilence(ms: number): void {
     this.#session.silenceMsMax = ms;
   }

@@ -1,9 +1,12 @@
-/** Merges consecutive `records` frames, so that they are applied in one commit. */
+/**
+ * Merges consecutive `records` frames, each a list of WAL entries from the primary, so that a secondary applies them in one
+ * commit.
+ */
 import { assert } from '../../../base/assert.ts';
 import { GROUP_COMMIT_TRANSACTIONS_MAX, SHIP_BYTES_MAX } from '../../../base/limits.ts';
 import type { Records } from '../protocol/stream.ts';
 
-/** Four full frames. On a Raft cluster each batch waits for a quorum. */
+/** A batch is full after four full frames. Large batches help on a Raft cluster, where each commit waits for a quorum. */
 const BATCH_BYTES_MAX: number = 3.5 * SHIP_BYTES_MAX;
 
 export class RecordBatch {

@@ -1,6 +1,7 @@
 /**
- * Reconnects early under automatic failover. An active node that loses power closes no connection. With automatic failover its
- * successor needs a grant soon, so the secondary gives up a silent connection early, and tries the other addresses first.
+ * Makes a secondary reconnect early under automatic failover. When the primary's active node loses power, it closes no
+ * connection. The primary's next active node soon needs this secondary to renew the write lease. So the secondary gives up a
+ * silent connection early, and tries the primary's other addresses first.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { LINK_SILENCE_MS_MAX } from '../../../base/limits.ts';
@@ -32,7 +33,7 @@ export class Redial {
     this.#network = network;
   }
 
-  /** Returns the silence timeout of the connection. Call it for each pong. */
+  /** Returns the silence timeout of the connection. Call it for each heartbeat reply. */
   silenceMsMax(settings: FailoverSettings | undefined): number {
     this.#isEarly = settings?.mode === 'on' && this.#now() >= this.#patientUntil;
     return settings && this.#isEarly ? redialMs(settings) : LINK_SILENCE_MS_MAX;

@@ -1,6 +1,7 @@
 /**
- * A secondary, with or without a primary, from its start to its stop. It owns the follower and the view of the primary.
- * While the primary is unreachable it asks the other secondaries whether one of them was promoted.
+ * A secondary, with or without a primary, from its start to its stop. It owns the follower, the task that stays connected to the
+ * primary, and the view: what it knows of the primary, including the last contact. While the primary is unreachable it asks the
+ * other secondaries (its siblings) whether one of them was promoted.
  *
  * Invariants
  *   R10  The ledger is frozen before the follower starts, so a secondary appends no WAL entry of its own.
@@ -91,6 +92,7 @@ export class DrSecondaryRole {
     return this.#tracker.snapshot();
   }
 
+  /** Returns the primary as a source of intact entries for a repair, while it is connected. */
   entries(): EntrySource | undefined {
     return this.#follower?.entries();
   }
@@ -103,7 +105,10 @@ export class DrSecondaryRole {
     this.#saved = contact;
   }
 
-  /** One bounded round of calls to the other secondaries of this one's primary, or to `addresses`. */
+  /**
+   * Asks the primary's other secondaries, or those at `addresses`, whether one of them was promoted. The round of calls has a
+   * time limit.
+   */
   async askSiblings(addresses?: readonly string[]): Promise<void> {
     const { deps, self, store } = this.#parts;
     const { env, network, barrier } = deps;
@@ -126,7 +131,8 @@ export class DrSecondaryRole {
   #notePromotion({ epoch, peer }: ReportedSuccessor): void {
     const { deps, log, store } = this.#parts;
     const row = store.row();
-    // A fenced copy names its original, whose epoch this secondary has already.
+    // A fenced cluster that was restored from a snapshot names the snapshot's cluster as its successor. This secondary has that
+    // epoch already.
     if (row.mode !== 'secondary' || hasReachedEpoch(deps.barrier.ledger.epochs(), epoch)) return;
     const before = row.succession;
     if (before !== undefined && before.epoch.counter > epoch.counter) return;
@@ -166,7 +172,7 @@ export class DrSecondaryRole {
       saveLink: (next) =>
         store.amend('secondary', (stored) => ({ ...stored, link: withRenewalOf(next, stored.link) })),
       saveContact: () => this.saveContact(),
-      // If that cannot be stored, the overlap ends at its upper bound.
+      // If that cannot be stored, a former primary keeps passing health checks after a switchover for the maximum time.
       linked: () => void forwarding.linked().catch(() => undefined),
       succeeded: (by) => this.#notePromotion(by),
       checkShares: (current, primary) => checkSharesOver(this.#parts, current, primary),

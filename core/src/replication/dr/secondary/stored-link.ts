@@ -1,4 +1,7 @@
-/** The link to the primary, kept current with what the primary advertises. */
+/**
+ * Holds a secondary's link, the addresses and credentials with which it connects to its primary, and stores each change. The
+ * primary advertises its addresses in its handshake response (the welcome) and in each heartbeat reply (a pong).
+ */
 import { withAddressesOf } from '../protocol/dial.ts';
 import type { Welcome } from '../protocol/handshake.ts';
 import type { Pong } from '../protocol/heartbeat.ts';
@@ -17,7 +20,7 @@ export class StoredLink {
     return this.#link;
   }
 
-  /** Renewed credentials are used only once they are stored. */
+  /** Applies `change` to the link. It is stored first, so that renewed credentials are never used before they are durable. */
   async renew(change: Partial<Link>): Promise<void> {
     await this.#save({ ...this.#link, ...change });
     this.#link = { ...this.#link, ...change };
