@@ -10,6 +10,7 @@ import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 export type ConversionRequest = {
   readonly file: ArchiveFile;
   readonly exclude: readonly string[];
+  /** Whether items that cannot be converted are stored as closed (unusable), instead of blocking the restore. */
   readonly keepsClosed?: boolean;
   readonly isDryRun: boolean;
 };
@@ -22,14 +23,14 @@ export interface ConversionControl {
   start(request: ConversionRequest): Promise<ConversionStatus>;
   /** Submits a key share for the dry run `id`, and waits as `start` does. */
   submit(id: string, share: Bytes): Promise<ConversionStatus>;
-  /** The full status, only for a caller with a token. */
+  /** Returns the full status. Show it only to a caller with a token. */
   status(): Promise<ConversionStatus | undefined>;
   /** Cancels a conversion. An empty `id` means the current one. */
   cancel(id: string): Promise<void>;
 
   /** Whether this node reports that it is sealed, and serves nothing, because its data is about to be replaced. */
   isPending(): boolean;
-  /** Whether another node runs that restore. */
+  /** Whether the pending restore runs on another node. */
   isPendingElsewhere(): boolean;
   /** The public status of a pending restore, or of one that has failed recently. */
   marker(): RestoreMarker | undefined;

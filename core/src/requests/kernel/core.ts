@@ -38,7 +38,7 @@ import type { EventBus } from './events/bus.ts';
 import type { ExportControl } from './exports.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
-/** The limits that the tenants of one thread share. */
+/** The limits on concurrent requests, external calls and request body bytes that all tenants of one thread share. */
 export type Capacity = { readonly requests: number; readonly calls: number; readonly bodyBytes: number };
 
 export type CoreConfig = {
@@ -46,7 +46,10 @@ export type CoreConfig = {
   readonly apiAddress: string;
   /** `cluster_addr` (`https://host:8201`), '' when none. */
   readonly clusterAddress: string;
-  /** The ID of this process. A Raft node that may found a cluster also has `sees` (`node/self-init/founder.ts`). */
+  /**
+   * For automatic initialization: the random ID of this process. A Raft node that may initialize a new cluster also has `sees`,
+   * the IDs of all candidates that it knows (`node/self-init/founder.ts`).
+   */
   readonly selfInit?: { readonly id: string; readonly sees?: string } | undefined;
   readonly clusterName: string | undefined;
   readonly defaultLeaseTtlMs: number;
@@ -131,7 +134,7 @@ export interface Core {
   /** Absent in the same cases as `conversions`. */
   readonly exports?: ExportControl | undefined;
   readonly audit: AuditBroker;
-  /** Absent in a kernel without a node. */
+  /** The health checks that can make this node unfit for the active role. Absent in a kernel without a node. */
   readonly fitness?: Pick<Fitness, 'causes' | 'doubts'>;
   readonly events: EventBus;
   readonly loggers: Loggers;
@@ -144,6 +147,7 @@ export interface Core {
   readonly mounts: Mounts;
   /** Caches that belong to no mount, such as compiled policies. Cleared whenever this node leaves a role. */
   readonly memory: Memory;
+  /** Lists the cluster's epochs, for the secrets engines. */
   readonly epochs: () => readonly EpochStart[];
   readonly inFlight: InFlight;
   readonly workers?: WorkerRequests | undefined;
@@ -199,7 +203,7 @@ export function roleState(replication: ReplicationControl): RoleState {
 export type SystemContext<E extends Endpoint = Endpoint> = Context<E> & { readonly core: Core };
 export type SystemHandler<E extends Endpoint> = (context: SystemContext<E>) => Promise<Response>;
 
-/** `route` for sys endpoints, whose handlers also get the core. */
+/** Declares the route of a sys endpoint. It is like `route`, but the handlers also get the core. */
 export function systemRoute<E extends Endpoint>(
   endpoint: E,
   handlers: { readonly [operation in keyof E['operations']]: SystemHandler<E> },
@@ -208,7 +212,11 @@ export function systemRoute<E extends Endpoint>(
   return { endpoint, handlers: handlers as unknown as Route['handlers'] };
 }
 
-/** `withExternalCall` for sys endpoints. */
+/**
+ * `withExternalCall` for sys endpoints: builds a handler with work outside any transaction. `prepare` reads its input in a
+ * transaction, `call` does the work, and `handle` stores the result in another transaction. If `tryLocal` returns a response, the
+ * others do not run.
+ */
 export function withSystemExternalCall<Call extends Pick<SystemContext, 'core'>, Input, Result>(parts: {
   readonly tryLocal?: (call: Call) => Promise<Response | undefined>;
   readonly prepare: (call: Call) => Promise<Input>;

@@ -4,26 +4,30 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
 
 export type ExportRequest = {
-  /** The ID of the root token that prepares it. */
+  /** The ID of the root token that prepares the export. */
   readonly operator: string;
   readonly targetAddress: string;
   readonly targetSnapshot: Bytes;
-  /** The target's keys. The buffers are zeroed after use. */
+  /** The key shares of the target, the Vault or OpenBao cluster that will get the data. The buffers are zeroed after use. */
   readonly targetKeys: readonly Bytes[];
   /** The target's plugins, each as `kind/name`. */
   readonly targetPlugins: readonly string[];
+  /** Service tokens that the operator has supplied in clear text. */
   readonly tokenTexts: readonly string[];
   readonly isDryRun: boolean;
-  /** Only for a dry run. */
+  /** Whether a dry run reads only a sample of the data. */
   readonly isQuick: boolean;
+  /** Whether the export may proceed although it loses some data. */
   readonly isPartial: boolean;
 };
 
 /** The steps of one export. */
 export interface ExportSteps {
+  /** Returns the progress of the export. */
   attempt(): ExportAttempt;
+  /** Submits one of this cluster's key shares, to authorize the export. */
   submit(share: Bytes, remoteAddress: string): Promise<void>;
-  /** Only the export's operator may call these three. */
+  /** Starts the export. This, `archive` (the download of the result) and `complete` accept only the root token that prepared it. */
   start(operator: string): Promise<void>;
   archive(operator: string): Archive;
   complete(operator: string): Promise<void>;

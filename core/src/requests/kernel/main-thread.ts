@@ -11,6 +11,7 @@ import type { Gate } from './routing/gate.ts';
 
 type Deps = Omit<PipelineDeps, 'thread' | 'logNamespace'> & { readonly gate: Gate };
 
+/** Returns the function that serves one request, and counts it as in flight meanwhile. */
 export function createPipeline({ gate, ...parts }: Deps): (request: Request) => Promise<HttpResult> {
   const { core } = parts;
   const thread: Thread = {

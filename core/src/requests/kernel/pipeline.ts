@@ -1,11 +1,12 @@
 /**
- * Runs a request from its arrival to its response, on every thread of every node: catch up, count it under the rate limits, enter
- * the gate (which holds requests during a seal or role change), wait for the state that it needs, route it, run its steps
- * (`matrix/matrix.ts`), confirm that this node may still respond.
+ * Runs a request from its arrival to its response, on every thread of every node: catch up with the active node (on a standby
+ * node), count it under the rate limits, enter the gate (which holds requests during a seal or role change), wait for the state
+ * that it needs, route it, run its steps (`matrix/matrix.ts`), confirm that this node may still respond.
  *
  * Invariants:
  * - Every failure becomes a response. A response that sends the request elsewhere means that nothing was stored here.
- * - A request worker and a standby read are tentative: they route a request before they count it, and pass on any request that
+ * - Requests on a worker thread, and reads that a standby node serves itself (standby reads), are tentative: they route a request
+ *   before they count it, and pass on any request that
  *   fails
  *   before its steps run. The main thread of the active node then produces the error for an invalid path.
  * - A node counts a request once and writes one audit request line for it, whichever of its threads ran it.
@@ -51,7 +52,7 @@ import {
 
 /** The parts of the pipeline that differ between the main thread and a request worker. */
 export type Thread = {
-  /** The value of X-Vault-Index after a write. */
+  /** Returns the value of X-Vault-Index after a write. `atPrimary` is the performance primary's WAL index, for a forwarded write. */
   indexHeader(atPrimary: number): Promise<string | undefined>;
   /** Confirms that this node may still respond. Returns undefined if that is already certain. */
   confirmServing(path: string, hasCommitted: boolean): Promise<void> | undefined;
@@ -61,7 +62,7 @@ export type Thread = {
   | { readonly kind: 'worker'; countRequest(charges: readonly Charge[]): Promise<RateDecision> }
 );
 
-/** What a serving scope adds for the requests of clients. */
+/** The services that exist only while the node serves clients. */
 export type Serving = {
   readonly rateLimits: RateLimits;
   /** Resolves when the rate limits are reloaded. Undefined if no reload is running. */
@@ -367,7 +368,7 @@ function routedOf({ request: { path, operation }, target }: Located): RoutedRequ
   return { path, operation, declaration: target.declaration, target };
 }
 
-/** Whether `stop_reads` applies to the request. */
+/** Whether the request must be refused while the write lease has lapsed, as the setting `stop_reads` demands. */
 function isUnderLease({ replication }: Core, node: RoutingFacts['node'], located: Located): boolean {
   return replication.guard.guardsReads && node === 'active' && needsWriteLease(routedOf(located));
 }

@@ -38,6 +38,7 @@ export class EdgeSettings {
     return this.#state.kind === 'running' ? this.#state.headers : undefined;
   }
 
+  /** Reports the storage keys of a commit, and starts a reload if a setting is among them. */
   changed(keys: readonly string[]): void {
     this.#rateLimits.changed(keys);
     if (keys.some(isSetting)) this.#reloader.invalidate();

@@ -1,4 +1,7 @@
-/** A node's interface to the request workers of its process. `workers/pool.ts` implements it. */
+/**
+ * A node's interface to its request workers: threads that serve clients, and send their writes to the main thread to be
+ * committed. `workers/pool.ts` implements it.
+ */
 
 import type { WorkerRequests } from '../kernel/bulkheads/in-flight.ts';
 import type { ReadSource } from '../kernel/consistency/standby-read.ts';
@@ -26,6 +29,9 @@ export type WriterNode = {
 };
 
 export interface RequestWorkers extends WorkerRequests {
-  /** Lets the workers serve for `node` whenever its gate is open, until its scope ends. */
+  /**
+   * Lets the workers serve for `node` until it stops serving clients (`scope` ends). They pause while `gate` holds requests for a
+   * seal or role change.
+   */
   serve(node: WriterNode): void;
 }

@@ -1,9 +1,10 @@
 /**
- * A standby node that serves reads. It runs a serving scope while its cluster has the active role, and checks for each request
- * that the data here is as new as the active node's.
+ * Lets a standby node serve reads. It runs a serving scope (audit devices, caches and mount instances) while its cluster serves
+ * clients, and checks for each request that the data here is as new as the active node's.
  *
- * A catch-up reads the head of the WAL and the DR role row together, because that row is in no WAL entry. After a change of a
- * role or of a keyring, requests go to the active node until the next `refresh` has loaded it.
+ * Before each read, a catch-up brings the node up to date with the storage. It reads the head of the WAL and the DR role row
+ * together, because that row is in no WAL entry. After a change of a role or of a keyring, requests go to the active node until
+ * the next `refresh` has loaded it.
  */
 
 import { type Bytes, EMPTY, equalConstantTime } from '../../base/bytes.ts';
@@ -80,6 +81,7 @@ export class StandbyReads implements ReadSource {
     return this.#state.kind === 'serving' ? this.#state.scope : undefined;
   }
 
+  /** Brings this node up to date for `reads` requests. Throws NotActive if the active node must serve them instead. */
   async catchUp(reads = 1): Promise<void> {
     const drRole = await this.#catchUps.join(reads).catch((failure: unknown) => {
       this.#loaded = undefined;
@@ -90,11 +92,18 @@ export class StandbyReads implements ReadSource {
     await current.scope.edge.current();
   }
 
-  /** After a failure the requests go to the active node, which applies its own CORS rules. */
+  /**
+   * Catches up, so that the CORS rules and UI headers are current. After a failure the requests go to the active node, which
+   * applies its own.
+   */
   async refreshHeaders(): Promise<void> {
     if (this.isServing()) await this.catchUp().catch(() => undefined);
   }
 
+  /**
+   * Throws NotActive if one of the storage keys in `read` may hold key material that the DR secondaries have not confirmed, or if
+   * this node no longer serves reads.
+   */
   async confirm(read: readonly string[]): Promise<void> {
     const notes = this.#current()?.notes;
     if (notes === undefined || (read.length > 0 && (await notes.mayBeUnconfirmed(read))))
@@ -117,7 +126,7 @@ export class StandbyReads implements ReadSource {
     }
   }
 
-  /** The caller holds the gate. */
+  /** Stops serving reads for good. The caller must already have blocked new requests with the gate. */
   async close(): Promise<void> {
     for (const unwatch of this.#unwatch) unwatch();
     await this.#leave({ kind: 'closed' });

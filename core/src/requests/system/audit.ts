@@ -46,6 +46,10 @@ export const auditPathRoute = withSubject(
   subject,
 );
 
+/**
+ * Decides whether the request is about a local audit device, which a performance secondary handles itself, or a shared one, for
+ * which it forwards the request.
+ */
 async function subject({ tx, request, fields }: SystemContext<typeof sysAuditPath>): Promise<Subject> {
   const isLocal =
     (request.operation === 'update' && fields.local) || (await auditEntryAt(tx, fields.path))?.local;

@@ -121,7 +121,10 @@ function raftFields(core: Core, { standby }: NodeStatus): Json {
   };
 }
 
-/** Returns the performance replication mode to report. A DR secondary has the role of its primary stored, and does not run it. */
+/**
+ * Returns the performance replication mode to report. A DR secondary reports `disabled`: it has a copy of its primary's
+ * performance role, but does not act on it.
+ */
 function performanceMode(core: Core): string {
   const { performance } = core.replication;
   if (clusterState(core) !== 'active') return 'disabled';
@@ -182,7 +185,8 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   const { status, fields: names } = CODES[state];
   const first =
     state === 'standby' && nodeStatus.performanceStandby ? fields.performancestandbycode : undefined;
-  // By default an unfit node stays in the load balancer: nobody is fitter, and operators repair it through the API.
+  // An unfit node has failed a local health check. By default it stays in the load balancer: no other node is in better shape, or
+  // that one would be active, and operators repair it through the API.
   const isUnfit = state === 'active' && core.fitness?.causes().some((cause) => LOCAL_CAUSES.includes(cause));
   const given = [isUnfit ? fields.unfitcode : undefined, first, ...names.map((name) => fields[name])].find(
     (code) => code !== undefined,

@@ -1,3 +1,7 @@
+/**
+ * sys/init: reports whether the cluster is initialized, and initializes it. An uninitialized Raft node that is configured to
+ * initialize itself also shows `self_initialization`, from which such nodes choose the one that does it.
+ */
 import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { toBase64, toHex, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';

@@ -1,3 +1,8 @@
+/**
+ * sys/key-status: the term and age of the current encryption key, and the state of the root key. In a performance replication
+ * set, `set` is the key of the shared data, and `own` that of this cluster's local data. `credentials_pending` lists the
+ * credentials that have not been renewed since the last root key rotation.
+ */
 import { sysKeyStatus } from '@holdfast/api/endpoints/sys-seal';
 import { rfc3339 } from '../../base/time.ts';
 import { pendingCredentials } from '../../replication/renewals.ts';

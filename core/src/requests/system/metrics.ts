@@ -1,3 +1,4 @@
+/** sys/metrics: this node's metrics, as Prometheus text or in Vault's JSON format. */
 import { sysMetrics } from '@holdfast/api/endpoints/sys-status';
 import { utf8 } from '../../base/bytes.ts';
 import { Refusal, sealedRefusal } from '../../base/refusal.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds the subject of a request below sys/: the mounts that it names. A performance secondary and its primary use it to decide
- * where the request runs.
+ * where the request runs: on the secondary if it is about a local mount, and otherwise on the primary.
  */
 
 import type { Request } from '../../model/logical/request.ts';

@@ -1,4 +1,7 @@
-/** The store of a standby read. A transaction fails with NotActive at the first operation that only the active node can do. */
+/**
+ * Returns the store for a request that a performance standby node serves itself. A transaction fails with NotActive at the first
+ * operation that only the active node can do.
+ */
 
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Namespace } from '../../../base/namespace.ts';
@@ -25,7 +28,10 @@ class StandbyTx implements Tx {
     this.#tx = tx;
   }
 
-  /** Throws again after such an operation, because a handler may have caught the error. */
+  /**
+   * Throws NotActive again if the transaction tried an operation that needs the active node, because a handler may have caught
+   * the first error.
+   */
   confirm(): void {
     if (this.#needsActiveNode) throw new NotActive();
   }
@@ -62,7 +68,10 @@ class StandbyTx implements Tx {
     return this.#decline();
   }
 
-  /** Changes below `own/` are in no WAL entry, so no catch-up brings them. */
+  /**
+   * Returns `key` if it is replicated. Keys below `own/` are in no WAL entry, so a standby node cannot know their current values,
+   * and reading one needs the active node.
+   */
   #replicated(key: string): string {
     return key.startsWith('own/') ? this.#decline() : key;
   }

@@ -1,6 +1,7 @@
 /**
  * Delays a response while it depends on a new encryption key or paths filter that the secondaries have not confirmed, so that a
- * failover cannot lose a key that a client has already used (R34). A `Pass` is the state of one request.
+ * failover cannot lose a key that a client has already used (invariant R34). A `Pass` is the state of one request, and its
+ * `touched` lists the storage keys that the request has read and written.
  */
 
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
@@ -83,6 +84,7 @@ function onlyDescribes({ request, target, core }: Pass): boolean {
   );
 }
 
+/** Adds a warning without turning a 204 into a 200. */
 function warnKeepingStatus(pass: Pass, warning: string): void {
   const { response } = pass;
   if (response?.status === 204)

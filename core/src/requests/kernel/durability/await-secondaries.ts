@@ -38,8 +38,8 @@ export function needsSecondaries(pass: Pass): boolean {
 }
 
 /**
- * Whether `coveredExternalContext` waits for the secondaries after each write. A read stores only what it could compute again,
- * such as a CRL.
+ * Whether `coveredExternalContext` waits for the secondaries after each write. It normally does not for a read request, which
+ * stores only what it could compute again, such as a CRL.
  */
 export function isCovered(pass: Pass): boolean {
   return isGuarded(pass) && (pass.request.operation !== 'read' || pass.admitted !== undefined);
@@ -51,7 +51,8 @@ export function isCovered(pass: Pass): boolean {
  */
 export function coveredExternalContext(pass: Pass, external: ExternalContext): ExternalContext {
   const held = refusalByExport(pass);
-  // An export must not miss even what a read stores. Earlier requests have ended with its role change.
+  // While an export stops writes, even a read may store nothing, because the export would miss it. Earlier requests have ended
+  // with the export's role change.
   if (held !== undefined)
     return { ...external, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
   if (!isCovered(pass)) return external;
@@ -92,6 +93,10 @@ export function refusalByExport(pass: Pass): UnconfirmedWrite | undefined {
     : undefined;
 }
 
+/**
+ * Whether the write guard applies to the request: to almost all of them if it guards the whole cluster, and otherwise to those
+ * that may change a synchronous mount.
+ */
 function isGuarded(pass: Pass): boolean {
   const { declaration, route } = pass.target;
   // The token of sys/mfa/validate is as durable as those of its auth mount.

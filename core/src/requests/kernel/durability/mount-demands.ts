@@ -1,4 +1,8 @@
-/** Computes how many secondaries must confirm a request (its demands), from the mounts that its endpoint declares it changes. */
+/**
+ * Computes how many DR secondaries must confirm a request's writes before the response. The result is one `DurabilityDemand` for
+ * each mount that the request may change. A synchronous mount has its own `durability` setting, and `secondaries: undefined`
+ * means the server's default.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import { namespacePath } from '../../../base/namespace.ts';
@@ -16,6 +20,7 @@ import type { Pass } from '../matrix/pass.ts';
 const ISSUERS_MAX = 32;
 const LEASES_FOLDER = 'local/lease/';
 
+/** Returns the number of secondaries that must confirm a write to `mount`. */
 export function demandOfMount({ replication }: Core, mount: MountEntry): DurabilityDemand {
   const secondaries = mount.config.durability;
   return {
@@ -33,7 +38,10 @@ export function changesOtherMounts({ backend, fields, changesMount, revokes }: E
   return changesMount !== undefined || Object.values(fields).some(({ locatesMount }) => locatesMount);
 }
 
-/** Returns the durability requirement of each mount that the request may change. */
+/**
+ * Returns the durability requirement of each mount that the request may change. A renewal is marked with whether it is the
+ * request's only write.
+ */
 export async function demandsOf(pass: Pass): Promise<readonly DurabilityDemand[]> {
   const demands = await demandsOfMounts(pass);
   if (!pass.target.route.endpoint.renews) return demands;

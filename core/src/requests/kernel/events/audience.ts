@@ -1,5 +1,7 @@
 /**
- * The subscribers of a node, and which of them gets an event. One task calls the asynchronous methods, one at a time.
+ * Keeps the event subscribers of a node, and decides which of them gets each event. A subscriber's rights are its token's
+ * policies, with one grant (ACL) for each namespace. Its owner is the namespace and user whose share of the subscription limit it
+ * uses. One task calls the asynchronous methods, one at a time.
  *
  * Invariants
  *   -   Rights are cached with the keys that they were read from. A commit of such a key makes them stale at once, and stale or
@@ -39,6 +41,7 @@ import {
 
 export type NewSubscriber = Interest & { readonly owner: Owner; readonly sink: EventSink };
 
+/** Who gets an event: all subscribers, or only those that cache individual secret versions. */
 export type Recipients = 'all' | 'version-caches';
 
 /** A subscriber's handle on its registration. */
@@ -59,7 +62,10 @@ type Subscriber = NewSubscriber & {
   /** The engines that have events of its type. */
   readonly engines: readonly string[];
   rights: Rights | undefined;
-  /** The patterns before the last reload. Deleting a namespace takes away the rights in it before its mounts. */
+  /**
+   * The policy path patterns before the last reload. Deleting a namespace removes the rights in it before its mounts, and the
+   * subscriber must still be told that those mounts are gone.
+   */
   former: readonly string[];
 };
 
@@ -70,7 +76,7 @@ const TENANT_FRACTION = 1 / 8;
 const GRANTS_MAX = 64;
 /** With fewer candidates for the average event, no subscriber is the cause of a backlog. */
 const COSTLY_FAN_OUT_MIN = 8;
-/** Matching for this long counts as one more candidate. */
+/** Time spent matching is converted to cost at this rate: so many ms count as one more candidate. */
 const CANDIDATE_MS = 0.1;
 
 const LOCKED: SubscriptionEnd = { kind: 'resync', reason: 'data has changed in a locked namespace' };
@@ -137,6 +143,7 @@ export class Audience {
     return this.#shares.available(owner) > 0;
   }
 
+  /** Registers a subscriber for the events with a sequence number above `since`. */
   add(joining: NewSubscriber, since: number): Membership {
     const engines = this.#core.backends
       .filter(({ events }) => events?.types.some((type) => matchesAny([joining.type], type)))
@@ -158,6 +165,7 @@ export class Audience {
     };
   }
 
+  /** Marks the rights that were read from these storage keys as stale. */
   invalidate(keys: readonly string[]): void {
     for (const key of keys) this.#byStorageKey.collect(key, this.#stale);
   }
@@ -214,7 +222,10 @@ export class Audience {
     if (delivered > 0) this.#core.env.metrics.increment('vault.events.delivered', delivered);
   }
 
-  /** Ends the subscriptions that could get events of `mount`; without one, of any mount. */
+  /**
+   * Ends the subscriptions that could get events of `mount`, or of any mount if it is undefined. Their clients must then read
+   * their secrets again.
+   */
   async resync(mount: MountEntry | undefined, sequence: number, pace: Pace): Promise<void> {
     for (const subscriber of this.#ofEngines) {
       if (subscriber.since < sequence && (mount === undefined || watches(subscriber, mount)))
@@ -236,6 +247,7 @@ export class Audience {
     this.forgetWork();
   }
 
+  /** Resets the costs by which `shed` chooses the subscriptions to end. */
   forgetWork(): void {
     this.#work.clear();
     this.#events = 0;
@@ -365,6 +377,7 @@ export class Audience {
   }
 }
 
+/** Whether the subscription's event type pattern matches any lease event. */
 export function asksForLeases(interest: Interest): boolean {
   return LEASE_EVENT_TYPES.some((type) => matchesAny([interest.type], type));
 }

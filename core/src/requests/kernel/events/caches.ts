@@ -1,6 +1,7 @@
 /**
  * Determines which extra events a caching subscriber, such as Vault Proxy or the Vault Secrets Operator, needs to keep its cache
- * current. The client requests them with a header, or is recognized by its handshake.
+ * current. Catch-up events are sent when it connects, one for each secret that it may see, so that it rereads what changed while
+ * it was disconnected. The client requests them with a header, or is recognized by its handshake.
  */
 import { badRequest } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -15,7 +16,7 @@ export const CATCH_UP_HEADER = 'x-holdfast-catch-up';
 /** The Vault Secrets Operator adds its `User-Agent` to any that is configured. */
 const OPERATOR = /(?:^|[ ,])vso\//;
 
-/** Vault Proxy sends no `User-Agent` of its own in a handshake. */
+/** Whether the `User-Agent` is the default of Go's HTTP client. Vault Proxy sends none of its own in a WebSocket handshake. */
 export function isGoClient(userAgent = ''): boolean {
   return userAgent.startsWith('Go-http-client/');
 }
@@ -32,6 +33,6 @@ export function cacheNeedsOf(
   if (requested === 'none') return {};
   if (requested !== undefined) throw badRequest('X-Holdfast-Catch-Up must be "latest", "versions" or "none"');
   if (OPERATOR.test(userAgent ?? '')) return { catchUp: 'latest' };
-  // The first subscription of a Vault Proxy. For its later ones the edge sets the header.
+  // This recognizes the first subscription of a Vault Proxy. For its later ones, the HTTP server adds the catch-up header.
   return { cachesVersions: isGoClient(userAgent) && type === 'kv*' && namespaces.join() === '*' };
 }

@@ -1,5 +1,6 @@
 /**
- * Catch-up events, for subscribers that do not read again when they reconnect: one for each secret that the token may see.
+ * Sends catch-up events to subscribers that do not reread their secrets when they reconnect: one for each secret that the token
+ * may see. A job lists those secrets page by page (a walk) for one or more identical subscriptions, its members.
  *
  * Invariants
  *   -   They bypass the dispatcher's queue, so they delay no other event. They only name a secret, so any order is correct.
@@ -74,6 +75,7 @@ export class CatchUps {
     this.#throttle = new Throttle(core.env, TIME_SHARES.events);
   }
 
+  /** Schedules the catch-up events of a new subscriber, in an identical subscription's job if that has not begun. */
   add(member: Member, kind: CatchUpKind): void {
     const sharingKey = sharingKeyOf(member);
     const members = this.#gathering.get(sharingKey)?.members;
@@ -216,7 +218,7 @@ export class CatchUps {
     return allowed;
   }
 
-  /** An event goes to all members in a row, so that the edge encodes it once. */
+  /** Sends each event to all members in a row, so that the HTTP server encodes it only once. */
   async #send(members: Job['members'], events: readonly Event[]): Promise<void> {
     const { env } = this.#core;
     const pace = paceOf(env);

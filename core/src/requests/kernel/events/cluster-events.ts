@@ -13,6 +13,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   'secondary-silent': 'secondary-disconnected',
 };
 
+/** Converts an entry of the replication history to a backup event or a replication event. */
 export function eventFromHistory(replication: ReplicationKind, notice: Notice): ClusterEvent {
   return notice.kind.startsWith(BACKUP)
     ? clusterEvent('backup', 'sys/replication/dr/backup/status', {
@@ -25,6 +26,7 @@ export function eventFromHistory(replication: ReplicationKind, notice: Notice): 
       });
 }
 
+/** Builds an event about this node, such as a seal or a step-down. */
 export function nodeEvent(kind: string, text: string): ClusterEvent {
   return clusterEvent('node', 'sys/leader', { kind, level: 'info', text });
 }

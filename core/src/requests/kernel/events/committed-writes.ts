@@ -6,7 +6,10 @@ import type { BarrierControl, StoredWrite } from '../../../storage/barrier/barri
 import { parseFrozen } from '../../../storage/barrier/json-entry.ts';
 import type { LogRecord } from '../../../storage/ledger/ledger.ts';
 
-/** Matches the storage prefix of a secrets engine. Of the root namespace's identity, which logins write, only the signing keys count. */
+/**
+ * Matches the storage prefix of a secrets engine. In the root namespace's identity store, which every login writes, only the OIDC
+ * signing keys match.
+ */
 export const ENGINE_PREFIX_PATTERN =
   /^(?:(?:shared|local)\/logical\/[^/]+\/|shared\/identity\/(?=oidc\/key\/))/;
 
@@ -39,6 +42,7 @@ export function* committedWrites(
   }
 }
 
+/** Decrypts the value of a committed write. Throws Fault if that fails, or if the write is a deletion. */
 export function plaintextOf(barrier: BarrierControl, key: string, value: Bytes | undefined): Bytes {
   const plaintext = value && barrier.openEntry(key, value);
   if (plaintext === undefined) throw new Fault('a committed entry cannot be decrypted');

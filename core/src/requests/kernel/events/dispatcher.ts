@@ -69,6 +69,10 @@ export const NOT_SERVING: SubscriptionEnd = { kind: 'unavailable', reason: 'this
 const REPLACED: SubscriptionEnd = { kind: 'resync', reason: 'the data of this cluster is being replaced' };
 const LOST: SubscriptionEnd = { kind: 'resync', reason: 'the server could not send all events' };
 
+/**
+ * Whether this node may have event subscribers: it is active, reaches its storage, is in service, and is not in the middle of a
+ * Merkle sync with a performance primary.
+ */
 export function isServing(core: Core): boolean {
   const { replication, ha } = core;
   if (core.nodeState() !== 'active' || ha.database.isUnreachable()) return false;
@@ -133,10 +137,12 @@ export class Dispatcher {
     return this.#ending === undefined;
   }
 
+  /** Whether `owner` may open another subscription. */
   hasRoom(owner: Owner): boolean {
     return this.#audience.hasRoom(owner);
   }
 
+  /** Registers a subscriber, and returns the function that removes it. */
   add(joining: NewSubscriber): () => void {
     const membership = this.#audience.add(joining, this.#sequence);
     if (joining.catchUp) this.#catchUps.add({ ...joining, ...membership }, joining.catchUp);
@@ -144,6 +150,7 @@ export class Dispatcher {
     return membership.remove;
   }
 
+  /** Queues an item for delivery. If the queue overflows, all subscriptions end. */
   enqueue(item: Item, sequence: number = ++this.#sequence): void {
     if (!this.isOpen || (this.#audience.size === 0 && item.kind !== 'mount-table')) return;
     const bytes = bytesOf(item);
@@ -153,7 +160,10 @@ export class Dispatcher {
     else this.#wake();
   }
 
-  /** Ends all subscriptions after the queued events, the changes of roles until now, and `last`. The caller does not wait. */
+  /**
+   * Ends all subscriptions, after delivering the queued events, any role change that has not been reported yet, and `last`. It
+   * returns without waiting for that.
+   */
   close(ending: SubscriptionEnd, last?: ClusterEvent): void {
     if (!this.isOpen) return;
     const { replication, env } = this.#core;
@@ -171,7 +181,7 @@ export class Dispatcher {
   #committed(keys: readonly string[], records: readonly EncodedRecord[]): void {
     const role = this.#core.replication.performance.roles.running();
     const applier = role?.kind === 'secondary' ? role.applier : undefined;
-    // Tokens and policies are a mix of old and new entries too, so nothing more is delivered.
+    // During a Merkle sync, tokens and policies are a mix of old and new entries too, so nothing more is delivered.
     if (applier?.isPartial) this.#end(REPLACED);
     this.#audience.invalidate(keys);
     if (!this.isOpen) return;

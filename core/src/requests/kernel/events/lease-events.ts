@@ -33,13 +33,20 @@ export const LEASE_EVENT_TYPES: readonly string[] = Object.keys(OPERATIONS).map(
 /** Size limit of `#unheld`. A lease beyond it gets a second event when its row is deleted. */
 const UNHELD_MAX = 100_000;
 
+/**
+ * Whether a storage key is the row of a secret's lease (not a token's), or the marker that a lease which a failover lost has been
+ * revoked.
+ */
 export function isSecretLeaseKey(key: string): boolean {
   return key.startsWith(LEASE_PREFIX)
     ? !TOKEN_LEASE_ID_PATTERN.test(key)
     : key.startsWith(ENDED_LEASE_PREFIX);
 }
 
-/** Follows the writes in commit order. A lease ends once, however many writes its revocation takes. */
+/**
+ * Turns the writes of lease rows, in commit order, into lease changes. It reports the end of a lease once, however many writes
+ * its revocation takes.
+ */
 export class LeaseWatch {
   readonly #store: Store;
   /** Rows of leases that have ended, or that no client has received yet. */

@@ -1,6 +1,7 @@
 /**
- * Tracks the mounts that have events, and detects when all secrets at a path change at once. It compares the mount table with
- * what it has seen, so a disable, a move, an upgrade, a recovery and a paths filter need no code of their own.
+ * Tracks the mounts whose engines send events, and tells its listener when all secrets at a path change at once, so that their
+ * subscribers can be made to read again. It compares the mount table with what it has seen, so a disable, a move, an upgrade, a
+ * recovery and a paths filter need no code of their own.
  */
 
 import { intervalAfter } from '../../../base/budget.ts';
@@ -25,7 +26,10 @@ import type { Core } from '../core.ts';
 import { plaintextOf } from './committed-writes.ts';
 
 export type MountListener = {
-  /** `mount` is undefined when any may have changed. `sequence` is that of the last change of the table. */
+  /**
+   * Reports that the secrets of `mount` were replaced or removed, or those of any mount if it is undefined. `sequence` is the
+   * event sequence number of the last change of the mount table.
+   */
   changed(mount: MountEntry | undefined, sequence: number): void;
   failed(error: unknown): void;
 };
@@ -43,7 +47,10 @@ export class MountWatch {
   readonly #scope: Scope;
   readonly #listener: MountListener;
   readonly #known = new Map<string, MountEntry>();
-  /** Mounts that have had data without being served. */
+  /**
+   * Prefixes that a lookup did not find among the mounts that this cluster serves. If such a mount appears, it may already have
+   * data.
+   */
   readonly #absent = new Set<string>();
   /** Mounts that are in the table, but not served on this cluster. */
   readonly #hidden = new Set<string>();
@@ -102,7 +109,10 @@ export class MountWatch {
     return found;
   }
 
-  /** As `find`, and also for what a mount keeps outside its prefix. */
+  /**
+   * As `find`, but also resolves the storage that a mount has outside its own prefix: the identity store, and the local data of a
+   * shared mount.
+   */
   async ownerOf(prefix: string): Promise<MountEntry | undefined> {
     if (prefix === IDENTITY) return (await this.#core.store.read((tx) => findMount(tx, 'identity/')))?.mount;
     return (await this.find(prefix)) ?? this.find(prefix.replace(/^local/, 'shared'));

@@ -32,6 +32,7 @@ export class RecentChanges {
     this.#leases = new LeaseWatch(core.store);
   }
 
+  /** Returns the recently written keys of the mount with this storage prefix, each with the WAL index of its last write. */
   writtenIn(prefix: string): ReadonlyMap<string, number> | undefined {
     return this.#written.get(prefix);
   }
@@ -41,6 +42,7 @@ export class RecentChanges {
     return [...this.#ended.values()].reverse();
   }
 
+  /** Reads the WAL entries that were committed since the last call. */
   async update(): Promise<void> {
     const { barrier, env } = this.#core;
     const pace = paceOf(env);

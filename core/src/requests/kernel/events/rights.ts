@@ -39,7 +39,7 @@ export type Interest = {
   readonly namespaces: readonly string[];
   readonly filter: EventFilter;
   readonly catchUp?: CatchUpKind | undefined;
-  /** It also gets the events of `versionEventsOf`. */
+  /** Whether the subscriber caches individual secret versions, and so also gets the events that invalidate them. */
   readonly cachesVersions?: boolean;
 };
 

@@ -1,6 +1,7 @@
 /**
- * Lists, for a subscriber's catch-up events, the secrets and ended leases that its policy paths may match, in short transactions.
- * The caller must still authorize each one.
+ * Lists the secrets and recently ended leases that a subscriber's policy paths may match, in short transactions (a walk). A
+ * subscriber that reconnects gets a catch-up event for each, so that it refreshes its cache. The caller must still authorize each
+ * one.
  */
 import { type Pattern, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
@@ -38,7 +39,10 @@ export type Page =
 /** A range of the secret names in a mount. */
 type Range = { readonly prefix: string; readonly isExact: boolean };
 
-/** The part of a mount that a walk covers. */
+/**
+ * The part of a mount that a walk covers. `secrets` is the engine's description of its secrets: `folder` is their API path below
+ * the mount, and `areas` are the storage prefixes that hold them.
+ */
 type Part = {
   readonly mount: MountEntry;
   readonly read: Store['read'];
@@ -133,13 +137,16 @@ async function* leasePages({ env }: Core, walk: Walk, recent: RecentChanges): As
     yield { kind: 'leases', namespace: items[0]?.namespace, items };
 }
 
-/** Groups within each step, so that the order is roughly kept. */
+/** Splits `items` into steps, and groups only within each step, so that the order is roughly kept. */
 function* grouped<T, Key>(items: readonly T[], keyOf: (item: T) => Key): Generator<[Key, T[]]> {
   for (let from = 0; from < items.length; from += STEP_ITEMS_MAX)
     yield* Map.groupBy(items.slice(from, from + STEP_ITEMS_MAX), keyOf);
 }
 
-/** The paths that the filter names, if any. Never beyond the policy, or the time of the walk would reveal hidden secrets. */
+/**
+ * Returns the patterns to walk: the paths that the subscriber's filter names, if any, or else those of its policies. The result
+ * never goes beyond the policies, or the duration of the walk would reveal hidden secrets.
+ */
 function narrowed({ patterns, filter: { dataPaths }, namespaces, request }: Walk): readonly string[] {
   if (dataPaths === undefined || namespaces.length > 0 || dataPaths.some((path) => /[*+]/.test(path)))
     return patterns;
@@ -156,7 +163,7 @@ function matcherOf(patterns: readonly string[]): (path: string) => boolean {
   };
 }
 
-/** The mount table is walked only if a pattern does not name its mount. */
+/** Yields the mounts that the patterns may match. The mount table is scanned only if a pattern does not name its mount. */
 async function* mountsFor(
   { store, env }: Core,
   walk: Walk,

@@ -26,12 +26,16 @@ const WRITERS_MAX = 10_000;
 /** Whether the last write of a token has arrived, by the UUID of the mount. */
 type OwnWrites = Map<string, () => boolean>;
 
-/** Pending writes, by the hash of the token. Only writes that had not arrived when their wait ended are here. */
+/**
+ * Late writes, by the hash of the token. A late write was forwarded to the primary and acknowledged, but had not been replicated
+ * back here when its request stopped waiting.
+ */
 const WRITERS: Slot<{ byToken?: SharedCache<OwnWrites> }> = { create: () => ({}) };
 
 /** Whether each of the same writes has arrived, oldest first. They arrive in order, so the newest cover any that are dropped. */
 const LATE_WRITES: Slot<(() => boolean)[]> = { create: () => [] };
 
+/** Returns how long a request waits for a forwarded write to be replicated back here. */
 export function walWaitMs(core: Core): number {
   return core.config.walWaitMs ?? WAL_WAIT_MS;
 }
@@ -89,7 +93,10 @@ export function awaitFreshData(
   return stepAside(() => until(core, walWaitMs(core), () => pendingMounts(core, request).length === 0));
 }
 
-/** Throws Refusal 412 for a request that would be served without the client's own write. */
+/**
+ * Throws Refusal 412 if this cluster would serve the request from its own data, although an earlier write of the same token to
+ * that mount has not arrived yet.
+ */
 export function refuseStale({ core, request, target, placement }: Pass): void {
   if (placement === undefined || isClusterLocal({ path: request.path, declaration: target.declaration }))
     return;

@@ -1,7 +1,8 @@
 /**
- * Serves, on a performance primary, the requests and identity changes that a secondary forwards. Each runs as a request, with the
- * same admission, durability and audit steps as any other. It creates no token, lease or wrapping token here, and counts no
- * failed login: the secondary does that.
+ * Serves, on a performance primary, the requests and identity changes that a secondary forwards. An identity change is the
+ * entity, group memberships or MFA enrollment that a login on the secondary needs, and that only the primary may write. Each runs
+ * as a request, with the same admission, durability and audit steps as any other. It creates no token, lease or wrapping token
+ * here, and counts no failed login: the secondary does that.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -39,6 +40,7 @@ const UNSET = {
   listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
 } as const;
 
+/** Runs a forwarded client request through `handle`, and returns the reply for the secondary. */
 export function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
   const message = readRequestMessage(call.body);
   const { operation, path, body, query, wrapTtlMs, mountUuid, caller, client } = message;
@@ -48,6 +50,7 @@ export function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Pr
   return replyTo(core, handle({ ...UNSET, ...originOf(message), ...requestFields, forwarded }));
 }
 
+/** Runs a forwarded identity change through `handle`, and returns the reply for the secondary. */
 export function serveIdentityCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
   const message = readIdentityMessage(call.body);
   const { change } = message;

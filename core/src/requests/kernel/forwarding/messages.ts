@@ -1,4 +1,8 @@
-/** The bodies of the calls `request` and `identity`, and of their replies (docs/formats/performance-replication.md). */
+/**
+ * Validates and encodes the messages with which a performance secondary forwards work to its primary, and their replies. The call
+ * `request` carries a client request. The call `identity` carries a change of an entity or its groups that a login needs. See
+ * docs/formats/performance-replication.md.
+ */
 import type { OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
@@ -98,6 +102,7 @@ const CHANGES: readonly Check[] = [
 
 const isIdentityMessage = shaped({ ...ORIGIN, change: (value) => CHANGES.some((fits) => fits(value)) });
 
+/** Copies the fields that say where a request came from. */
 export function originOf({ id, remoteAddress, remotePort, namespace }: Origin): Origin {
   return { id, remoteAddress, remotePort, ...(namespace && { namespace }) };
 }

@@ -1,6 +1,6 @@
 /**
- * Requests that another cluster of the replication set relays for an operator. They pass the same steps as those that come over
- * HTTP.
+ * Builds the `Relay` for operator commands that another cluster of the replication set passes on. Its `request` runs one through
+ * the same steps as an HTTP request, and its `record` only writes one to this node's local audit record.
  */
 import { text } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';

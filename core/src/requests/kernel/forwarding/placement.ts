@@ -1,6 +1,8 @@
 /**
- * The steps that enforce a request's placement (the cluster that must run it), on a performance secondary and again on the
- * primary.
+ * The request steps that enforce a request's placement in a performance replication set, on the secondary and again on the
+ * primary. On a secondary, `local` runs here, `serve` runs here unless it writes shared data, `forward` runs on the primary, and
+ * `refuse` is not allowed. A route's `subject` is the mount or audit device that a sys/ request names: a request about a local
+ * one is not forwarded.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -58,7 +60,7 @@ export async function admitForwarded(pass: Pass): Promise<void> {
     throw badRequest(TEXT.notReplicated);
 }
 
-/** Whether a secondary that gets `mounts` has `mount`. */
+/** Whether `mount` is replicated to a secondary whose paths filter selects `mounts`. */
 export function isReplicatedIn(mounts: MountSet, mount: MountEntry): boolean {
   return (
     !mount.local &&

@@ -1,4 +1,7 @@
-/** Records what clients revoke and delete, so that put-back does not silently revive it. */
+/**
+ * Records what clients revoke and delete. A later put-back of stranded writes checks these records, so that it does not silently
+ * bring such an item back.
+ */
 
 import { type EndedItem, endedItem } from '../../../model/logical/ended.ts';
 import { MARKS_FEATURE, putEnded } from '../../../model/logical/ended-marks.ts';
@@ -13,7 +16,7 @@ import type { Core, SystemContext } from '../core.ts';
 
 /** Paths whose deletions are not recorded, because put-back restores nothing there. */
 const UNMARKED = /^(?:cubbyhole|sys\/raw)\//;
-/** The only items of put-back that are deleted outside the request's transaction. */
+/** Backup configurations: the only items that put-back restores and whose deletion does not run in the request's transaction. */
 const BACKUP_CONFIG = /^sys\/(?:replication\/dr\/backup|storage\/raft\/snapshot-auto)\/config\//;
 
 /** Records that a client revoked or deleted `item`, if the cluster may have stranded sets. */
@@ -23,11 +26,14 @@ export async function markEnded(core: Core, outerTx: Tx, item: EndedItem): Promi
   const { ledger } = core.barrier;
   await putEnded(tx, core.env, item, ledger.head());
   if (ledger.features().includes(MARKS_FEATURE)) return;
-  // An ordinary deletion rules out a downgrade only while there is something to put back.
+  // Enabling the storage feature prevents a downgrade, so a deletion does that only while stranded writes are known to exist.
   if (await knowsStrandedWrites(tx)) await core.replication.versionGate.useIfSupported(tx, MARKS_FEATURE);
 }
 
-/** Records a successful DELETE. This also applies to an item that existed, because a client may have recreated a lost one. */
+/**
+ * Records a successful DELETE, whether or not the item existed: a client may have recreated an item that a failover lost, and
+ * then deleted it.
+ */
 export async function markDeleted(
   { core, request: { path }, mount }: SystemContext,
   tx: Tx | undefined,

@@ -27,7 +27,11 @@ export const FAILURE_STEPS = {
   auditRefusal,
 } as const satisfies Record<string, (pass: Pass, refusal: Refusal) => Promise<Refusal>>;
 
-/** Revokes a dynamic secret that no client will get. If its creation has an unknown outcome, or this fails, its lease expires. */
+/**
+ * Cleans up the lease that was stored before a dynamic secret was created (the `intent`). If the external call succeeded, the
+ * secret is revoked, because no client will get it. If it certainly created nothing, the lease is deleted. Otherwise, or if this
+ * fails, the lease expires by itself.
+ */
 async function undoIntent({ core, intent, phase }: Pass, refusal: Refusal): Promise<Refusal> {
   if (intent === undefined) return refusal;
   if (phase === 'reached' || phase === 'committed') {

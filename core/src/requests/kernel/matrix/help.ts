@@ -29,7 +29,10 @@ export function asksForHelp(request: Request): boolean {
   return request.operation === 'read' && help !== undefined && help !== '' && help !== '0';
 }
 
-/** Returns the target that serves the help page. It refuses with 403 without a valid token, and with 404 for an unknown path. */
+/**
+ * Returns the route and handler (`Target`) that serve the help page. A plugin's mount gets its page from the plugin. The request
+ * is refused with 403 without a valid token, and with 404 for an unknown path.
+ */
 export async function helpTarget({ core, router, help }: HelpDeps, request: Request): Promise<Target> {
   const found = await core.store.read((tx) => findMount(inNamespace(tx, request.namespace), request.path));
   const delegate = found && !found.mount.closed && backendAt(core.backends, found.mount)?.delegate;

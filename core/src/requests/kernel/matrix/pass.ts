@@ -43,9 +43,9 @@ export type Target = {
   readonly kind?: 'open' | 'help';
   /** The path leads to no mount; `mount` stands in for one. */
   readonly unmounted?: true;
-  /** The request names a loaded snapshot. With `read-removed`, `mount` exists only there. */
+  /** Set if the request reads from or recovers from a loaded snapshot. With `read-removed`, `mount` exists only in the snapshot. */
   readonly snapshot?: 'read' | 'read-removed' | 'recover' | 'malformed';
-  /** Set for a mount whose requests a plugin process serves. */
+  /** Set for a mount whose requests an external plugin serves: the interface to that plugin. */
   readonly delegate?: Delegate;
   /** What the policies must grant besides the request itself. */
   readonly isGranted?: (acl: Acl) => boolean;
@@ -68,7 +68,7 @@ export type Phase =
 export type Forwarding =
   | { readonly kind: 'begun' }
   | { readonly kind: 'described'; readonly message: RequestMessage }
-  /** The use of its token is spent. */
+  /** The request was sent to the primary. Its token use is already spent. */
   | { readonly kind: 'sent' }
   /** `index` is where its effects end in the primary's WAL. */
   | { readonly kind: 'answered'; readonly response: Response; readonly index: number };
@@ -87,15 +87,19 @@ export type Pass = Site & {
   readonly request: Request;
   readonly core: Core;
   readonly state: NodeState;
-  /** Only an unresolved route is ever replaced, before the first step. */
+  /** It is replaced only once a plugin has reported the route of a path, before the first step. */
   target: Target;
   phase: Phase;
   /** Once true, a standby read can no longer be forwarded to the active node. */
   isReadConfirmed: boolean;
-  /** Undefined unless this cluster is a performance secondary and a client sent the request. */
+  /**
+   * Whether the request runs here or on the performance primary. Undefined unless this cluster is a performance secondary and a
+   * client sent the request.
+   */
   placement: Placement | undefined;
   /** Undefined while the request is served here. */
   forwarding: Forwarding | undefined;
+  /** The result of an identity change that the performance primary made for this request. */
   identityChanged: IdentityChanged | undefined;
   /** The alias of a login, as its first attempt found it. */
   firstAlias: Alias | undefined;
@@ -109,6 +113,7 @@ export type Pass = Site & {
    * again.
    */
   settledCaller: Caller | undefined;
+  /** What a plugin reported before the request ran: whether it creates an entry, and which user logs in. */
   probe: Probe | undefined;
   /** The operation and input of the policy check, and its result. */
   operation: AuditRecord['operation'];
@@ -122,12 +127,18 @@ export type Pass = Site & {
   callResult: unknown;
   /** The lease of a dynamic secret, stored before the handler creates it. */
   intent: SecretLease | undefined;
-  /** The handler has stored an intent during its external call. */
+  /** The handler has stored something during its external call, such as a password that it is about to set. */
   intended: boolean;
-  /** The durability demands under which the write guard admitted it, and the durability reached. */
+  /**
+   * How many secondaries must confirm the request's writes, once the write guard has admitted it. `durability` is the level that
+   * was reached, for the response header.
+   */
   admitted: readonly DurabilityDemand[] | undefined;
   durability: string | undefined;
-  /** The entries that its transactions have used; undefined unless this cluster is a DR primary, or it may change a paths filter. */
+  /**
+   * The storage keys that its transactions have read and written. Undefined unless this cluster is a DR primary, or the request
+   * may change a paths filter.
+   */
   readonly touched: TouchedKeys | undefined;
   response: Response | undefined;
   auth: AuthBlock | undefined;
@@ -136,7 +147,7 @@ export type Pass = Site & {
   newTokens: TokenEntry[];
   /** Its reservations under the lease count quotas. */
   reserved: readonly NewLease[] | undefined;
-  /** What it holds of its tenant's shares. */
+  /** Functions that release what the request holds of its tenant's limits: on concurrent requests, body bytes and external calls. */
   slot: Release | undefined;
   bodyShare: Release | undefined;
   callShare: Release | undefined;
@@ -285,6 +296,7 @@ export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' 
   };
 }
 
+/** Returns the request without the body fields that must not appear in the audit log. */
 export function auditedRequest({ request, target }: Pass): Request {
   const { unauditedFields } = target.declaration;
   if (unauditedFields === undefined) return request;

@@ -1,7 +1,9 @@
 /**
  * Runs one request (`Pass`) through the steps that `matrix.ts` lists for its kind (a row). The columns are the stages: `before` a
  * transaction, `probe` and `ahead` in preparation of an external call, `inside` the transaction, `after` the commit, and
- * `failed`. Only this file changes the phase of a pass.
+ * `failed`. Only this file changes the phase of a pass, which says how far its effects have got. A delegate is the interface to a
+ * mount's external plugin. `stepAside` runs long work without blocking a seal or role change, and `readmit` checks afterwards
+ * that this node may still serve.
  */
 
 import { type Access, accessIn } from '@holdfast/api';
@@ -40,7 +42,7 @@ import { handlerOf, keepIntent, STEPS, type Step } from './steps.ts';
 
 export async function runMatrix(pass: Pass, stepAside: StepAside): Promise<void> {
   const isAboutStandby = pass.state === 'standby' && pass.standby === undefined;
-  // The token may have been revoked since.
+  // This standby node's data is out of date, so the token may have been revoked since.
   if (isAboutStandby && kindOf(pass, accessOf(pass)) !== 'bare' && pass.core.barrier.ledger.member?.isStale())
     throw new Refusal(503, STALE_STORE);
   const loading = loadSystemConfig(pass);
@@ -108,7 +110,7 @@ async function withIdentity(
     if (!(failure instanceof IdentityWrite) || reroute(pass, failure).kind !== 'serve') throw failure;
     await changeIdentity(pass, failure, stepAside);
     const again = runInside(pass, rowOf(pass).inside);
-    // The external groups of a first login at a local mount are a second change.
+    // A first login at a local mount needs two changes: its entity, and then its external groups.
     await (isFirst && failure instanceof EntityNeeded ? withIdentity(pass, again, stepAside, false) : again);
   }
 }
@@ -132,7 +134,8 @@ async function runForward(pass: Pass, stepAside: StepAside): Promise<void> {
 
 function rowOf(pass: Pass): Row {
   const access = accessOf(pass);
-  // A bare endpoint that a secondary forwards gets no row without authorization.
+  // An unauthenticated endpoint that runs outside a transaction gets the `token` steps, so that a secondary cannot forward it
+  // past authorization.
   const isOpen =
     access === 'login' || (access === 'unauthenticated' && !pass.target.declaration.outsideTransaction);
   return MATRIX[kindOf(pass, access)][isOpen ? 'open' : 'token'];
@@ -276,7 +279,7 @@ function callDelegate<T>(
 ): Promise<T> {
   const { core, target, request } = pass;
   pass.tx = undefined;
-  // The supervisor checks the write lease.
+  // No write lease is required here, because the plugin supervisor checks it.
   const options = { isReadOnly: true, requestMsMax: request.listener.requestMsMax };
   return stepAside(() => core.mounts.of(target.mount).runExternal(work, options));
 }

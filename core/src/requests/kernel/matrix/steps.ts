@@ -65,7 +65,10 @@ export function tokenDeps(core: Pass['core']): TokenDeps {
   return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
 }
 
-/** A secret whose request has died with its node is revoked after this time. A live request extends it at each interval. */
+/**
+ * If the node fails while it creates a dynamic secret, the secret is revoked after this time. A running request extends the time
+ * at each interval.
+ */
 const UNCONFIRMED_MS = 2 * EXTERNAL_CALL_MS_MAX;
 const EXTENSION_INTERVAL_MS = 40_000;
 
@@ -209,6 +212,7 @@ async function spendUse(pass: Pass): Promise<void> {
   if (left === 'exhausted') throw invalidToken();
 }
 
+/** Spends the token use before a plugin is called, because that call cannot be rolled back. */
 function spendAhead(pass: Pass): Promise<void> | undefined {
   return pass.target.delegate && spendUse(pass);
 }
@@ -222,7 +226,7 @@ function auditRequest(pass: Pass): Promise<void> | undefined {
   }
   const record = auditRecord(pass);
   if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
-  // The handler runs meanwhile, so that one write to a file takes both lines.
+  // Do not wait for the line: the handler runs meanwhile, so that the request and response lines can share one file write.
   pass.requestLine = writeRequestLine(pass, record);
   // A failure is handled where the pass awaits the line.
   pass.requestLine.catch(() => undefined);
@@ -230,8 +234,8 @@ function auditRequest(pass: Pass): Promise<void> | undefined {
 }
 
 /**
- * Whether the request may run without audit devices. Commands about the node pass the gate during a role change, and a node
- * without a serving scope answers a few requests about itself. Any other request fails while the audit devices are closed.
+ * Whether the request may run although the audit devices are closed. That holds for a command about the node itself during a role
+ * change, and for the few requests that a node which serves no clients answers about itself. Any other request fails then.
  */
 function mayRunUnaudited(pass: Pass): boolean {
   if (!pass.core.audit.isStopped || pass.standby !== undefined) return false;

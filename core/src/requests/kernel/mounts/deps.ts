@@ -19,7 +19,10 @@ import { tokenDeps } from '../matrix/steps.ts';
 const HAS_SECRETS =
   'the mount was not moved: its leases must be revoked before it changes its namespace. Try again when sys/leases/revoke-prefix has finished, or abandon them with sys/leases/revoke-force';
 
-/** Whether the end of a mount's leases leaves their secrets valid. `moved` is undefined when the mount is gone. */
+/**
+ * Whether a moved mount's secrets stay valid when their leases are removed. `moved` is the mount at its new path, or undefined if
+ * it was disabled.
+ */
 export function secretsOutliveMove({ backends }: Core, moved: MountEntry | undefined): boolean {
   return moved !== undefined && backendAt(backends, moved)?.secrets?.outlivesMove === true;
 }

@@ -1,8 +1,9 @@
 /**
- * The mount instances of a serving node. An idle instance is one small object, without a timer or a task.
+ * The mount instances of a serving node. An instance is the in-memory state of one mount: its caches, connection pools, running
+ * jobs and external calls. An idle instance is one small object, without a timer or a task.
  *
- * An instance can be created after its mount was disabled: by a request or a job that read the mount table just before, or
- * to revoke a remaining lease. So each new instance is checked against the table once, by `sweep`.
+ * An instance can be created after its mount was disabled: by a request or a job that read the mount table just before, or to
+ * revoke a remaining lease. So each new instance is checked against the table once, by `sweep`.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -102,6 +103,10 @@ export class Instance implements MountInstance {
     return state.kind === 'ended' ? slot.create() : cachesOf(state).memory.of(slot);
   }
 
+  /**
+   * Returns a resource that all mounts share, such as a connection pool. This mount's part of it is evicted when the instance is
+   * retired.
+   */
   pool<T>(slot: PoolSlot<T>): T {
     const state = this.#state;
     if (state.kind === 'ended') return slot.create();
@@ -109,6 +114,7 @@ export class Instance implements MountInstance {
     return state.pools.of(slot);
   }
 
+  /** Runs `work`, which calls an external service, outside any transaction. Throws if the instance has ended. */
   async runExternal<T>(
     work: (external: ExternalContext) => Promise<T>,
     options?: ExternalOptions,
@@ -188,6 +194,7 @@ export class MountInstances implements Mounts {
     return this.#deps.supervisor ?? NO_PLUGINS;
   }
 
+  /** Returns the instance of a mount, and creates it if necessary. */
   of(mount: TypedId): Instance {
     const instance = this.#byUuid.get(mount.uuid) ?? this.#create(mount);
     // A remount may have moved it.
@@ -198,6 +205,7 @@ export class MountInstances implements Mounts {
     return instance;
   }
 
+  /** Returns the instance of the mount that issued a lease. The mount may no longer exist. */
   at(lease: LeaseOrigin): Instance {
     const id = idOf(lease);
     return this.#byUuid.get(id.uuid) ?? this.#create(id);
@@ -212,6 +220,7 @@ export class MountInstances implements Mounts {
     for (const wakeup of this.#wakeups.get(type) ?? []) wakeup.wake();
   }
 
+  /** Ends the instance of a mount that was disabled. If it still has external calls, a later sweep ends it. */
   disabled(mount: MountId): void {
     const instance = this.#byUuid.get(mount.uuid);
     if (instance === undefined) return;

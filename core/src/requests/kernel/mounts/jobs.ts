@@ -1,4 +1,9 @@
-/** Runs the jobs of engines and auth methods. Each job has one timer for all mounts of its type, and visits them in turn. */
+/**
+ * Runs the background jobs of engines and auth methods. Each job has one timer for all mounts of its type. A round visits those
+ * mounts in turn, and runs one step of the job for each. By default a job skips mounts whose data this cluster may not write.
+ * With `runs: 'everywhere'` it includes them. `runs: 'in-set'` does too, but such a job is dormant while the storage layout is
+ * `joined`, that is, until performance replication separates each mount's cluster-local data from its shared data.
+ */
 
 import type { Arrivals } from '../../../base/backlog.ts';
 import type { Env, Signal } from '../../../base/env.ts';
@@ -22,6 +27,7 @@ export type JobCluster = {
   id(): string;
   /** The shared data is being resynchronized, and must not be acted on. */
   isPartial(): boolean;
+  /** Sends a message to the cluster that writes the mount's shared data. Returns false if that cluster is unavailable. */
   tellWriter(mount: MountId, message: Json): Promise<boolean>;
 };
 
@@ -68,7 +74,7 @@ export async function runRound(
   let failed: { readonly failure: unknown } | undefined;
   for await (const mount of mountsForJob(store, env, { table, type: backend.name }, scope.signal)) {
     if (!deps.mayWrite()) return Math.min(pauseMs, PAUSED_MS);
-    // Nobody could read a password that a closed mount has rotated.
+    // A closed mount serves no requests, so nobody could read a password that its job rotates.
     if (mount.closed) continue;
     try {
       const access = await accessTo(deps, mount);
@@ -125,7 +131,7 @@ async function accessTo(
   mount: MountEntry,
 ): Promise<'none' | 'read' | 'write'> {
   const { namespace } = mount;
-  // A retained mount runs no jobs: nobody could read a password that it rotates.
+  // A local mount whose namespace this cluster does not serve runs no jobs: nobody could read a password that it rotates.
   if (mount.local)
     return !namespace || (await store.read((tx) => holdsNamespace(tx, namespace))) ? 'write' : 'none';
   if (cluster.isPartial()) return 'none';

@@ -1,6 +1,7 @@
 /**
- * Moves the local paths of shared mounts from `shared/` to `local/`, then runs each backend's own `migrateMounts`. A step is one
- * transaction with the progress in it, so a crash or a DR failover only continues the work.
+ * Separates cluster-local data from shared data for performance replication. Some paths of a shared mount must stay on each
+ * cluster. This moves them from `shared/` to `local/` in storage, then runs each backend's own `migrate`. Each step is one
+ * transaction that also stores the progress, so the work resumes after a crash or a DR failover.
  */
 
 import type { Env, Signal } from '../../../base/env.ts';
@@ -85,7 +86,8 @@ async function pathsToMove(tx: Tx, backends: readonly Backend[], id: MountId): P
   if (mount !== undefined) return pathsOf(mount.type);
   const path = await pathOfRemoved(tx, id);
   if (path === undefined) return [];
-  // A removed mount still revokes its leases. Without any, all of its data is about to be deleted, and none may be sent.
+  // A removed mount needs its data only to revoke its leases. Without any, all of its data is about to be deleted, so all of it
+  // is moved, and none is sent to secondaries.
   const lease = await leaseOfStorage(tx, mountPrefix(id), path);
   return lease === undefined ? [''] : pathsOf(lease.mountType);
 }

@@ -44,7 +44,10 @@ export async function deletionStep(tx: Tx, deps: MountDeps, id: string): Promise
   return 'done';
 }
 
-/** The job of the active node. A performance secondary gets the deletion of shared mounts, and removes its local ones itself. */
+/**
+ * The background job that deletes all marked namespaces. On a performance secondary, the deletion of shared mounts arrives by
+ * replication, so the job removes only local mounts.
+ */
 export async function deleteNamespaces(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
   if ((await store.read((tx) => tx.get(featureKey('namespaces')))) === undefined) return;
   if (await store.read(isInSet)) await reviewLocalMounts(store, deps, signal);
@@ -92,8 +95,8 @@ async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal):
 }
 
 /**
- * Decides whether to remove a local mount. It is the only copy, so it remains if its namespace is merely absent, filtered or
- * hidden.
+ * Removes a local mount if its namespace was deleted, or an operator has discarded the mount. The mount is the only copy of its
+ * data, so if the namespace is merely absent, filtered out or hidden on this cluster, it is kept and listed as retained.
  */
 async function reviewLocalMount(
   tx: Tx,

@@ -1,6 +1,6 @@
 /**
- * Restricts how a mount in a namespace may call external services. Its administrator chooses the hosts that it calls, so it must
- * not send them the server's own credentials.
+ * Restricts the clients for external services (`Outside`) that a mount in a namespace gets. Its administrator, the tenant,
+ * chooses the hosts that it calls, so it must not send them the server's own credentials.
  */
 
 import type { Outside } from '../../../base/outside.ts';
@@ -17,8 +17,9 @@ export type OutsideDeps = {
 };
 
 /**
- * Whether a tenant may have configured the mount with this storage prefix, also a hidden or disabled one. A Merkle sync may
- * bring a tenant's configuration before the move that made it the tenant's.
+ * Whether a tenant may have configured the mount with this storage prefix, even if it is now hidden or disabled. During an
+ * unfinished Merkle sync this is true of every shared mount, because a tenant's configuration may arrive before the move that put
+ * the mount into its namespace.
  */
 export async function mayBeOfTenant(tx: ReadTx, storage: string): Promise<boolean> {
   const id = parseMountPrefix(storage);

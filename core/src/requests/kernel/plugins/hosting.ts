@@ -33,7 +33,8 @@ export function hostingOf(core: Core, calls: ExternalCallTracker): Hosting {
     admits: async (mount) =>
       (await core.barrier.ledger.hasFreeSpace()) &&
       guard.shortage([demandOfMount(core, mount)]) === undefined &&
-      // A stop pauses the job between its steps, and this step may have waited for the plugin's start since.
+      // A node that is stopping pauses jobs only between their steps. This step may have waited for the plugin to start, and the
+      // stop may have begun meanwhile.
       !calls.isStopping,
     interrupted: (instance) => calls.interrupted(instance),
     async awaitKeys({ prefix }, names) {

@@ -52,7 +52,7 @@ export async function servePluginLease(core: Core, { body, mounts, secondaryId }
     async (tx) => (await mountByUuid(tx, id, uuid)) ?? removedPluginMount(tx, id),
   );
   const delegate = mount && backendAt(core.backends, mount)?.delegate;
-  // A filter ends the secondary's leases of the mount, so it may still revoke those.
+  // A paths filter that excludes a mount ends the secondary's leases of it, so the secondary may still revoke those.
   const isFiltered = !includesMount(mounts, uuid);
   if (!mount || !delegate || (isFiltered && (operation !== 'revoke' || table !== 'mounts')))
     throw badRequest(FORWARDING_TEXT.notReplicated);

@@ -1,4 +1,8 @@
-/** The processes of one catalog entry: one if the plugin multiplexes, and otherwise one for each session. */
+/**
+ * Starts, shares and health-checks the processes of one external plugin (a catalog entry). A session is the use of the plugin by
+ * one mount or database connection. A plugin that multiplexes serves all sessions in one process, and any other needs a process
+ * for each.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { Backoff } from '../../../base/backoff.ts';
 import type { Env, Labels, Log, Signal } from '../../../base/env.ts';
@@ -39,7 +43,7 @@ const PING_MS_MAX = 5000;
 /** A stall of this server can cause one missed ping. */
 const MISSED_PINGS_MAX = 2;
 
-/** The backoff between attempts, with the reason for it. */
+/** The exponential backoff between attempts to start a plugin, with the reason for the last failure. */
 export class Restarts {
   readonly #env: Env;
   readonly #backoff = new Backoff(PAUSE_MS_FIRST, PAUSE_MS_MAX);
@@ -65,6 +69,7 @@ export class Restarts {
   }
 }
 
+/** Returns the labels that identify a plugin in logs and metrics. */
 export function labelsOf({ kind, name, version }: CatalogEntry): Labels {
   return { type: kind, name, version };
 }

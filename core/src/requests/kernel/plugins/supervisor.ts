@@ -1,5 +1,6 @@
 /**
- * The sessions of mounts and database connections in external plugins (docs/decisions/0144-plugin-processes-and-databases.md).
+ * Opens, restarts and closes the sessions of external plugins. A session is the use of a plugin process by one mount or database
+ * connection, its user (docs/decisions/0144-plugin-processes-and-databases.md).
  *
  * Invariants
  *   -  Only the active role has a supervisor, and its end waits until every process is gone.
@@ -141,10 +142,12 @@ export class Supervisor implements Supervision {
     };
   }
 
+  /** Returns the state of the plugin users of the mount with this UUID, or of all mounts. */
   status(uuid?: string): readonly PluginStatus[] {
     return (uuid === undefined ? this.#all() : [...(this.#bindings.get(uuid)?.values() ?? [])]).map(statusOf);
   }
 
+  /** Restarts the sessions that `selects` accepts, and waits until the new ones are open. */
   async reload(selects: (user: PluginStatus) => boolean): Promise<void> {
     const bindings = this.#all().filter((binding) => selects(statusOf(binding)));
     const entries: (CatalogEntry | undefined)[] = [];
@@ -160,10 +163,12 @@ export class Supervisor implements Supervision {
     );
   }
 
+  /** Returns this node's result of the global reload `id`, or undefined if no such reload is stored. */
   async reloaded(id: string): Promise<ReloadResult | undefined> {
     return (await this.#reloads.follow()).get(id);
   }
 
+  /** Closes all sessions. Their calls and cleanup have until the monotonic time `end`, and are aborted shortly after. */
   async closeSessions(end: number): Promise<void> {
     const { clock, timers } = this.#deps.env;
     for (const binding of this.#all()) void this.#release(binding, end);
@@ -314,7 +319,7 @@ export class Supervisor implements Supervision {
     }
   }
 
-  /** Never rejects. */
+  /** Removes a binding and closes its session. Never rejects. */
   #release(binding: Binding, end?: number): Promise<void> {
     const { mount, user } = binding;
     const ofMount = this.#bindings.get(mount.uuid);
@@ -386,7 +391,10 @@ export class Supervisor implements Supervision {
       void (mayAct ? this.#close(binding, clock.monotonic() + CALLS_DRAIN_MS_MAX) : life.end());
   }
 
-  /** An engine or auth method may have timers of its own, so it is restarted without waiting for a request. */
+  /**
+   * Runs new global reloads, and applies catalog changes. It also restarts the plugins of engines and auth methods without
+   * waiting for a request, because they may have timers of their own.
+   */
   async #round(): Promise<void> {
     await this.#reloads.follow();
     for (const binding of this.#all()) {

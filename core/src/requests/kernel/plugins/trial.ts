@@ -36,11 +36,13 @@ const SCRATCH_BYTES_MAX = 8 * 1024 * 1024;
 const SCRATCH_KEYS_MAX = 1000;
 const QUEUE: Slot<FairQueue> = { create: () => new FairQueue(TRIALS_MAX) };
 
+/** Returns the interface that starts plugin processes. Throws Refusal 400 without `plugin_directory`. */
 export function pluginsOf({ outside }: ExternalContext): Plugins {
   if (outside.plugins !== undefined) return outside.plugins;
   throw badRequest('plugin directory is not configured: set plugin_directory on every node');
 }
 
+/** Runs a trial, a few at a time. A failure of the plugin is returned, not thrown. */
 export function tryPlugin(trial: PluginTrial, external: ExternalContext): Promise<TrialResult> {
   const plugins = pluginsOf(external);
   return trial.core.memory

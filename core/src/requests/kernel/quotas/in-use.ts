@@ -10,6 +10,7 @@ export const QUOTA_FEATURES: Readonly<Record<QuotaType, readonly Feature[]>> = {
   'rate-limit': ['rate-limit-scopes', 'local-quotas'],
 };
 
+/** Whether one of the storage features of this quota type is in use, so that such quotas must be looked up. */
 export async function mayHaveQuotas(tx: ReadTx, type: QuotaType): Promise<boolean> {
   for (const feature of QUOTA_FEATURES[type])
     if ((await tx.get(featureKey(feature))) !== undefined) return true;

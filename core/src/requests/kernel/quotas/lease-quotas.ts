@@ -35,7 +35,10 @@ export class RoleNeeded extends Error {
 /** A lease under the quota of one owner. */
 type Claim = { readonly lease: NewLease; readonly owned: OwnedQuotas; readonly quota: LeaseQuota };
 
-/** Maximum wait for the count. A request waits inside the gate, so this is also how long it may delay a seal or a role change. */
+/**
+ * Maximum wait for leases to be counted. A seal or a role change waits for running requests, so this is also how long it may be
+ * delayed.
+ */
 const COUNT_WAIT_MS_MAX = 5000;
 
 const COUNTING = 'the leases of a lease count quota are still being counted; try again';
@@ -182,7 +185,7 @@ export class LeaseQuotas {
   }
 
   #exceeded({ owned, quota, lease }: Claim, path: string): Refusal {
-    // The writer runs a request of a worker again, and counts its violation then.
+    // A lease without a role comes from a request worker. The main thread runs that request again, and counts the violation then.
     if (lease.role !== undefined)
       this.#deps.env.metrics.increment(
         'vault.quota.lease_count.violation',

@@ -28,11 +28,11 @@ export function leaseSource(core: SourceDeps): LeaseSource {
   const { ledger } = core.barrier;
   return {
     async page(prefix, after, limit) {
-      // The read is not validated: under load it would conflict for ever, and the tally accounts for concurrent changes.
+      // The read is not checked for conflicts: under load it would never succeed, and the caller accounts for concurrent changes.
       const reading = ledger.begin();
       const behind = after === undefined ? undefined : leaseKey(after);
       const keys = await scanKeys((range) => reading.range(range), leaseKey(prefix), limit, behind);
-      // The storage shows a commit before the ledger reports it.
+      // A commit is visible in storage before the ledger's listeners learn of it, so wait until they have.
       await ledger.writerAccess().settled();
       return keys.map((key) => key.slice(LEASE_PREFIX.length));
     },

@@ -17,7 +17,8 @@ import { roleOfToken } from './lease-source.ts';
 
 /**
  * Reserves quota in advance, before an effect that cannot be rolled back: a call that creates an external secret, or a request
- * that is forwarded to the performance primary.
+ * that is forwarded to the performance primary. `intent` is the lease that is stored before such a secret is created. An
+ * uncounted lease needs free quota, but uses none.
  */
 export function reserveAhead(pass: Pass): Promise<void> | undefined {
   const { intent, forwarding, request, target } = pass;

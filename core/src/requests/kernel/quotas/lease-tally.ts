@@ -67,7 +67,10 @@ export class LeaseTally {
 
   readonly #isForeign: (id: string) => boolean;
 
-  /** A lease that `isForeign` counts against no quota. That must not change once a page or a creation has shown the lease. */
+  /**
+   * A lease for which `isForeign` is true counts against no quota. The result for a lease must not change once the tally has seen
+   * it.
+   */
   constructor(isForeign: (id: string) => boolean = () => false) {
     this.#isForeign = isForeign;
   }
@@ -82,6 +85,7 @@ export class LeaseTally {
     return this.#unread.size > 0 || this.#transition !== undefined || this.#rules !== this.#targetRules;
   }
 
+  /** Sets the quotas to count under. `catchUp` then recounts the affected ranges. */
   follow(quotas: readonly LeaseQuota[]): void {
     this.#targetRules = new QuotaIndex(quotas);
     this.#queued = differences(this.#rules, this.#targetRules);
@@ -92,6 +96,7 @@ export class LeaseTally {
     return this.#counts.get(scopeOf(quota)) ?? 0;
   }
 
+  /** Whether the count of this quota is correct now, because no recount affects its leases. */
   isExact(quota: LeaseQuota): boolean {
     if (!this.isBehind) return true;
     const own = rangeOf(quota);

@@ -1,4 +1,7 @@
-/** The lease count quotas of one namespace on the active node: their rules and their tally, kept current in the background. */
+/**
+ * The lease count quotas that one namespace (the owner) defines, on the active node. It keeps their rules loaded and their lease
+ * counts (the tally) current in the background.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import { type Namespace, namespaceSuffixOf } from '../../../base/namespace.ts';
@@ -44,12 +47,15 @@ export class OwnedQuotas {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Whether a lease only shares the owner's path: one of a lost namespace of that name, or of the root namespace. */
+  /**
+   * Whether a lease is stored below the owner's path without belonging to it, and so must not be counted. It was issued by an
+   * earlier namespace of the same name that no longer exists, or by the root namespace.
+   */
   isForeign(id: string): boolean {
     return this.owner !== undefined && this.#issuers.get(namespaceSuffixOf(id)) === false;
   }
 
-  /** As `LeaseTally.changed`. */
+  /** Reports that a commit has created or deleted a lease. `role` is undefined if the caller does not know it. */
   changed(id: string, exists: boolean, role: string | undefined): void {
     if (exists && this.owner !== undefined) this.#noteIssuer(namespaceSuffixOf(id), true);
     this.tally.changed(id, exists, role);

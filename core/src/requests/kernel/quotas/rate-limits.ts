@@ -1,4 +1,7 @@
-/** Enforces the rate limits of sys/quotas, before anything else is done for a request. */
+/**
+ * Enforces the rate limits of sys/quotas, before anything else is done for a request. A `Charge` names one limit that applies to
+ * a request, and the group of clients whose count it adds to.
+ */
 
 import type { Clock, Labels } from '../../../base/env.ts';
 import type { Namespace } from '../../../base/namespace.ts';
@@ -44,6 +47,7 @@ export async function loadRateRules(tx: ReadTx): Promise<LoadedRules> {
   };
 }
 
+/** Whether a write of this storage key requires `loadRateRules` to run again. */
 export function changesRateRules(key: string): boolean {
   return isQuotaKey(key, 'rate-limit') || SETTINGS.includes(key);
 }
@@ -116,6 +120,7 @@ export class RateLimits {
   }
 }
 
+/** Builds the 429 response for a request over its limit, and audits it if that is configured. */
 export async function refuseOverLimit(
   { core, read }: Omit<ChargeDeps, 'router'>,
   request: Request,

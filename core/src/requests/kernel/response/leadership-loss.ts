@@ -13,8 +13,8 @@ const LOST_READING = 'the active node went away before it responded: try again';
 export class ForActiveNode extends NotActive {}
 
 /**
- * Replaces NotActive with an error for the client. NotActive makes the edge forward the request, which is wrong once it may have
- * had an effect.
+ * Replaces NotActive with an error for the client. NotActive makes the HTTP server forward the request to the active node, which
+ * is wrong once it may have had an effect.
  */
 export function outcomeUnknown(request: Request, failure: unknown): unknown {
   if (!(failure instanceof NotActive) || failure instanceof ForActiveNode) return failure;

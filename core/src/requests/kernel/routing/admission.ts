@@ -27,7 +27,10 @@ export const OUT_OF_SERVICE =
 const FIRST_GRANT_MS_MAX = 3000;
 const POLL_MS = 25;
 
-/** Thrown to make the edge send the request to `successor`. The client sees this text only when that fails. */
+/**
+ * Thrown to make the HTTP server forward the request to `successor`, the new primary after a switchover. The client sees this
+ * text only if that fails.
+ */
 export class ForSuccessor extends NotServing {
   readonly successor: SuccessorPort;
   constructor(successor: SuccessorPort) {
@@ -36,6 +39,7 @@ export class ForSuccessor extends NotServing {
   }
 }
 
+/** Collects the state of the thread, node and cluster on which routing depends. */
 export function routingFacts(core: Core, isWorker = false, servesReads = false): RoutingFacts {
   const node = core.nodeState();
   const isRestoring = node === 'sealed' && !isWorker && core.conversions?.isPending() === true;
@@ -44,7 +48,7 @@ export function routingFacts(core: Core, isWorker = false, servesReads = false):
     cluster: node === 'standby' ? roleState(core.replication) : node,
     isWorker,
     isRestoring,
-    // Request workers do not run then.
+    // Request workers do not run on a cluster whose data was exported.
     isExported: !isWorker && isExported(core.barrier.ledger),
     servesReads,
   };
@@ -55,15 +59,18 @@ export function admit(core: Core, request: RoutedRequest, facts: RoutingFacts): 
   return enforceRouting(core, routeRequest(request, facts));
 }
 
-/** Routes a request again after a wait outside the gate, during which the node may have changed its role. */
+/**
+ * Routes a request again, and throws as `admit` does. Call it after long work or a wait, during which the node may have changed
+ * its role.
+ */
 export function readmit({ core, request: { path, operation }, target, isOnWorker, standby }: Pass): void {
   const facts = routingFacts(core, isOnWorker, standby !== undefined);
   admit(core, { path, operation, declaration: target.declaration }, facts);
 }
 
 /**
- * Throws for a routing result that this thread does not serve. The pipeline turns the error into a result that tells the edge
- * where to send the request.
+ * Throws for a routing result that this thread does not serve. The pipeline turns the error into a result that tells the HTTP
+ * server where to send the request.
  */
 export function enforceRouting(core: Core, routing: Routing): Admitted {
   switch (routing.kind) {

@@ -17,7 +17,10 @@ export interface HandlerTable extends Router {
   load(path?: string): Promise<void> | undefined;
 }
 
-/** `probes` are routes below sys/ without a parameter. */
+/**
+ * Creates the table. `probes` are the routes that work before `source` is loaded, such as sys/health. They must be below sys/ and
+ * have no path parameter.
+ */
 export function createHandlerTable(probes: readonly Route[], source: HandlerSource): HandlerTable {
   let loader = typeof source === 'function' ? source : undefined;
   let handlers = typeof source === 'function' ? { backends: [], routes: probes } : source;

@@ -1,4 +1,8 @@
-/** Finds the mount, the endpoint and the declaration of a request. */
+/**
+ * Finds the target of a request: its mount, its endpoint and the declaration of its operation. A path that cannot be served gets
+ * a target whose handler refuses it. A delegate is the interface to a mount's external plugin, and a closed mount is one that a
+ * migration from Vault left unusable.
+ */
 
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
 import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
@@ -74,7 +78,7 @@ export async function locate(
   const { request, unknown } = entered;
   if (unknown !== undefined) {
     const target = refusingTarget(operation, undefined, 404, [
-      // Clients recognize the first.
+      // Clients recognize the first of these errors by its text.
       noHandler(unknown + path),
       `namespace not found: ${JSON.stringify(unknown)}`,
       ...chrootHint(given),
@@ -238,8 +242,8 @@ function unsupported(path: string): string {
 }
 
 /**
- * A target that only refuses. It runs through the matrix, so the request is audited (R25), and only callers whose policies
- * cover the path learn what is wrong with it (CVE-2020-25594).
+ * A target that only refuses. It runs through the ordinary request steps, so the request is audited (invariant R25), and only
+ * callers whose policies cover the path learn what is wrong with it (CVE-2020-25594).
  */
 function refusingTarget(
   operation: Request['operation'],

@@ -49,7 +49,8 @@ function needsMainThread({ phase, caller }: Pass, failure: unknown): boolean {
   if (failure instanceof SharedWrite || failure instanceof IdentityWrite) return true;
   // The main thread records the damage, and may know a node that has the entry intact.
   if (failure instanceof DamagedData && phase === 'no-effect') return true;
-  // Connections are not spread evenly, so no worker refuses a tenant.
+  // The tenant is over its share of this worker. Connections are not spread evenly over the workers, so only the main thread
+  // refuses for that reason.
   if (failure instanceof OverShare) return true;
   // A wrong credential counts towards a lockout, and a refusal takes a use of its token. Neither may be lost to a conflict.
   return (
@@ -57,6 +58,10 @@ function needsMainThread({ phase, caller }: Pass, failure: unknown): boolean {
   );
 }
 
+/**
+ * Whether a request that turned out to write shared data may still be sent to the performance primary: its endpoint allows that,
+ * it was not forwarded already, and it has had no effect here.
+ */
 function mayForward(pass: Pass): boolean {
   const { placement, forwarding, intent, intended } = pass;
   if (forwarding !== undefined || (placement !== 'forward' && placement !== 'serve')) return false;

@@ -1,4 +1,7 @@
-/** Decides from method and path alone what a standby node does with a request. The edge calls it before it has read the body. */
+/**
+ * Decides from method and path alone what a standby node does with a request: answer it about itself, serve it as a read, or
+ * forward it to the active node. The HTTP server calls it before it has read the body.
+ */
 import type { OperationName } from '@holdfast/api';
 import type { RequestHead } from '../answer.ts';
 import { systemDeclaration } from './locate-target.ts';

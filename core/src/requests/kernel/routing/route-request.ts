@@ -23,7 +23,7 @@ export type RoutedRequest = {
 
 export type RoutedTarget = {
   readonly mount: { readonly local: boolean };
-  /** With `subject` the request names a mount or device, which may be a local one. */
+  /** If the route has a `subject` function, the request names a mount or audit device, which may be a local one. */
   readonly route: {
     readonly endpoint: Endpoint;
     readonly subject?: unknown;
@@ -90,8 +90,9 @@ export function toPerformancePrimary(node: NodeState): Routing {
 }
 
 /**
- * Returns where an operation runs in a performance replication set. The primary checks a forwarded request with the same
- * function.
+ * Returns where an operation runs in a performance replication set. On a secondary, `local` runs there, `serve` runs there unless
+ * it writes shared data, `forward` runs on the primary, and `refuse` is not allowed. The primary checks a forwarded request with
+ * the same function.
  */
 export function placementOf(
   { mount, route: { endpoint, serving } }: RoutedTarget,

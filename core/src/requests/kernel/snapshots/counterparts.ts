@@ -27,9 +27,13 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 /** One namespace or mount, in the snapshot (`past`) and in the live data (`now`). */
 export type Pair<T> = { readonly past: T; readonly now: T };
 
+/** One namespace in the snapshot and in the live data. Both are undefined for the root namespace. */
 export type Tenant = Pair<NamespaceEntry | undefined>;
 
-/** Storage folders that may share the stem of a UUID: the mount, and those that are being purged. */
+/**
+ * Maximum number of storage folders with the same UUID stem that are examined: that of the mount, and those of earlier ones that
+ * are still being deleted.
+ */
 const RELATIVES_MAX = 64;
 
 /**

@@ -1,6 +1,7 @@
 /**
- * Resolves a path to a mount of a loaded snapshot. Policies name paths, and a path may have had another owner. So a mount is used
- * only as the counterpart of the live one, or if nothing has replaced it and the caller may recover all of it.
+ * Resolves a request path to a mount of a loaded snapshot (`past`). Policies grant access by path, and the same path may have
+ * belonged to another mount then. So a snapshot's mount is used only if it is the same mount as the live one, or if nothing has
+ * replaced it and the caller may recover all of it (`isGranted`).
  */
 
 import { type Namespace, relativeTo } from '../../../base/namespace.ts';

@@ -31,6 +31,10 @@ const NO_MOUNT = 'nothing is mounted at this path: recover the mount first, with
 /** The endpoint that the kv commands call to find the mount of a path. Its handler reads the snapshot itself. */
 const PREFLIGHT = 'internal/ui/mounts/{path...}';
 
+/**
+ * Returns the route and handler (`Target`) for such a request. If the request is invalid, the handler refuses it, so that the
+ * error comes only after authorization.
+ */
 export async function snapshotTarget(
   deps: HelpDeps,
   entered: NamespacedRequest,

@@ -13,7 +13,10 @@ export function refuseAmbiguous({ strictParsing }: CoreConfig, warnings: readonl
     throw badRequest(`strict_parsing refuses this input: ${warnings.join(' ')}`);
 }
 
-/** Applies `refuseAmbiguous` to the body and the path of a request. The listener has redirected all but escaped slashes. */
+/**
+ * With `strict_parsing`, refuses a request whose body is ambiguous, or whose path has an empty segment. Only escaped slashes can
+ * produce one here, because the listener redirects other such paths.
+ */
 export function checkRequestSyntax(config: CoreConfig, { path, warnings = [] }: Request): void {
   if (!config.strictParsing) return;
   if (hasEmptySegment(path)) throw badRequest(NOT_CANONICAL);
@@ -22,8 +25,8 @@ export function checkRequestSyntax(config: CoreConfig, { path, warnings = [] }: 
 
 /**
  * Whether a path with an empty segment must be kept from a plugin. Vault sends a plugin no empty segment. A plugin that cleans
- * `a//b` would serve `a/b`, past the policies and the `sudo` of that path. The setting is for items that a plugin has already
- * stored under such a name.
+ * `a//b` would serve `a/b`, past the policies and the `sudo` of that path. `passesEmptySegments` turns this off, for items that a
+ * plugin has already stored under such a name.
  */
 export function isWithheldFromPlugin(config: CoreConfig, mount: MountEntry, request: Request): boolean {
   return !config.passesEmptySegments && hasEmptySegment(pathBelow(mount, request));

@@ -1,4 +1,7 @@
-/** sys/events/subscribe/{type}: checks the request. The edge opens the subscription after the audit log has the response. */
+/**
+ * sys/events/subscribe/{type}: validates a request for event notifications. The HTTP server opens the subscription once the
+ * response has been audited.
+ */
 import { sysEventsSubscribe } from '@holdfast/api/endpoints/sys-events';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY } from '../../../base/bytes.ts';

@@ -18,6 +18,7 @@ type UpdateHandler = SystemHandler<typeof sysGenerateRootUpdate>;
 /** The ceremony on this node; throws where there is none. */
 type FindCeremony = (core: Core) => TokenCeremony;
 
+/** Builds the handlers that show, start and cancel a ceremony. */
 export function attemptHandlers(
   group: OpenableGroup,
   find: FindCeremony,
@@ -45,6 +46,7 @@ export function attemptHandlers(
   };
 }
 
+/** Builds the handler that submits one key share. */
 export function updateHandler(group: OpenableGroup, find: FindCeremony): UpdateHandler {
   return async (context) => {
     const ceremony = find(context.core);

@@ -1,4 +1,7 @@
-/** sys/import/oidc-client. Applications keep their client ID and secret. */
+/**
+ * sys/import/oidc-client: imports a client of the OIDC provider from another server, so that its application keeps its client ID
+ * and secret.
+ */
 import { sysImportOidcClient } from '@holdfast/api/endpoints/sys-import';
 import { isPublicClient, storingClient } from '../../../backends/engines/identity/oidc/provider/client.ts';
 import { asSet, type Client, isName } from '../../../backends/engines/identity/oidc/provider/entries.ts';

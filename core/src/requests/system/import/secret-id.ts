@@ -1,4 +1,7 @@
-/** sys/import/secret-id. Vault hashes a secret id as this server does, so the hash and its key are enough for a login. */
+/**
+ * sys/import/secret-id: imports an AppRole secret ID from another server. Vault hashes a secret ID as this server does, so the
+ * hash and the role's HMAC key are enough for a login.
+ */
 
 import { sysImportSecretId } from '@holdfast/api/endpoints/sys-import';
 import { getRole, putRole } from '../../../backends/auth/approle/role.ts';
@@ -49,6 +52,7 @@ export const secretIdRoute = withSubject(
   subject,
 );
 
+/** Decides where the request runs in a performance replication set. A role with local secret IDs keeps them on this cluster. */
 async function subject({ tx, fields }: SystemContext<typeof sysImportSecretId>): Promise<Subject> {
   const mount = (await findMount(tx, mountPath(fields.mount)))?.mount;
   const role =

@@ -28,7 +28,10 @@ export async function awaitedOfMount(tx: ReadTx, mount: MountEntry): Promise<rea
   return awaitedAmong([...below, ...(await secretsLeftBy(tx, mount.uuid, AWAITED_SECRETS_MAX))]);
 }
 
-/** Chooses the secrets to revoke synchronously. One that is still being created cannot be revoked yet. */
+/**
+ * Chooses the secrets to revoke synchronously, without duplicates and up to the limit. An `unconfirmed` secret is still being
+ * created, and cannot be revoked yet.
+ */
 export function awaitedAmong(secrets: readonly SecretLease[]): readonly SecretLease[] {
   const confirmed = secrets.filter(({ unconfirmed }) => !unconfirmed);
   return [...new Map(confirmed.map((secret) => [secret.id, secret])).values()].slice(0, AWAITED_SECRETS_MAX);

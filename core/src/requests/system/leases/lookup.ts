@@ -1,4 +1,7 @@
-/** sys/leases/lookup, and LIST below a prefix. */
+/**
+ * sys/leases/lookup: shows one lease, or lists the leases below a prefix. `grace_until` is shown while a failover keeps a lease
+ * alive beyond its expiry. A retained lease, whose mount or namespace is missing on this cluster, cannot be renewed.
+ */
 
 import { sysLeasesLookup, sysLeasesLookupPrefix } from '@holdfast/api/endpoints/sys-leases';
 import { displayTime } from '../../../base/as-migrated.ts';
@@ -41,6 +44,10 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
   };
 }
 
+/**
+ * Returns the lease as it is treated after a failover, when the new primary assumes that a renewal was lost and extends the
+ * expiry accordingly.
+ */
 async function asAssumed(tx: ReadTx, lease: Lease, now: number): Promise<Lease> {
   if (lease.kind === 'secret') return leaseAsAssumed(tx, lease, now);
   const token = await tokenAsAssumed(tx, lease.token, now);

@@ -1,4 +1,7 @@
-/** sys/leases/renew, and its old path sys/renew. */
+/**
+ * sys/leases/renew, and its old path sys/renew. `prepare` computes the new expiry, `callEngine` passes it to the secret's engine
+ * outside any transaction, and `handle` stores it.
+ */
 
 import { sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId } from '@holdfast/api/endpoints/sys-leases';
 import { reasonOf } from '../../../backends/accounts/failure.ts';

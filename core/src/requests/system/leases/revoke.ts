@@ -74,6 +74,7 @@ async function callEngine(
   return secret;
 }
 
+/** Returns the 400 for a secret that its engine failed to revoke. */
 export function revocationRefusal(failure: unknown): Refusal {
   return badRequest(`failed to revoke lease: ${revokeErrorOf(failure)}`);
 }

@@ -56,7 +56,10 @@ export async function isIdFree(tx: ReadTx, entry: NamespaceEntry): Promise<boole
   return true;
 }
 
-/** Creates a namespace. `tx` is in the parent. Throws Refusal 400 if a mount has the name, or the version gate is closed. */
+/**
+ * Creates a namespace. `tx` is in the parent. Throws Refusal 400 if a mount has the name, or a node or secondary runs a version
+ * without namespaces.
+ */
 export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {
   await refuseMountAt(tx, nameOf(entry));
   await core.replication.versionGate.use(tx, 'namespaces');

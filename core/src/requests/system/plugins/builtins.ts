@@ -9,6 +9,7 @@ import {
   type PluginName,
 } from '../../../model/mounts/external-plugins.ts';
 
+/** Parses a plugin type: `auth`, `database` or `secret`. Throws Refusal 400 for any other. */
 export function parseKind(given: string): CatalogKind {
   const kind = CATALOG_KINDS.find((one) => one === given);
   if (kind === undefined) throw badRequest(`${JSON.stringify(given)} is not a supported plugin type`);

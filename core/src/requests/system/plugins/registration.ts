@@ -33,6 +33,7 @@ type Inspected = {
   readonly reportedKind?: CatalogKind;
 };
 
+/** Throws Refusal 404 outside the root namespace. */
 export function mustBeInRoot(tx: ReadTx): void {
   if (tx.namespace !== undefined)
     throw new Refusal(404, 'changing the plugin catalog is only available in root namespace');
@@ -113,6 +114,7 @@ async function inspect(
   return { entry: { ...entry, kind, version: agreedVersion(entry, found.version) } };
 }
 
+/** The error text for a plugin that was registered with another type than it reports. */
 export function wrongKindText(kind: CatalogKind, reported: CatalogKind): string {
   return `its type is "${reported}", not "${kind}": register it with the type "${reported}" instead`;
 }

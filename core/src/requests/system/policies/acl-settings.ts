@@ -1,4 +1,8 @@
-/** The settings of an ACL policy in requests and responses. All but `semantics` are OpenBao's, as are the error texts. */
+/**
+ * The settings of an ACL policy in requests and responses. `semantics` selects whose path matching rules a policy uses. The other
+ * settings and the error texts are OpenBao's. A closed policy was migrated with a restriction that cannot be enforced, and grants
+ * nothing.
+ */
 
 import type { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { isOfVault, POLICY_SEMANTICS } from '@holdfast/api/policy-semantics';
@@ -22,6 +26,7 @@ const RESETTABLE = [
 
 const UTC_WITH_FRACTION = /^[\d-]{10}T[\d:]{8}\.\d*[1-9]Z$/;
 
+/** Returns the settings for a read response. A server that is pinned to an older API level shows them only if one is in use. */
 export function shownSettings(call: ApiLevelContext, policy: StoredPolicy): Json {
   const { semantics, modified, expiration, isClosed } = policy;
   const settings = {

@@ -52,7 +52,8 @@ async function update(call: Call): Promise<Response> {
   if (blockMs < 0) throw badRequest("'block' is invalid");
   const grouping = groupingOf(fields, rate);
   const scope = await scopeOf(core, tx, TYPE, fields);
-  // Only a warning, because releases accepted such a write.
+  // A write that omits the quota's path or role widens it. That is only a warning, because earlier releases accepted such a
+  // write.
   const omitted = await omittedScope(call, TYPE);
   const warnings = await writeQuota(core, tx, TYPE, {
     name,
