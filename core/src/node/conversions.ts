@@ -1,6 +1,7 @@
 /**
  * Runs one conversion at a time: a restore or dry run of a Vault or OpenBao snapshot. The code in `convert/` is loaded on first
- * use. A stored marker tells the other nodes about a restore (pending-restore.ts).
+ * use. A job needs key shares of the snapshot's cluster: a restore gets them through sys/unseal, and a dry run through `submit`.
+ * A stored marker tells the other nodes that a restore is pending (pending-restore.ts).
  */
 import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
 import type { Bytes } from '../base/bytes.ts';
@@ -31,6 +32,7 @@ export class Conversions implements ConversionControl {
     this.#deps = deps;
   }
 
+  /** Starts a job. Refusal 400 while another one is running. */
   async start(request: ConversionRequest): Promise<ConversionStatus> {
     const deps = { ...this.#deps(), pending: this.pending };
     const { startJob } = await import('../convert/restore/start.ts');
@@ -50,6 +52,10 @@ export class Conversions implements ConversionControl {
     return job.status();
   }
 
+  /**
+   * Returns the status of the current job, or the stored outcome of the last one. Throws `ForActiveNode` if another node runs the
+   * restore.
+   */
   async status(): Promise<ConversionStatus | undefined> {
     if (this.pending.isElsewhere()) throw new ForActiveNode();
     if (this.#job?.hasBegun()) return this.#job.status();
@@ -100,6 +106,7 @@ export class Conversions implements ConversionControl {
     return this.#restore()?.marker() ?? this.pending.marker();
   }
 
+  /** Refreshes the marker of a restore that another node runs. */
   catchUp(): Promise<void> {
     return this.pending.catchUp();
   }

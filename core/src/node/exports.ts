@@ -1,4 +1,7 @@
-/** Runs one export to Vault or OpenBao at a time. The code of `convert/export` is loaded by the first one. */
+/**
+ * Runs one export to Vault or OpenBao (the target) at a time. After a completed export this cluster stops serving, so that the
+ * two do not both rotate and revoke credentials. The code of `convert/export` is loaded on first use.
+ */
 import type { ExportStatus } from '@holdfast/api/export-status';
 import { wipe } from '../base/bytes.ts';
 import { Mutex } from '../base/mutex.ts';
@@ -48,11 +51,13 @@ export class Exports implements ExportControl {
     return { ...NONE, state: 'none', message: 'no export is in progress', exported };
   }
 
+  /** Returns the export in progress that has this nonce. Refusal 400 if there is none. */
   byNonce(nonce: string): ExportSteps {
     if (!this.#job?.hasNonce(nonce)) throw badRequest(UNKNOWN_NONCE);
     return this.#job;
   }
 
+  /** Cancels the export. After a completed one it needs `force`, and makes this cluster serve again. */
   cancel(force: boolean): Promise<void> {
     return this.#changes.run(async () => {
       await this.#job?.cancel();

@@ -1,4 +1,8 @@
-/** The steps of a node's life cycle that differ between a single node and a node of an HA cluster (`cluster/election/cluster-mode.ts`). */
+/**
+ * The steps of a node's life cycle that differ between a single node and a node of an HA cluster
+ * (`cluster/election/cluster-mode.ts`). A node that loses its leadership is "retired": its `Vault` instance stops, and a new one
+ * reopens the storage as a standby node.
+ */
 
 import type { Bytes } from '../base/bytes.ts';
 import { RAFT_LEASE_MS } from '../base/limits.ts';
@@ -12,7 +16,7 @@ import type { NodeMaterial } from '../replication/link/enroll/node-material.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
 
 export interface HaMode extends HaState {
-  /** Absent where no other node may use the storage. */
+  /** Lets a standby node read what the active node has written. Absent where no other node may use the storage. */
   readonly follower?: Follower | undefined;
   /** What an unsealed node reports while it does not serve. */
   readonly idleState: 'sealed' | 'standby';

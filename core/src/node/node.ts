@@ -1,7 +1,7 @@
 /**
- * A role is the set of components that a node runs for the replication state of its cluster (role.ts). A node is retired when it
- * loses leadership: it stops, and a new instance reopens the storage with the same root key. The life cycle of a node. This class
- * holds the node's one state and makes every transition (`state.ts`).
+ * The life cycle of a node. This class holds the node's one state and makes every transition (`state.ts`). A role is the set of
+ * components that a node runs for the replication state of its cluster (role.ts). A node is retired when it loses leadership: it
+ * stops, and a new instance reopens the storage with the same root key.
  *
  * Two locks order the transitions. The seal's mutex serialises unseal, takeover, seal and retirement. The gate serialises
  * whatever starts or stops a role, and holds client requests meanwhile.
@@ -110,6 +110,7 @@ export class Node {
     });
   }
 
+  /** Returns a promise for the end of the role change in progress, or undefined if there is none. */
   roleChange(): Promise<void> | undefined {
     const { kind } = this.#state;
     if (kind !== 'changing-role' && kind !== 'resuming') return undefined;
@@ -275,7 +276,7 @@ export class Node {
     try {
       await replication.start({ continues });
       // Requests and jobs wait for the startup check for a newer epoch: a primary must not serve if another cluster was promoted
-      // meanwhile (R8).
+      // meanwhile (guarantee R8).
       await gate.exclusively(async () => {
         await this.#core.replication.settled();
         await this.#serve(cluster, this.#core.env.clock.now());
@@ -464,6 +465,10 @@ export class Node {
     return this.#state.kind === 'serving' && this.isServing() ? 'active' : undefined;
   }
 
+  /**
+   * Returns what this node may write: `all` on the active node of a cluster that writes its shared data, `own` on that of a
+   * secondary or fenced cluster, and otherwise `none`.
+   */
   writeAccess(): WriteAccess {
     if (this.#state.kind !== 'serving' || this.#ha.isSteppingDown()) return 'none';
     const { replication } = this.#core;
@@ -498,6 +503,7 @@ export class Node {
     return state.kind === 'serving' && state.role.kind === 'active' ? state.role : undefined;
   }
 
+  /** Returns the state for serving requests, on the active node or a performance standby node. */
   serving(): ServingScope | undefined {
     return this.activeRole()?.serving ?? this.standbyReads()?.scope();
   }

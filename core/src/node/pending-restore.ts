@@ -50,6 +50,7 @@ export class PendingRestore {
     return this.#runs === 'here' || this.isElsewhere();
   }
 
+  /** Whether another node is running a restore. */
   isElsewhere(): boolean {
     return this.#runs === 'elsewhere' && !this.#deps.barrier.sealed();
   }
@@ -59,6 +60,10 @@ export class PendingRestore {
     return this.marker()?.state === 'unknown' && this.#hasOtherLeader();
   }
 
+  /**
+   * Returns the marker as this node reports it. One that no node is known to run is reported as unknown, or on a single node as
+   * abandoned.
+   */
   marker(): RestoreMarker | undefined {
     const marker = this.#marker;
     if (marker === undefined || this.isPending()) return marker;
@@ -72,6 +77,7 @@ export class PendingRestore {
 
   // On the active node.
 
+  /** Stores the marker of a restore that this node runs. */
   async publish(marker: RestoreMarker): Promise<void> {
     await writeMarker(this.#deps.barrier.ledger, marker);
     this.#marker = marker;

@@ -1,4 +1,7 @@
-/** The components that a serving node runs for the role of its cluster. Whatever `startRole` starts, `stopRole` stops. */
+/**
+ * The components that a serving node runs for the role of its cluster. The active role serves requests, runs the background jobs
+ * and tracks calls to external systems; the passive role does none of that. Whatever `startRole` starts, `stopRole` stops.
+ */
 
 import type { Outside } from '../base/outside.ts';
 import { paceOf } from '../base/pace.ts';

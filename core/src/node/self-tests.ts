@@ -4,7 +4,8 @@
  * standby nodes a fitness query, and hands over to a fitter one.
  *
  * A test repeats work that has failed, until it works again. A standby node does little work, so it also tests for each query,
- * and once a minute. A healthy node writes nothing for this.
+ * and once a minute. A healthy node writes nothing for this. A cause is "distrusted" for a while after this node has handed over
+ * because of it. A "grant" is a DR secondary's renewal of the primary's write lease.
  *
  * Only the calls to other hosts have a deadline: a slow disk is not a dead one. A disk or audit device counts as failed only when
  * it completes nothing.

@@ -25,7 +25,7 @@ export type State =
    * node that is configured as a performance standby.
    */
   | { readonly kind: 'standby'; readonly cluster: ClusterInfo; readonly reads: StandbyReads | undefined }
-  /** Replication and the first role are starting. No audit device is open yet, so nothing is served (R25). */
+  /** Replication and the first role are starting. No audit device is open yet, so nothing is served (guarantee R25). */
   | { readonly kind: 'starting'; readonly cluster: ClusterInfo }
   | { readonly kind: 'serving'; readonly cluster: ClusterInfo; readonly since: number; readonly role: Role }
   /**

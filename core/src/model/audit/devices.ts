@@ -1,5 +1,7 @@
 /**
- * The audit broker. Every line goes to every device that selects it, and a request that cannot be logged is not executed.
+ * The audit broker. Every line goes to every device that selects it, and a request that cannot be logged is not executed. The
+ * "writer" is the main thread, which opens the devices; request workers relay their lines to it. The local audit log is a node's
+ * own file for operations that no device can record.
  *
  * Invariants
  *   -    A line that no device accepted fails its request (fail closed), unless the filters of all devices reject it and
@@ -73,7 +75,7 @@ export type AuditBrokerDeps = {
   readonly relay?: Relay;
   /** In the copy of a drill: receives all its entries, whatever devices the copy has. */
   readonly divertTo?: AuditSink | undefined;
-  /** A role change or a seal is waiting for the requests in flight. */
+  /** Whether a role change or a seal is waiting for the requests in flight. */
   readonly isStopping?: () => boolean;
 };
 
@@ -108,7 +110,10 @@ type OpenedDevice = {
   readonly watch: HangWatch;
 };
 
-/** How often a device has failed, when that was last logged (monotonic ms), and whether the message named the effect. */
+/**
+ * How often a device has failed, when that was last logged (monotonic ms), and whether the message said that requests are
+ * refused.
+ */
 type Failing = { times: number; loggedAt: number; effectLogged: boolean };
 
 const ABOUT_DEVICES = /^sys\/audit(\/|$)/;
@@ -128,7 +133,7 @@ const FALLBACK_METRICS = {
 /** Data of this many characters holds at most 512 values: a millisecond or two of hashing. */
 const SMALL_LENGTH_MAX = 4096;
 
-/** The parts of a line that may be large. */
+/** Returns the parts of a line that may be large. `withHead` includes the body and query of the request. */
 function dataOf({ request, envelope, response, errors }: AuditRecord, withHead: boolean): readonly unknown[] {
   const responseParts = [
     envelope?.['data'],
@@ -226,7 +231,10 @@ class Broker implements AuditBroker {
     );
   }
 
-  /** Waits for a call that writes `length` characters. The writer watches the devices for hangs on behalf of its workers. */
+  /**
+   * Waits for a device call that writes `length` characters. `isSpare` says whether the request can do without this device, and
+   * so may stop waiting if it hangs. A request worker just calls, because the writer watches for hangs on its behalf.
+   */
   #waitFor<T>(
     opened: OpenedDevice,
     call: () => Promise<T>,
@@ -459,7 +467,10 @@ class Broker implements AuditBroker {
     }
   }
 
-  /** Two devices on one file would write every line twice, and break each other's lines. */
+  /**
+   * Throws Refusal 400 if another device has the same destination (`place`). Two devices on one file would write every line
+   * twice, and break each other's lines.
+   */
   #refuseSecond(added: OpenedDevice): void {
     const place = added.device?.place;
     for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {

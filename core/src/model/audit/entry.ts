@@ -1,6 +1,7 @@
 /**
  * The lines of an audit log, in the JSON form Vault's documentation shows. A request line is written before the request has an
- * effect, a response line before the client gets its response.
+ * effect, a response line before the client gets its response. The "head" of a line is its `auth` and `request` fields, which the
+ * response line reuses if they have not changed. Values are hashed unless the device is `raw` (`log_raw`).
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -50,7 +51,7 @@ const TOKEN_OVERHEAD_BYTES = 900;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** One line without its line break. `now` is ms since 1970. */
+/** Builds one line, without its line break. `now` is ms since 1970. */
 export function* auditLine(
   type: 'request' | 'response',
   record: AuditRecord,
@@ -69,7 +70,10 @@ export function knownHead(record: AuditRecord, style: LineStyle, now: number): L
   return record.heads?.find((head) => head.style === style && isSameHead(head, record, now));
 }
 
-/** A request that ran again may have found another caller, and a login names its token only in the second line. */
+/**
+ * Whether a cached head is still valid. A request that ran again may have found another caller, and a login names its token only
+ * in the second line.
+ */
 function isSameHead({ record: before, now: then }: LineHead, record: AuditRecord, now: number): boolean {
   const { caller } = record;
   if (before.caller !== caller || before.allowed !== record.allowed) return false;
@@ -252,13 +256,13 @@ function ttlOf({ token }: Caller, now: number): number {
   return token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000));
 }
 
-/** Without the query, whose values are hashed among the data. */
+/** Returns the request URI without the query, whose values are hashed as part of the data. */
 function requestUri(path: string): string {
   if (/^[\w/.-]*$/.test(path)) return `/v1/${path}`;
   return `/v1/${encodeURI(path).replaceAll('?', '%3F').replaceAll('#', '%23')}`;
 }
 
-/** Vault has the version under one name in requests and under another in responses. */
+/** Builds the fields that describe the mount. Vault has the version under one name in requests and under another in responses. */
 function mountFields({ mount, running }: AuditRecord, { mounts }: LineStyle): MountFields {
   if (mount === undefined) return { request: '', response: '' };
   const known = mounts?.get(mount);

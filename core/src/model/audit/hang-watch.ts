@@ -60,7 +60,7 @@ export class HangWatch {
     });
   }
 
-  /** Whether a line that no caller will wait for may still be queued. */
+  /** Counts a line of `length` characters that no caller will wait for, and returns whether it may still be queued. */
   reserve(length: number): boolean {
     this.#unawaited += length;
     return this.#unawaited <= UNAWAITED_MAX;

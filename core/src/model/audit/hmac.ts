@@ -1,4 +1,7 @@
-/** Hides what audit lines must not show, in a way that can be compared: `hmac-sha256:<hex>` under a device's salt. */
+/**
+ * Hashes the secret values of audit lines as `hmac-sha256:<hex>`, keyed with the device's salt, so that equal values can still be
+ * recognized.
+ */
 import { utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import { exactNumberText } from '../../base/json.ts';
@@ -19,6 +22,7 @@ export type Hashing = {
   readonly longHmac: (text: string) => Steps<string>;
 };
 
+/** Returns the hash functions for the device with `salt`. */
 export function hashingOf(crypto: Crypto, salt: string): Hashing {
   return {
     hmac: auditHmac(crypto, salt),

@@ -66,6 +66,7 @@ export function lineOptions(options: Readonly<Record<string, string>>): LineOpti
   };
 }
 
+/** Parses a boolean option, or returns `absent` if it is not set. Refusal 400 for an invalid value. */
 export function boolOption(
   options: Readonly<Record<string, string>>,
   name: string,

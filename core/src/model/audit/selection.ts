@@ -1,4 +1,7 @@
-/** The options `filter`, `fallback` and `exclude`: which lines a device gets, and which fields it leaves out of them. */
+/**
+ * Parses and applies the audit device options `filter`, `fallback` and `exclude`. Together they are a device's "selection": which
+ * lines it gets, and which fields it leaves out of them.
+ */
 
 import { type CompileRegex, type Predicate, parseExpression } from '../../base/expression.ts';
 import { readJsonExact, tryParseJson } from '../../base/json.ts';

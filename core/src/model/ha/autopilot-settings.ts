@@ -1,6 +1,7 @@
 /**
- * The autopilot configuration. A cluster's own settings are never replaced. One that has none inherits those that came with its
- * data, while it serves clients. The two are never merged, because dead server cleanup is safe only with its own limits.
+ * The autopilot configuration. A cluster's "own" settings are those that an operator wrote on it; replication and restores never
+ * replace them. A cluster that has none uses the "inherited" ones, which came with its data from a primary or a snapshot, but
+ * only while it serves clients. The two are never merged, because dead server cleanup is safe only with its own limits.
  */
 
 import { badRequest } from '../../base/refusal.ts';
@@ -36,13 +37,14 @@ export const DEFAULT_SETTINGS: AutopilotSettings = {
 const CLEANUP_QUORUM_MIN = 3;
 const CLEANUP_SILENCE_MS_MIN = 60_000;
 
+/** Returns the effective settings. `isServing` says whether the cluster serves clients, which a DR secondary does not. */
 export async function readSettings(tx: ReadTx, isServing: boolean): Promise<AutopilotSettings> {
   const own = await getJson<Partial<AutopilotSettings>>(tx, OWN_KEY);
   const stored = own ?? (isServing ? await getJson<AutopilotSettings>(tx, INHERITED_KEY) : undefined);
   return { ...DEFAULT_SETTINGS, ...stored };
 }
 
-/** Refusal 400 for settings that would remove servers too soon. */
+/** Stores a change to this cluster's own settings. Refusal 400 for settings that would remove servers too soon. */
 export async function changeSettings(
   tx: Tx,
   change: Partial<AutopilotSettings>,
@@ -65,6 +67,7 @@ export function putInheritedSettings(tx: Tx, settings: AutopilotSettings): void 
   putJson(tx, INHERITED_KEY, settings);
 }
 
+/** Returns why dead server cleanup would be unsafe with these settings, or undefined. */
 export function cleanupProblem(settings: AutopilotSettings): string | undefined {
   const { cleanupDeadServers, minQuorum, deadServerLastContactThresholdMs: silenceMs } = settings;
   if (!cleanupDeadServers) return undefined;

@@ -24,11 +24,12 @@ export type AutopilotDeps = {
 };
 
 export interface AutopilotControl {
+  /** Starts autopilot. `isServing` says whether the cluster serves clients. */
   start(isServing: boolean): void;
-  /** Does not wait for Raft requests in flight, which take long without a quorum. */
+  /** Stops autopilot. It does not wait for Raft requests in flight, which take long without a quorum. */
   stop(): Promise<void>;
   /** Observes the servers now. `apiLevel` is shown as the version of a server that has sent no heartbeat. */
   state(apiLevel: string): Promise<RaftState>;
-  /** For failover readiness. Only the active node knows. */
+  /** Returns autopilot's checks for failover readiness. Only the active node has any. */
   checks(): readonly Check[];
 }

@@ -8,11 +8,11 @@ export type StoppedState = 'sealed' | 'dr-secondary';
 export type Drain = {
   /** If set, no new external call may begin. Otherwise new ones may begin until the calls that were running have ended. */
   readonly closesAtOnce?: boolean;
-  /** New requests get the response of the state `as`: from the start, or from the first time that `isDue` returns true. */
+  /** Refuses new requests as a node in the state `as` would: from the start, or from the first time that `isDue` returns true. */
   readonly refusal?: { readonly as: StoppedState; readonly isDue?: () => boolean };
   /** Runs before new requests are held. If it fails, the node keeps its role. */
   readonly announce?: () => Promise<unknown>;
-  /** It also waits for long requests that call no external system. */
+  /** If set, the stop also waits for long requests that call no external system. */
   readonly waitsForRequests?: boolean;
   /** After `announce`, running calls get only REQUESTS_DRAIN_MS_MAX to finish. */
   readonly isBrief?: boolean;

@@ -1,6 +1,8 @@
 /**
- * Tracks whether this node is fit to serve clients (docs/decisions/0123-node-fitness.md). It outlives the node's `Vault`
- * instances. `node/self-tests.ts` supplies the outcomes, and `cluster/election/candidacy.ts` compares the nodes.
+ * Tracks whether this node is fit to serve clients (docs/decisions/0123-node-fitness.md). An unfit active node hands its role to
+ * a fitter standby node. The cause then stays "distrusted": it counts against the node for a while, even if its tests pass. The
+ * tracker outlives the node's `Vault` instances. `node/self-tests.ts` supplies the outcomes, and `cluster/election/candidacy.ts`
+ * compares the nodes.
  *
  * Invariant: only this node's own tests make it unfit. A failed request only starts a test, so no client can make a node unfit.
  */
@@ -75,7 +77,7 @@ export class Fitness {
   suspectsCommits = false;
   /** The audit devices have failed to write, so merely opening them proves nothing. */
   suspectsAudit = false;
-  /** Where commits are waiting without progress. */
+  /** Set while commits make no progress: whether they wait for this node's disk or for something else. */
   stall: 'disk' | 'elsewhere' | undefined;
   readonly #env: Pick<Env, 'clock' | 'log' | 'metrics'>;
   readonly #failures = new Map<Cause, Failure>();
@@ -148,13 +150,14 @@ export class Fitness {
     }
   }
 
-  /** A sealed node runs no tests. */
+  /** Forgets all failures, because a sealed node runs no tests. */
   sealed(): void {
     this.#failures.clear();
     this.stall = undefined;
     this.publish();
   }
 
+  /** Sets the `vault.core.unfit` gauge for each cause. */
   publish(): void {
     const causes = this.causes();
     for (const cause of ALL_CAUSES)

@@ -12,7 +12,10 @@ export type NodeInfo = {
   readonly version: string;
 };
 
-/** The progress of a node's copy of the rows of 0.2.0 (`raft/upgrade`). `detail` is for operators. */
+/**
+ * The progress of a node that converts its Raft storage from the format of version 0.2.0 (`raft/upgrade`). `detail` is for
+ * operators.
+ */
 export type ConversionReport = {
   readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
   readonly detail: string;
@@ -21,9 +24,13 @@ export type ConversionReport = {
 /** Whether a node finds the backup files, by the ID of their destination (`backup/node-access.ts`). */
 export type BackupAccess = Readonly<Record<string, NodeAccess['access']>>;
 
+/** Whether a node has a usable binary for an external plugin. */
 export type BinaryState = 'ok' | 'unconfigured' | BinaryProblem['kind'];
 
-/** One state for each entry of the plugin catalog with that hash. Heartbeats may be stored unencrypted, so it has no names. */
+/**
+ * A node's report on its plugin binaries. `catalog` is the hash of the plugin catalog, and `states` has one item for each of its
+ * entries. Heartbeats may be stored unencrypted, so the report has no names.
+ */
 export type BinaryReport = {
   readonly catalog: string;
   readonly states: readonly BinaryState[];
@@ -40,11 +47,14 @@ export type Echo = NodeInfo & {
   readonly keyTicket?: string;
   readonly backups?: BackupAccess;
   readonly plugins?: BinaryReport;
-  /** `cluster/election/candidacy.ts`. Only the active node sends a query. */
+  /** The results of the node's self-tests, and the active node's request to run them (`cluster/election/candidacy.ts`). */
   readonly fitness?: FitnessReport;
   readonly fitnessQuery?: FitnessQuery;
   readonly servesReads?: true;
-  /** From a performance standby node: its process ID, and the time on its monotonic clock (`cluster/election/read-grants.ts`). */
+  /**
+   * From a performance standby node: a request for permission to serve reads, with its process ID and the time on its monotonic
+   * clock (`cluster/election/read-grants.ts`).
+   */
   readonly readsAsked?: { readonly id: string; readonly time: number };
   /** From the active node: until when each performance standby node may serve, by that node's clock. */
   readonly readsGranted?: Readonly<Record<string, number>>;
@@ -54,6 +64,7 @@ export type Echo = NodeInfo & {
   readonly sealsConfirmed?: readonly string[];
 };
 
+/** A node of the cluster: its last heartbeat, how long ago that was, and whether the node is active. */
 export type Member = Echo & {
   readonly active: boolean;
   readonly lastEchoAgoMs: number;

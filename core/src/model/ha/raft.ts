@@ -1,6 +1,7 @@
 /**
- * The membership of a cluster with Raft storage, as sys/storage/raft/* and autopilot see and change it. The consensus itself
- * is etcd's (`server/src/raft`). Every method rejects with a Refusal that an operator can read.
+ * The membership of a cluster with Raft storage, as sys/storage/raft/* and autopilot see and change it. The consensus itself is
+ * etcd's (`server/src/raft`): each node runs an etcd member for the Raft log, and keeps the data in its own embedded store. Every
+ * method rejects with a Refusal that an operator can read.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -35,7 +36,7 @@ export type RaftServer = RaftCandidate & {
   readonly hasMember: boolean;
   /** The state of its etcd member. Undefined if it has none yet, or that did not respond just now. */
   readonly raft: { readonly term: number; readonly appliedIndex: number } | undefined;
-  /** Absent while the cluster keeps its data in etcd, as version 0.2.0 does. */
+  /** The status of its embedded store. Absent while the cluster keeps its data in etcd, as version 0.2.0 does. */
   readonly store?: StoreStatus | 'unknown' | undefined;
   /** Its etcd member differs from the others. */
   readonly isLogDamaged?: boolean | undefined;
@@ -44,25 +45,34 @@ export type RaftServer = RaftCandidate & {
 export interface RaftCluster {
   /** The `node_id` of this node. */
   readonly nodeId: string;
-  /** Rises with each recovery by fewer nodes than a quorum, which may lose commits; 0 before the first. */
+  /**
+   * Returns a number that rises with each quorum rebuild by fewer nodes than a quorum, which may lose commits; 0 before the
+   * first.
+   */
   lastForcedRecovery(): number;
   /** Like `lastForcedRecovery`, for every recovery with `peers.json`, which is also how disk images start at other addresses. */
   lastRecovery(): number;
   /** The IDs of `servers`, without a call to any node. */
   nodeIds(): readonly string[];
-  /** The voters whose disks lack `bytes`, if the others are no quorum; otherwise none. As of their last reports. */
+  /**
+   * Returns the voters that have less than `bytes` of free space, as of their last reports. Returns none if the other voters form
+   * a quorum.
+   */
   nodesLackingSpace(bytes: number): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
   /**
-   * Adds a node that has proved the seal, as a non-voter. Returns what it needs to take part, which is secret. Idempotent for a
-   * node that lost the response.
+   * Adds a node as a non-voter, after it has proved that it can unseal the cluster. Returns what it needs to take part, which is
+   * secret. Idempotent for a node that lost the response.
    */
   admit(candidate: RaftCandidate): Promise<Bytes>;
-  /** Refused where it would cost the quorum, or the majority of complete stores. */
+  /**
+   * Promotes or demotes a server. Refused if the cluster would lose its quorum, or if a majority of the voters would no longer
+   * have a complete store.
+   */
   setVoter(id: string, voter: boolean): Promise<void>;
   /** Records an operator's promote or demote. The vote itself changes with `setVoter`. */
   setNonVoter(id: string, nonVoter: boolean): Promise<void>;
-  /** The node's credentials stop working. Refused like a demotion. */
+  /** Removes a server, whose credentials stop working. Refused in the same cases as a demotion. */
   remove(id: string): Promise<void>;
 }
 

@@ -13,7 +13,7 @@ export class DatabaseUnreachable extends NotServing {
 
 /** What a standby node needs to serve reads. */
 export type Follower = Pick<StandbyLedger, 'catchUp'> & {
-  /** On a DR primary: for how long from now on the active node has granted reads, or 0. */
+  /** On a DR primary: for how many more ms the active node permits this node to serve reads, or 0. */
   readGrantMs(): number;
 };
 
@@ -22,6 +22,7 @@ export interface HaState {
   readonly multiplier?: number | undefined;
   /** The active node, as far as this node knows. */
   leader(): NodeInfo | undefined;
+  /** Returns the nodes of the cluster, with their last heartbeats. */
   members(): Promise<readonly Member[]>;
   /** The shared database, or the quorum of the Raft cluster. */
   readonly database: {
@@ -38,7 +39,7 @@ export interface HaState {
    * NotActive if the lease is lost.
    */
   confirmLease(): Promise<void> | undefined;
-  /** How long no other node can be active, ms. Absent where there is no leader lease. */
+  /** Returns the time left on the leader lease, ms. Absent where there is no such lease. */
   leaseLeftMs?(): number;
   /** Call it after a read has found damage. True if this node gives up the active role, because another has the data intact. */
   yieldToIntactNode?(): boolean;

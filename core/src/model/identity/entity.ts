@@ -1,4 +1,10 @@
-/** Entities: the users or applications behind tokens, whichever auth method they logged in with. */
+/**
+ * Entities: the users or applications behind tokens, whichever auth method they logged in with.
+ *
+ * A local alias belongs to a local auth mount. Once a cluster has been in a performance replication set, it stores such aliases
+ * in a separate entry (local-aliases.ts), and reads add them to the shared entity. Until then (`tx.isOutsideSet`, or the storage
+ * layout `joined`) they are stored in the entity itself. The "factors" of an alias are its mount accessor and its name.
+ */
 
 import type { Migrated } from '../../base/as-migrated.ts';
 import type { Env } from '../../base/env.ts';
@@ -42,7 +48,10 @@ export async function getEntity(tx: ReadTx, id: string): Promise<Entity | undefi
   return entity === undefined || tx.isOutsideSet ? entity : withLocalAliases(tx, entity);
 }
 
-/** The entity without local aliases, as every cluster has it. Saving it leaves the local aliases unchanged. */
+/**
+ * Returns the entity as it is stored in shared data, without the local aliases that are stored separately. In the layout `joined`
+ * it includes the local aliases.
+ */
 export function sharedEntity(tx: ReadTx, id: string): Promise<Entity | undefined> {
   return getFrozenJson<Entity>(tx, entityKey(id));
 }

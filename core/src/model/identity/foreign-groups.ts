@@ -1,4 +1,9 @@
-/** Finds the groups that an entity is in outside its own namespace. */
+/**
+ * Finds the groups that an entity is in outside its own namespace. It reads an index of foreign members (foreign-members.ts),
+ * which has a folder for each entity or group that is a member of a group in another namespace. A group lists such members in
+ * `ancestorMembers`. By default their policies apply only to members from ancestor namespaces; in the group policy mode `any`, to
+ * members from all.
+ */
 import { GROUPS_OF_ENTITY_MAX } from '../../base/limits.ts';
 import { isWithin, type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -107,6 +112,7 @@ export function membersOf(
   return [...entities, ...[own, ...memberships].flatMap(groupsAsMembers)];
 }
 
+/** Returns the groups of one namespace as members, to look up the groups that contain them. */
 export function groupsAsMembers(held: Pick<Membership, 'namespace' | 'groups'>): readonly GroupMember[] {
   return held.groups.map(({ id }) => ({ namespaceId: namespaceId(held.namespace), kind: 'group', id }));
 }

@@ -1,8 +1,10 @@
 /**
  * Entities and groups that are members of a group in another namespace (docs/formats/namespaces.md).
  *
- * Only that group records the membership. The member's own entries never change, and its namespace deletes and merges it without
- * looking elsewhere. So a merged member counts for its successor, and a deleted one is ignored.
+ * Only that group records the membership, in its entry and in an index by member. In the group policy mode `any`, its policies
+ * apply to members from all namespaces, and otherwise only to those from its ancestors. The member's own entries never change,
+ * and its namespace deletes and merges it without looking elsewhere. So a merged member counts for its successor, and a deleted
+ * one is ignored.
  */
 
 import { EMPTY } from '../../base/bytes.ts';
@@ -47,12 +49,15 @@ const SEARCH_READS_MAX = 100_000;
 
 const KEY_OF = { entity: entityKey, group: groupKey } as const;
 
-/** The folder of all members of one kind from one namespace. */
+/** Returns the index folder of all members of one kind from one namespace. */
 export function membersFolder({ namespaceId: from, kind }: Omit<GroupMember, 'id'>): string {
   return `${NAMESPACES}member/${from}/${kind}/`;
 }
 
-/** Below it are the paths of namespaces, and in the `GROUPS_FOLDER` of each the IDs of the groups that have the member. */
+/**
+ * Returns the index folder of one member. Below it are the paths of namespaces, and in the `GROUPS_FOLDER` of each the IDs of the
+ * groups that have the member.
+ */
 export function memberFolder(member: GroupMember): string {
   return `${membersFolder(member)}${member.id}/`;
 }
@@ -155,7 +160,10 @@ export async function foreignMemberIds(
   return [...ids];
 }
 
-/** Updates the index from a group's members `before` to those `after`. Returns the number of writes. */
+/**
+ * Updates the index from a group's members `before` to those `after`. It also maintains `OPEN_GROUPS`, the groups that have
+ * foreign members, and `GROUP_SOURCES`, the namespaces of their member groups. Returns the number of writes.
+ */
 export function indexForeignMembers(
   tx: Tx,
   groupId: string,

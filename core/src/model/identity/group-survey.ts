@@ -1,7 +1,8 @@
 /**
- * Lists all groups of other namespaces that an entity or a group is in. Such a listing is called a survey. It is informational,
- * and grants no access. It spends a fixed budget of reads on each child namespace, so that no tenant can delay it without bound
- * or crowd out a sibling; `isComplete` is false if something was skipped.
+ * Lists all groups of other namespaces that an entity or a group is in. Such a listing is called a survey. In the group policy
+ * mode `any`, groups may be nested across namespaces in every direction, so the search repeats for each crossing from one
+ * namespace into another. It is informational, and grants no access. It spends a fixed budget of reads on each child namespace,
+ * so that no tenant can delay it without bound or crowd out a sibling; `isComplete` is false if something was skipped.
  */
 
 import { namespaceId, namespacePath } from '../../base/namespace.ts';

@@ -1,4 +1,11 @@
-/** Groups of entities and of other groups. Members have the policies of the group and of all groups above it. */
+/**
+ * Groups of entities and of other groups. Members have the policies of the group and of all groups that contain it (the groups
+ * "above" it).
+ *
+ * Each membership normally has an index entry, called a row. An internal group with more members than one WAL entry can index is
+ * "sharded" instead: its member IDs are spread over a fixed number of entries (member-shards.ts). The "factors" of an alias are
+ * its mount accessor and its name.
+ */
 
 import type { Migrated } from '../../base/as-migrated.ts';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
@@ -81,7 +88,7 @@ export type Sharding = {
   readonly isUnbounded?: boolean;
 };
 
-/** The entries of a group and of its name. */
+/** The writes of a group's own entry and of its name index. */
 const GROUP_WRITES = 2;
 /** Writes reserved in a WAL entry for what a request writes besides the group, such as a token's use or a wrapped response. */
 const OTHER_WRITES_MAX = 32;
@@ -113,6 +120,7 @@ export async function getGroup(tx: ReadTx, id: string, pace: Pace = UNPACED): Pr
   return stored && 'shardedCount' in stored ? withMembers(stored, await readShards(tx, id, pace)) : stored;
 }
 
+/** Returns a sharded group as an ordinary one, with the member IDs that were read from its shards. */
 export function withMembers(
   { shardedCount: _, ...rest }: ShardedGroup,
   memberEntityIds: readonly string[],
@@ -322,8 +330,8 @@ export async function replaceMember(
 }
 
 /**
- * Returns the group IDs that `syncExternalGroups` must change, for an entity with rows in the groups `present`. `known` are the
- * names that match a group.
+ * Compares the external groups that a login reports (`names`) with the groups that the entity is in (`present`). Returns the IDs
+ * of the groups to join and to leave, and in `known` the names that match a group.
  */
 export async function externalGroupChanges(
   tx: ReadTx,

@@ -19,7 +19,7 @@ export async function idsWithout(
   return kept;
 }
 
-/** IDs are random, so those with the same first characters are few enough to sort in one step. */
+/** Sorts IDs, yielding in between. IDs are random, so those with the same first characters are few enough to sort in one step. */
 export async function sortedIds(ids: readonly string[], pace: Pace): Promise<readonly string[]> {
   const byStart = new Map<string, string[]>();
   await mapPaced(ids, pace, (id) => {

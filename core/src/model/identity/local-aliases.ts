@@ -67,6 +67,7 @@ export async function dropLocalRow(tx: Tx, entityId: string): Promise<LocalRow> 
   return row;
 }
 
+/** On a performance secondary: stores the metadata of a login at a shared alias, which this cluster cannot change. */
 export async function storeLoginMetadata(
   tx: Tx,
   entityId: string,
@@ -100,8 +101,8 @@ function keptOf(aliases: readonly Alias[], { keptAliasIds }: Owner): readonly Al
 }
 
 /**
- * Removes the alias with the index key `key` from the row of another, absent entity. If that entity is recovered, it must not
- * claim a name whose user has a new entity by now.
+ * Removes the alias with the index key `key` from the row of the deleted or lost entity that had it before `takerId`. If that
+ * entity is recovered, it must not claim a name whose user has a new entity by now.
  */
 async function takeFromAbsent(tx: Tx, key: string, takerId: string): Promise<void> {
   const id = await getJson<string>(tx, localKey(key));

@@ -1,6 +1,8 @@
 /**
- * The entity and the external groups of a login. A login that changes nothing writes nothing: logins of one entity would
- * conflict with each other, and a performance secondary would need its primary.
+ * Finds or creates the entity of a login, and updates its external groups. A performance secondary (`isSetReadOnly`) cannot write
+ * shared identity data: it throws `IdentityWrite`, the primary makes the change, and the login runs again. A login that changes
+ * nothing writes nothing: logins of one entity would conflict with each other, and a performance secondary would need its
+ * primary.
  */
 
 import type { Env } from '../../base/env.ts';

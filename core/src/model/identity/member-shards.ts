@@ -24,7 +24,10 @@ export async function isSharded(tx: ReadTx, groupId: string): Promise<boolean> {
   return (await shardedGroups(tx)).includes(groupId);
 }
 
-/** The sorted IDs of the groups that have the entity as a direct member, given the groups that its `rows` name. */
+/**
+ * Returns the sorted IDs of the groups that have the entity as a direct member. `rows` are the group IDs in its `entity-group/`
+ * index, which the shards correct.
+ */
 export async function withShardedGroups(
   tx: ReadTx,
   entityId: string,

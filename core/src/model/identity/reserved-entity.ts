@@ -44,7 +44,10 @@ export async function createReserved(
   return { createdEntityId: id };
 }
 
-/** In the transaction that stores the alias: the entity that the primary has created. Undefined on other clusters. */
+/**
+ * On a performance secondary: returns the entity that the primary has created for a new alias, and ends its reservation. Throws
+ * `EntityNeeded` if it does not exist yet. Returns undefined on other clusters. Call it in the transaction that stores the alias.
+ */
 export async function takeReserved(
   tx: Tx,
   alias: AliasName,

@@ -3,7 +3,8 @@
  * scans nothing. The job runs only on the primary; secondaries get the revocations through the WAL.
  *
  * It finds its work outside of transactions, so that it conflicts with no login, and each scan continues where the last one
- * ended.
+ * ended. Secrets are passed to the revoker, which calls their engines. After a failover, a lease may outlive its stored expiry by
+ * a grace period, or by a renewal that is assumed to have been lost (`storeAssumed`).
  */
 
 import { paceOf } from '../../base/pace.ts';
@@ -52,7 +53,10 @@ type Cursor = {
 export type ExpiryStep = {
   /** How much the step did; 0 when there is nothing that it could begin. */
   readonly done: number;
-  /** False if it only scanned for secrets, or continued a revocation that may cover some: they stay valid until it reaches them. */
+  /**
+   * Whether the job may be throttled after this step. False if it only scanned for secrets, or continued a revocation that may
+   * cover some: they stay valid until it reaches them.
+   */
   readonly isThrottled: boolean;
   /** The pause until the next step. */
   readonly pauseMs: number;

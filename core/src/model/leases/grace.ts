@@ -12,12 +12,12 @@ import type { TokenEntry } from '../tokens/token.ts';
 import { leaseAsAssumed } from './assumed-renewal.ts';
 import { type Lease, type LeaseRow, mountOfLease } from './lease.ts';
 
-/** The window may begin a heartbeat before the crash. */
+/** The least reserve for a revocation. The loss window may begin one heartbeat before the crash. */
 const RESERVE_MS_MIN = 1000;
-/** A database drops some hundred users in this time. */
+/** The greatest reserve. A database drops some hundred users in this time. */
 const RESERVE_MS_MAX = 5000;
 
-/** A short lease keeps most of the time that it had left. */
+/** Returns the reserve for a lease that had `leftMs` left. A short lease keeps most of that time. */
 function reserveMs(leftMs: number): number {
   return Math.min(RESERVE_MS_MAX, RESERVE_MS_MIN + Math.floor(leftMs / 4));
 }
@@ -51,6 +51,7 @@ export async function graceEnd(
   return extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? assumed;
 }
 
+/** Like `graceEnd`, for a lease ID. */
 export async function graceEndOf(tx: ReadTx, leaseId: string, now: number): Promise<number | undefined> {
   return graceEnd(tx, await getFrozenJson<LeaseRow>(tx, leaseKey(leaseId)), now);
 }

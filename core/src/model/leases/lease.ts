@@ -63,7 +63,10 @@ export type SecretLease = Migrated & {
   readonly unconfirmed?: true;
   /** Revoked while it was unconfirmed: it will never be confirmed. */
   readonly cancelled?: true;
-  /** Its mount was moved or disabled, so an index by UUID leads to it. */
+  /**
+   * Set if its mount was moved or disabled. The lease is then also indexed by the mount's UUID, because its path no longer leads
+   * to the mount.
+   */
   readonly left?: true;
 };
 
@@ -121,8 +124,8 @@ export function mountOfLease(tx: ReadTx, { storage }: SecretLease): Promise<Moun
 }
 
 /**
- * Whether a live secret's lease is retained although its mount or namespace is missing. If the lease's namespace were served, the
- * request would be running in it, so a different namespace in `tx` means that it is missing.
+ * Whether an unrevoked secret's lease is kept although its mount or namespace is missing on this cluster. If the lease's
+ * namespace were served, the request would be running in it, so a different namespace in `tx` means that it is missing.
  */
 export async function isRetained(tx: ReadTx, lease: Lease | undefined): Promise<boolean> {
   if (lease?.kind !== 'secret' || lease.revoked) return false;

@@ -1,4 +1,7 @@
-/** Listing and counting leases. */
+/**
+ * Lists the leases of a namespace. Leases are stored by path, so a folder may also hold those of another namespace that had the
+ * same path; they are left out.
+ */
 
 import { type Namespace, namespacePath, sameNamespace } from '../../base/namespace.ts';
 import { type Pace, UNPACED } from '../../base/pace.ts';

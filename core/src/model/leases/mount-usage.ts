@@ -19,6 +19,7 @@ import {
 
 type Reads = Pick<Store, 'read'>;
 
+/** Counts the mounts and aliases of all namespaces, and sets their gauges. */
 export async function gaugeMounts(
   store: Reads,
   env: UsageEnv,

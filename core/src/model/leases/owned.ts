@@ -30,6 +30,7 @@ export function issuerOf(leaseId: string): string {
   return namespaceSuffixOf(leaseId) ?? 'root';
 }
 
+/** Whether the lease `id` belongs to `owner`. */
 export async function owns(tx: ReadTx, owner: LeaseOwner, id: string): Promise<boolean> {
   if (owner.kind === 'namespace') return managesLeasesOf(tx, owner.id, issuerOf(id));
   const row = await getJson<LeaseRow>(tx, leaseKey(id));
@@ -77,7 +78,7 @@ export async function secretsBelow(
   return found;
 }
 
-/** Up to `limit` secrets that a mount has not revoked yet at its former paths. */
+/** Returns up to `limit` unrevoked secrets that a mount issued before it was moved or disabled. */
 export async function secretsLeftBy(
   tx: ReadTx,
   uuid: string,
@@ -120,7 +121,7 @@ export async function leaseOfStorage(
   return left ?? (await secretsBelow(tx, { kind: 'mount', uuid, namespaceIds: undefined }, path, 1))[0];
 }
 
-/** The keys below `folder` of an index, without `index`. The first usually decides, so it is read alone. */
+/** Yields the keys below `index + folder`, without the prefix `index`. Callers usually need only the first, so it is read alone. */
 export async function* namesBelow(tx: ReadTx, index: string, folder: string): AsyncGenerator<string> {
   for await (const key of eachKey(tx, index + folder, PAGE_KEYS_MAX, 1)) yield key.slice(index.length);
 }

@@ -1,6 +1,7 @@
 /**
- * Expires the leases that were issued before the clock was set back. The expiry index has them too late by the size of that jump.
- * Their times are not rewritten, because the current clock may be the wrong one.
+ * Expires the leases that were issued before the clock was set back. Such a lease is "postdated": the expiry index has it too
+ * late by the size of that jump. `nowFor` gives the current time on the clock by which it was issued. Their times are not
+ * rewritten, because the current clock may be the wrong one.
  */
 
 import { intervalAfter } from '../../base/budget.ts';
@@ -58,7 +59,10 @@ export function createPostdatedExpiry(
   };
 }
 
-/** `begun` is the earliest time at which the lease may have got its position in the index. */
+/**
+ * Adds `begun` to a lease: the time of its issue, last renewal or last revocation attempt, which tells by which clock its expiry
+ * was set.
+ */
 async function withBeginning(tx: ReadTx, lease: DueLease) {
   const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
   if (row?.kind === 'secret') {

@@ -1,6 +1,8 @@
 /**
  * Renewal of tokens and leases. Nothing here extends an expiry beyond the issue time plus the maximum TTL (guarantee R26 in
- * docs/internals/guarantees.md).
+ * docs/internals/guarantees.md). After an automatic failover, the new primary assumes that each lease was renewed once more for
+ * its last duration. A renewal that this would not make up for is "unassumable", and is marked so that it waits for the DR
+ * secondary.
  */
 
 import { sameJson } from '../../base/json.ts';

@@ -27,7 +27,7 @@ import { type RevokeOutcome, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
 const JOBS = 'local/lease/revoking/';
-/** In use while a job releases leases. An older version would continue the job by revoking their secrets. */
+/** The feature flag that is set while a job releases leases. An older version would continue the job by revoking their secrets. */
 const RELEASING: Feature = 'local-released-leases';
 
 type PrefixJob = {
@@ -40,7 +40,10 @@ type PrefixJob = {
   /** Absent in jobs that an earlier version began. */
   readonly force?: boolean;
   readonly owner?: LeaseOwner | undefined;
-  /** For `releases`. Secrets issued up to this time are still revoked, on behalf of an earlier job that this one has replaced. */
+  /**
+   * Set for a job that releases leases. Secrets issued up to this time are still revoked, on behalf of an earlier job that this
+   * one has replaced.
+   */
   readonly releasesAfter?: number | undefined;
 };
 
@@ -51,7 +54,7 @@ export type PrefixRevocation = {
   readonly owner?: LeaseOwner;
   /** Drops the leases of secrets without revoking them, as `releaseLease` does. */
   readonly releases?: boolean;
-  /** The version gate, for a release that needs a job. */
+  /** Turns on a feature flag. It is called if releasing the leases needs a background job. */
   readonly useFeature?: (feature: Feature) => Promise<void>;
   /** Maximum leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;

@@ -1,7 +1,8 @@
 /**
  * Calls engines to revoke the secrets of leases in their external services. Concurrency is limited overall and for each role, so
- * a database that hangs delays neither tokens, nor other databases, nor other tenants. Failures are retried with backoff. After
- * six attempts a lease is listed for operators, and the attempts continue.
+ * a database that hangs delays neither tokens, nor other databases, nor other tenants. A role here is the path that issued the
+ * secrets, such as `database/creds/app`. Failures are retried with backoff. After six attempts a lease is listed for operators,
+ * and the attempts continue.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -50,11 +51,12 @@ export interface SecretRevoker {
 export type RevokerDeps = {
   readonly env: Env;
   readonly store: Store;
+  /** Counts the leases that are being created. */
   readonly arrivals: Arrivals;
   readonly revokeSecret: RevokeSecret;
   /** The expiry time that a former primary gave the secret, if its engine knows of one. */
   readonly promisedUntil?: (lease: SecretLease) => Promise<number | undefined>;
-  /** Runs a task. Its `ended` returns true once this node has left its role, or has lost its write lease. */
+  /** Runs a task. Its `ended` returns true once this node is no longer the active node of a primary, or has lost its write lease. */
   readonly run: (task: (ended: () => boolean) => Promise<void>) => void;
 };
 

@@ -1,4 +1,7 @@
-/** Deletes the rows of expired and revoked tokens, many in one transaction. The tokens are invalid already. */
+/**
+ * Deletes the rows of expired and revoked tokens, many in one transaction. The tokens are invalid already. A revoked token leaves
+ * a note in storage until its children, cubbyhole and leases are cleaned up.
+ */
 
 import { REVOCATION_BULK_ROWS_MAX, REVOCATION_ROWS_MAX } from '../../base/limits.ts';
 import { namespaceLabel } from '../../base/namespace.ts';
@@ -61,7 +64,10 @@ export async function cleanRevokedTokens(tx: Tx, deps: TokenDeps, ids: readonly 
   return rows;
 }
 
-/** Half of the rows go to secrets, so that live credentials do not wait for a large tree of children. */
+/**
+ * Cleans up after one revoked token, in about `rowsMax` rows. Half of the rows go to secrets, so that live credentials do not
+ * wait for a large tree of children.
+ */
 async function cleanOne(
   tx: Tx,
   deps: TokenDeps,

@@ -27,8 +27,8 @@ export type AwsAccess = {
 
 /**
  * Calls an AWS action. Rejects with AwsFailure, and with Refusal 503 for a change while the write lease has lapsed. The failure
- * is `lost` if any attempt may have changed the account. After such an attempt a Create action is retried only if `prepare` is
- * given, which runs first.
+ * has the kind `lost` (outcome unknown) if any attempt may have changed the account. After such an attempt a Create action is
+ * retried only if `prepare` is given, which runs first.
  */
 export type AwsClient = (
   action: string,

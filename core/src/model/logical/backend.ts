@@ -1,4 +1,8 @@
-/** The definition of a type of secrets engine or auth method. It holds no state: that is in the mount's instance. */
+/**
+ * The definition of a type of secrets engine or auth method. It holds no state: that is in the mount's instance, its run-time
+ * object. A `view` is a transaction that is narrowed to the mount's storage. `internal` is the data that a backend stores with a
+ * lease or token.
+ */
 
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Plugin } from '../mounts/catalog.ts';
@@ -49,8 +53,8 @@ export type BackendJob = {
   readonly intervalMs: number;
   /**
    * Which mounts it runs for. By default only those whose data this cluster may write, so not the shared mounts of a performance
-   * secondary. `everywhere` includes those, and the step must check `isWritable`. `in-set` does the same, but only in the split
-   * layout.
+   * secondary. `everywhere` includes those, and the step must check `isWritable`. `in-set` does the same, but only on a cluster
+   * that stores its local data separately for performance replication (mounts/layout.ts).
    */
   readonly runs?: 'everywhere' | 'in-set';
   /** It runs only on a node with `plugin_directory`. */
@@ -76,7 +80,7 @@ export type RenewalCall = Pick<Context, 'env' | 'request' | 'instance'> & {
 
 /** A type of secrets engine or auth method: its routes, storage keys, jobs and hooks. */
 export type Backend = Plugin & {
-  /** Its handlers need `epochs` to include restores. */
+  /** Set if its handlers treat a restore like a failover, so that `Context.epochs` must include restores. */
   readonly tracksRestores?: true;
   /**
    * Each waiting request makes its own call to an external system, so few are admitted while that system is unresponsive
@@ -142,15 +146,18 @@ export type Backend = Plugin & {
       external: ExternalContext,
     ) => Promise<LeaseExtension>;
     /**
-     * For secrets that the search after a failover cannot find. The `revived` command lists them, and revokes them by their
-     * stranded leases.
+     * For secrets whose leases a failover lost, and that a search of the external system cannot find (`isUntraceable`). The
+     * `revived` command lists them, and revokes them by their stranded leases.
      */
     readonly stranded?: {
       readonly isUntraceable: (internal: Json) => boolean;
       /** Throws Refusal 400 if `revoke` would succeed without invalidating the secret. */
       readonly mustBeRevocable?: (internal: Json, view: Tx) => Promise<void>;
     };
-    /** Returns the serial number of a lease's dynamic user. The search after a failover may have given that user another lease. */
+    /**
+     * Returns the serial number of a lease's dynamic user. After a failover, the search for users whose leases were lost may have
+     * given that user another lease.
+     */
     readonly serialOf?: (
       internal: Json,
     ) => { readonly connection: string; readonly epoch: string; readonly serial: number } | undefined;
@@ -173,7 +180,7 @@ export type Backend = Plugin & {
   readonly apiPathOf?: (mount: MountEntry, key: string) => SecretLocation | undefined;
   /** Engines that send event notifications. */
   readonly events?: EventSource;
-  /** Finds credentials that a lost write revoked, in addition to the restrictions of its put-back rules. */
+  /** Finds credentials that a lost write revoked, and that work again, beyond those that its put-back rules report. */
   readonly revived?: FindRevived;
   /** How its data is recovered from a snapshot. If absent, none of it is. */
   readonly recovery?: Recovery;

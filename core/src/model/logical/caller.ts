@@ -110,7 +110,10 @@ export function callerWith<Facts>(
   return withoutExpired(env, (asOf) => callerAsOf(tx, memory, holder, identity, pace, asOf));
 }
 
-/** Loads rights with all their rules. If a rule has expired, it loads them again as of the last expiry. */
+/**
+ * Calls `load` for an ACL with all its rules. If a rule has expired by now, it calls `load` again with the latest such time,
+ * which leaves the expired rules out.
+ */
 export async function withoutExpired<Loaded extends { readonly acl: Acl }>(
   { clock }: Timing,
   load: (asOf: number | undefined) => Promise<Loaded>,
@@ -156,8 +159,8 @@ async function callerAsOf<Facts>(
 }
 
 /**
- * Compiles a token's policies and those of its `memberships` into one Acl, for paths in the namespace of `tx`. `asOf` is a
- * `lastExpiry`.
+ * Compiles a token's policies and those of its `memberships` into one Acl, for paths in the namespace of `tx`. Rules that have
+ * expired by `asOf` are left out.
  */
 export async function aclWith(
   tx: ReadTx,

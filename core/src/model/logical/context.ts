@@ -54,9 +54,9 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly mounts: Mounts;
   /** undefined on unauthenticated endpoints. */
   readonly caller: Caller | undefined;
-  /** For a delegate: its probe found no entry, so the write was authorized as `create`. */
+  /** For a mount of an external plugin: the plugin found no existing entry, so the write was authorized as `create`. */
   readonly creates?: boolean | undefined;
-  /** Set on a performance secondary when the handler runs again after an IdentityWrite. */
+  /** Set on a performance secondary when the handler runs again, after the primary has made the identity change that it needed. */
   readonly identityChanged?: IdentityChanged | undefined;
   readonly env: Env;
   readonly cipher: BarrierCipher;
@@ -82,7 +82,10 @@ export type Context<E extends Endpoint = Endpoint> = {
   readonly epochs: () => readonly EpochStart[];
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
-  /** Passes the version gate in this transaction. Refusal 400 while a node or secondary lacks the feature. */
+  /**
+   * Turns on a feature flag in this transaction, before data is stored that older versions would misread. Refusal 400 while a
+   * node or secondary does not support the feature.
+   */
   readonly useFeature: (feature: Feature) => Promise<void>;
   /**
    * Records that `item` was revoked or deleted, so that put-back does not revive it. The kernel does this for the path of a
@@ -118,13 +121,13 @@ export type Route = {
    */
   readonly exists?: (context: Context) => Promise<boolean>;
   /**
-   * Finds the subject of an operation that a performance secondary would forward. If absent, it concerns shared data and names no
-   * mount.
+   * Finds what the operation acts on, which decides whether a performance secondary serves it or forwards it. If absent, it
+   * concerns shared data and names no mount.
    */
   readonly subject?: (context: Context) => Promise<Subject>;
   /** Finds the role that a login would use, for quotas. Undefined if only an external system knows. */
   readonly roleOf?: (call: RoleCall) => Promise<string | undefined>;
-  /** Where the handlers may run, as their backend declares it. */
+  /** Which threads may run the handlers, and whether they may read a snapshot, as their backend declares it. */
   readonly serving?: Serving | undefined;
   /** Set on one route of `sys/`: handles a recovery at any path, in place of the endpoint there. */
   readonly recoverPath?: Handler<Endpoint>;

@@ -1,6 +1,7 @@
 /**
- * A backend whose mounts hand their requests to another process. That process knows the paths, and commits its own writes. So the
- * kernel authorizes a request and spends its token use before the handler's `call`, and does neither again afterwards.
+ * A delegate is a backend whose mounts hand their requests to another process, an external plugin. Its handler has two steps:
+ * `prepare` builds the input, and `call` sends it to the process. That process knows the paths, and commits its own writes. So
+ * the kernel authorizes a request and spends its token use before the handler's `call`, and does neither again afterwards.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import type { PluginReply, PluginRequest } from '../../base/plugins.ts';
@@ -56,9 +57,12 @@ export type Delegate = {
  */
 export type Hosting = {
   readonly env: Env;
-  /** As in an external call, a write of key material returns when the secondaries have it. */
+  /** The store. A write of key material returns only when the DR secondaries have it. */
   readonly store: Store;
-  /** Like `store`, but it refuses no write for a lack of secondaries. After the commit it may still reject with status 504. */
+  /**
+   * Like `store`, for a call that `admits` has accepted: it refuses no write because too few secondaries are connected. After the
+   * commit it may still reject with status 504.
+   */
   readonly admittedStore: Store;
   /** False while the write lease has lapsed. */
   mayWrite(): boolean;
@@ -76,7 +80,7 @@ export type Hosting = {
     mode(): 'disabled' | 'primary' | 'secondary' | 'bootstrapping';
     isPartial(): boolean;
   };
-  /** The bits of `REPLICATION_STATE`. */
+  /** Returns the replication state as Vault's bit mask (`REPLICATION_STATE`). */
   replicationState(): number;
   /** Sends a renewal or revocation to the plugin on the performance primary. */
   callPrimary(instance: MountInstance, request: PluginRequest): Promise<PluginReply>;

@@ -1,9 +1,10 @@
 /**
- * Tombstones ("marks") for items that clients have revoked or deleted. Put-back needs them, because an absent item looks the same
- * before and after that.
+ * Tombstones ("marks") for items that clients have revoked or deleted. Put-back needs them, because an item that was deleted
+ * after a failover looks like one that the failover lost. The fork is the WAL position at which the lost writes diverged from
+ * this cluster's history.
  *
- * A client can invent names, so a scope has 4,096 buckets, each with only its newest marks. Invariant: `wasEnded` returns `no`
- * only if no mark since the fork can have been evicted.
+ * A client can invent names, so a scope (such as a mount) has 4,096 buckets, each with only its newest marks. Invariant:
+ * `wasEnded` returns `no` only if no mark since the fork can have been evicted.
  */
 
 import { toHex, utf8 } from '../../base/bytes.ts';

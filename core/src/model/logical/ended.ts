@@ -1,4 +1,7 @@
-/** Identifies an item that a client has ended (revoked or deleted), in the same way for its request and for put-back. */
+/**
+ * Names an item that a client has "ended" (revoked or deleted). The request stores a mark under this name, and put-back looks the
+ * mark up, so that it does not bring the item back.
+ */
 
 import { firstUuid, type MountEntry } from '../mounts/mount.ts';
 import { backendOf } from '../mounts/table.ts';

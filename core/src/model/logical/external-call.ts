@@ -60,7 +60,10 @@ export type ExternalOptions = {
   readonly asServer?: boolean;
   /** The work changes nothing outside, so it needs no write lease. */
   readonly isReadOnly?: boolean | undefined;
-  /** The caller waits for the DR secondaries itself, so a write waits only for its key material. */
+  /**
+   * Set if the caller itself waits for the DR secondaries afterwards, so that a write waits for them only if it stores key
+   * material.
+   */
   readonly isCovered?: boolean;
   /** `max_request_duration` of the request's listener. Absent takes the server's default. */
   readonly requestMsMax?: number | undefined;

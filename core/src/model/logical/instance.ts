@@ -24,7 +24,10 @@ import type { MountEvent } from './mount-events.ts';
 import type { Json } from './request.ts';
 import type { MountPlugins, Supervision } from './supervision.ts';
 
-/** A slot with one value for all mounts, so that one limit covers them together. Use it for state that clients can grow. */
+/**
+ * A slot is a typed key for in-memory state. A pool slot has one value for all mounts, so that one limit covers them together.
+ * Use it for state that clients can grow.
+ */
 export type PoolSlot<T> = Slot<T> & {
   /** Removes the entries of an instance that has ended. */
   evict(pool: T, uuid: string): void;
@@ -43,6 +46,7 @@ export interface MountInstance {
   view(tx: ReadTx): Promise<ReadTx>;
   /** This mount's value of `slot`. An instance that has ended retains nothing. */
   memory<T>(slot: Slot<T>): T;
+  /** The value of `slot` that all mounts share. */
   pool<T>(slot: PoolSlot<T>): T;
   /** Runs work outside of a transaction. A disable lets it finish; the end of the role aborts it. */
   readonly runExternal: RunExternal;
@@ -57,6 +61,7 @@ export interface MountInstance {
 /** The instances of one node. */
 export interface Mounts {
   readonly plugins: Supervision;
+  /** Returns the instance of `mount`, and creates it on first use. */
   of(mount: MountEntry): MountInstance;
   /** The instance of the mount that a lease names. A disabled mount keeps its storage until its leases are revoked. */
   at(lease: {
@@ -88,6 +93,7 @@ export type JobContext = {
   readonly sendToWriter: (message: Json) => Promise<boolean>;
   /** When this node became active, ms since 1970. */
   readonly activeSince: number;
+  /** Counts the new entries that an expiry job will have to delete. */
   readonly arrivals: Arrivals;
   /** Like `instance.runExternal`, but aborted with `signal`. */
   readonly runExternal: RunExternal;
@@ -97,6 +103,7 @@ export type JobContext = {
   readonly spawnCapacity: () => number;
 };
 
+/** Returns the owner under which shared limits account for a mount: its namespace, its UUID, and then `below`. */
 export function ownerOfMount(
   { namespace, uuid }: Pick<MountEntry, 'namespace' | 'uuid'>,
   ...below: Owner

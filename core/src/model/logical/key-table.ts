@@ -1,6 +1,8 @@
 /**
  * The storage keys of a backend, declared once, with one row for each family of keys. Locality, key material, put-back and
  * recovery all derive from this table. A key without a row is never put back or recovered, and writing one fails the tests.
+ * Put-back applies a write that a failover lost, and recovery copies from a snapshot. A rule's `restrictions` find the access
+ * that a lost write took away, and `withMount` puts its entries back together with a lost mount.
  *
  * Keys are relative to the mount. The built-in backends declare whole logical keys, such as `shared/identity/entity/`.
  * `keyTableOf` in requests/system/storage-keys.ts gives the table of any mount, and `familyOf` the row of a key.
@@ -145,6 +147,7 @@ const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
   cluster: { recover: 'omit' },
 };
 
+/** Builds a backend's table from its rows, and fills in the default rules of each class. */
 export function keyTable(rows: readonly KeyRow[]): KeyTable {
   const families = rows.map(withDefaults);
   const localPaths = [...new Set(families.filter(({ isLocal }) => isLocal).map(({ keys }) => keys))];

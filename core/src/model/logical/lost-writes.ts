@@ -1,6 +1,7 @@
 /**
  * The put-back rules of a backend, for writes that a failover lost. Each of its storage keys has one rule, which gives the API
- * path, and either a plan to put the write back or the reason why it stays lost.
+ * path, and either a plan to put the write back or the reason why it stays lost. A row is one storage entry, and a lost write is
+ * the rows that belong to one API path. `lost` is a value as the former primary left it, and `here` is the value on this cluster.
  */
 
 import { type Bytes, sameValue } from '../../base/bytes.ts';
@@ -123,6 +124,7 @@ export type Collection<T = unknown> = RuleBase & {
   collectionOf(key: string): string | undefined;
   /** Parses a stored entry into its items, by ID. */
   items(stored: Bytes | undefined, key: string): ReadonlyMap<string, T>;
+  /** Returns the item as this cluster has it. */
   find(at: Pick<PutBackContext, 'tx' | 'view'>, id: string): Promise<T | undefined>;
   /** The part of an item that is compared to detect a change. The default is all of it. */
   compared?(item: T): unknown;
@@ -134,7 +136,9 @@ export type Collection<T = unknown> = RuleBase & {
    * first change.
    */
   mayBeLost?(difference: ItemChange<T> & { readonly isLast: boolean }, keys: readonly string[]): boolean;
+  /** Plans to put back one changed item. */
   change(at: PutBackContext, item: ItemChange<T>): Promise<ItemPlan | undefined> | ItemPlan | undefined;
+  /** Whether the change took access away. */
   restricts?(item: ItemChange<T>): boolean;
 };
 
@@ -220,7 +224,10 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
   };
 }
 
-/** Counts every change as a restriction, including a creation and a deletion. */
+/**
+ * A restriction without fields, `{}`, stands for the whole write. Counts every change as a restriction, including a creation and
+ * a deletion.
+ */
 export const alwaysRestricts: Restrictions = async () => [{}];
 
 /**

@@ -1,4 +1,7 @@
-/** How a secrets engine reports events. They hold names and numbers, and never a stored value or the text of an error. */
+/**
+ * How a secrets engine reports events. They hold names and numbers, and never a stored value or the text of an error. Catch-up
+ * events make a subscriber that may have missed changes read its cached secrets again.
+ */
 import type { Store } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Salts that protect rotated passwords from an old root key, which can decrypt the seed of their mount. Each is derived from a
- * rotated root key, so all clusters of a replication set compute the same ones, and a restore of older data brings no old one
- * back.
+ * Salts for the passwords that secrets engines rotate. Such a password is derived from a seed in its mount, and an old root key
+ * can decrypt that seed, so a salt is mixed in. Each is derived from a rotated root key, so all clusters of a replication set
+ * compute the same ones, and a restore of older data brings no old one back.
  */
 
 import { getJson } from '../../storage/barrier/json-entry.ts';
@@ -21,6 +21,7 @@ export type PasswordSalts = {
   readonly active?: string | undefined;
 };
 
+/** Returns all salts to try for an existing password, and the salt for new ones. */
 export async function loadPasswordSalts(tx: ReadTx): Promise<PasswordSalts> {
   const { known, active } = await loadOwnSalts(tx);
   if (known.length === 0) return { known };
@@ -32,6 +33,7 @@ export async function loadPasswordSalts(tx: ReadTx): Promise<PasswordSalts> {
   return { known: [...new Set([...known, ...older.flatMap((salt) => salt ?? [])])], active };
 }
 
+/** Returns only the salts that this cluster has derived from root keys. */
 export async function loadOwnSalts(tx: ReadTx): Promise<PasswordSalts> {
   return (await getJson<PasswordSalts>(tx, PASSWORD_SALTS_KEY)) ?? { known: [] };
 }

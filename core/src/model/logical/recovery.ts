@@ -1,6 +1,8 @@
 /**
  * The rules by which a backend's data is recovered from a snapshot. A snapshot knows nothing of what was revoked, used up or
- * rotated after it, so the rules also get the later writes.
+ * rotated after it, so the rules also get the later writes, from the WAL. An item is one thing with an API path, such as a role.
+ * A "copy" is a recovery under another name or path. Many rules reuse the put-back rules of the backend (lost-writes.ts) to write
+ * their rows.
  */
 
 import type { LeftOut } from '@holdfast/api/recovery';
@@ -66,8 +68,8 @@ export type RecoveryContext = Pick<
 };
 
 /**
- * A note on a plan: what regains access, or a difference from the snapshot that remains. Without `path` it is about the item
- * itself.
+ * A note on a plan. With the effect `regains`, it says what gets access back. The other effects say why the result differs from
+ * the snapshot, such as `kept` for a later change that stays. Without `path` it is about the item itself.
  */
 export type Remark = {
   readonly effect: 'regains' | LeftOut['cause'];

@@ -59,7 +59,7 @@ export type Request = {
   readonly wrapFormat: 'token' | 'jwt';
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** Age of the client's connection, ms. Absent where no edge could forward the request to another cluster. */
+  /** Age of the client's connection, ms. Absent where the HTTP layer could not forward the request to another cluster. */
   readonly connectedMs?: number | undefined;
   /** The serial number, in decimal, of the client certificate that the listener verified. */
   readonly clientCertificateSerial?: string | undefined;
@@ -175,7 +175,7 @@ export type Response = {
   readonly topLevel?: true;
   /** The result of a login, from which the kernel creates the token. */
   readonly grant?: Grant;
-  /** Set by login MFA alone. */
+  /** Set only by login MFA, when the second factor has been accepted. */
   readonly admitted?: AdmittedLogin;
   /** In place of a grant, while its second factor is missing. */
   readonly mfaRequirement?: MfaRequirement;

@@ -1,4 +1,7 @@
-/** How mounts get the processes of external plugins. Only the main thread of the active node runs any. */
+/**
+ * How mounts get the processes of external plugins. Only the main thread of the active node runs any. A "user" is a mount or
+ * database connection that uses a plugin, and its "session" is what it has set up in the plugin's process.
+ */
 import type { Signal } from '../../base/env.ts';
 import { OUTAGE_STATUS } from '../../base/outage.ts';
 import type { BackendProcess, DatabaseProcess } from '../../base/plugins.ts';

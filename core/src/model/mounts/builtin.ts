@@ -47,6 +47,7 @@ function builtin(type: BuiltinType, ids: Pick<MountEntry, 'uuid' | 'accessor'>):
   };
 }
 
+/** Returns a new entry for a built-in mount of the root namespace. */
 export function newRootMount({ entropy }: Env, type: BuiltinType): MountEntry {
   return builtin(type, {
     uuid: uuid(entropy),
@@ -82,7 +83,10 @@ export async function createNamespaceMounts(
   for (const type of BUILTIN_TYPES) await storeMount(tx, builtinMount(namespace, type), writing);
 }
 
-/** False when a paths filter withholds the namespace from this cluster, or a local mount hides it. */
+/**
+ * Whether this cluster has the namespace's data. False when a paths filter of performance replication withholds it, or a local
+ * mount has its path.
+ */
 export async function holdsNamespace(tx: ReadTx, { id, path }: Namespace): Promise<boolean> {
   if (tx.isOutsideSet) return true;
   if (!includesMount(await heldMounts(tx), builtinUuid('system', id))) return false;

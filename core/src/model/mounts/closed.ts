@@ -1,6 +1,6 @@
 /**
- * Closed items: what a conversion of Vault's data has kept without converting it (docs/formats/closed-items.md). Storing any of
- * it needs the feature `closed-items`.
+ * Closed items: data that a migration from Vault or OpenBao (the source) could not convert. It is stored for operators to
+ * inspect, and is never served (docs/formats/closed-items.md). Storing any of it needs the feature `closed-items`.
  *
  * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute that the conversion wrote,
  * such as a disabled entity, or by a mount that is marked as closed. So deleting one grants nothing, and a performance secondary
@@ -69,7 +69,10 @@ export async function closedItems(
   return items;
 }
 
-/** One bounded step; true while more is left. The item stays listed until its last entry is gone. */
+/**
+ * Deletes one batch of an item's entries, and returns true while more are left. The item stays listed until its last entry is
+ * gone.
+ */
 export async function deleteSomeOfClosedItem(tx: Tx, id: string): Promise<boolean> {
   const keys = await tx.scan(`${ENTRIES}${id}/`, DELETE_KEYS_MAX);
   for (const key of keys) tx.delete(key);

@@ -1,7 +1,8 @@
 /**
  * Deletes the data of removed mounts. The request's transaction removes the row from its table, and writes a pending deletion to
  * `<class>/core/mount-deletions/<uuid>`. The active node then processes the pending deletions in bounded transactions, and
- * resumes after a crash or a promotion.
+ * resumes after a crash or a promotion. That work is called a purge. Some cases arise only with performance replication:
+ * `tx.isOutsideSet` and the layout `joined` both mean that the cluster has never used it.
  */
 
 import type { Env, Signal } from '../../base/env.ts';
@@ -38,7 +39,10 @@ export const SHARED_DELETIONS = 'shared/core/mount-deletions/';
 export const LOCAL_DELETIONS = 'local/core/mount-deletions/';
 const DELETION_PREFIXES: readonly string[] = [SHARED_DELETIONS, LOCAL_DELETIONS];
 
-/** Schedules the deletion of the data of `mount` within `tx`, including what it stores only on this cluster. */
+/**
+ * Schedules the deletion of the data of `mount` within `tx`, including what it stores only on this cluster. `isStaged` marks a
+ * mount that a recovery is still filling.
+ */
 export function scheduleDeletion(tx: Tx, env: Env, mount: MountEntry, isStaged = false): void {
   for (const prefix of new Set([mountPrefix(mount), localPrefix(mount)])) {
     const deletion: PendingDeletion = {

@@ -4,7 +4,9 @@
  *   shared/core/synchronous/<999 - k>/<path>   an index (empty values) of the mounts with `remote:k`, highest k first
  *   local/core/synchronous/…                    the same for the local mounts of a cluster in a performance replication set
  *
- * The durability of a shared mount counts the DR secondaries of the performance primary, and means nothing on other clusters.
+ * The durability of a shared mount counts the DR secondaries of the performance primary, and means nothing on other clusters. A
+ * mount with `remote:k` is called synchronous. `tx.isOutsideSet` means that the cluster has never used performance replication,
+ * and `isSetReadOnly` that it is a performance secondary.
  */
 
 import { EMPTY } from '../../base/bytes.ts';

@@ -1,7 +1,7 @@
 /**
- * A pin forces all mounts and database connections of a plugin to run one version. The catalog of external plugins
- * (docs/formats/plugins.md). There is one for all namespaces and for the whole replication set. Storing any of it, or a mount
- * that names a plugin, needs the feature `plugins`.
+ * The catalog of external plugins, and their pins (docs/formats/plugins.md). A pin forces all mounts and database connections of
+ * a plugin to run one version. There is one catalog for all namespaces and for the whole replication set. Storing any of it, or a
+ * mount that names a plugin, needs the feature flag `plugins`.
  */
 import { howToInstall } from '@holdfast/api/known-plugins';
 import type { Signal } from '../../base/env.ts';
@@ -160,7 +160,7 @@ export function shownVersion(version: string): string {
   return isBuiltinVersion(version) ? '' : version;
 }
 
-/** The error message for an existing mount or database connection, which is closed until its plugin is registered. */
+/** Returns the error message for an existing mount or database connection that cannot be used until its plugin is registered. */
 export function notRegistered(id: PluginId): string {
   const wanted = { ...id, version: shownVersion(id.version) };
   return `${notInCatalog(wanted).message}; ${howToInstall(wanted)}`;

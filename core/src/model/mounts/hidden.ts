@@ -4,7 +4,9 @@
  * a local mount with its path or accessor: the primary cannot know the local mounts of its secondaries. So the mounts that are
  * not hidden never nest.
  *
- * In the same way a local mount hides a namespace whose name begins its path. So no path has two meanings.
+ * In the same way a local mount hides a namespace whose name begins its path. So no path has two meanings. Nothing is hidden on a
+ * cluster that has never used performance replication (`tx.isOutsideSet`). A "part" is the local or the shared half of a mount
+ * table, and a "slot" is a mount's sort key there.
  */
 
 import {
@@ -104,6 +106,7 @@ export async function holdNewMounts(tx: Tx, pace: Pace): Promise<void> {
   storeHeldMounts(tx, mountSet('except', uuids));
 }
 
+/** Yields the shared mounts that local mounts hide. */
 export async function* mountConflicts(tx: ReadTx, pace: Pace): AsyncGenerator<MountConflict> {
   const held = await heldMounts(tx);
   for (const table of MOUNT_TABLES) {

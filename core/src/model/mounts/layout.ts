@@ -1,6 +1,6 @@
 /**
- * Local paths are the storage keys of a shared mount that performance replication must not copy to other clusters. Where the
- * local paths of shared mounts are stored (docs/formats/performance-replication.md).
+ * Local paths are the storage keys of a shared mount that performance replication must not copy to other clusters. The layout
+ * says where they are stored (docs/formats/performance-replication.md).
  *
  *   joined     below the mount's `shared/` prefix, with the rest: this cluster has never been in a performance replication set
  *   migrating  each entry is below one of the two prefixes, and every write goes to `local/`

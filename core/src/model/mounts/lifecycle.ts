@@ -1,6 +1,8 @@
 /**
  * Mounting, unmounting and moving. Each is part of the caller's transaction, so the tables, the leases and the pending deletion
- * of data change in one WAL entry. The data of a removed mount is deleted afterwards (see deletions.ts).
+ * of data change in one WAL entry. The data of a removed mount is deleted afterwards (see deletions.ts). With performance
+ * replication, a shared mount is "hidden" on a cluster that lacks its data or has a local mount at its path. A tombstone tells
+ * the other clusters that a mount was deleted on purpose.
  */
 
 import type { Env } from '../../base/env.ts';

@@ -42,8 +42,8 @@ export type FilterRule = {
 };
 
 /**
- * Marks a paused filter, whose secondary gets no data. A secondary whose WAL position is beyond `fork` in that epoch needs no
- * operator's decision.
+ * Marks a paused filter, whose secondary gets no data. `fork` is the WAL position at which a history was lost. A secondary whose
+ * position is beyond it in that epoch needs no operator's decision.
  */
 export type Pause = { readonly fork?: { readonly epochId: string; readonly index: number } };
 
@@ -88,6 +88,10 @@ export async function allFilters(tx: ReadTx): Promise<readonly PathsFilter[]> {
   return filters.flatMap((filter) => filter ?? []);
 }
 
+/**
+ * Returns the filter's revision, a checksum that identifies this version of it. One without a stored revision gets that of its
+ * rule.
+ */
 export function revisionOf({ revision, mode, paths }: PathsFilter): string {
   return revision ?? revisionFrom([mode, paths]);
 }
@@ -124,7 +128,7 @@ export async function resolveFilter(
   const byPath = await mountsByPath(tx, { mode, paths }, pace, known);
   // A mount that a restore or a put-back has brought back is filtered by its path again.
   const absent = await absentMounts(tx, present?.disabled ?? [], pace);
-  // A staged mount has no path yet, and a deny list would let it pass.
+  // A mount that a recovery is still filling has no path yet, and a deny list would let it pass.
   const disabled = [...new Set([...absent, ...(await stagedMounts(tx))])];
   return {
     id,
@@ -222,6 +226,7 @@ async function revised(tx: Tx, filter: PathsFilter): Promise<PathsFilter> {
   };
 }
 
+/** Whether the paths of a rule let `mount` pass, whatever the filter's stored UUIDs say. */
 export function passesByPath({ mode, paths }: FilterRule, mount: MountEntry): boolean {
   const isListed = pathsOver(paths, mount).length > 0;
   if (mode === 'deny') return !isListed;

@@ -11,8 +11,9 @@ import { sharedMountsIn } from './part-search.ts';
 import { absentMounts, allFilters, storeFilter } from './paths-filter.ts';
 
 /**
- * Resolves the filters in `tx` again. A mount that one of them withholds in `present` stays withheld, at whatever path. If the
- * snapshot lacks it, it counts as disabled: another snapshot may bring it back.
+ * Resolves the filters in the restored data, `tx`, again. `present` is the store from before the restore. A mount that a filter
+ * withholds there stays withheld, at whatever path. If the snapshot lacks it, it counts as disabled: another snapshot may bring
+ * it back. A filter whose paths change is marked `undecided`, for an operator to review.
  */
 export async function resolveRestoredFilters(tx: Tx, present: Store, pace: Pace, now: number): Promise<void> {
   for (const filter of await allFilters(tx)) {

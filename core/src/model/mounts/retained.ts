@@ -1,8 +1,8 @@
 /**
  * The list of retained data on a cluster with performance replication. Local data can belong to a shared object, its parent, such
- * as a namespace or an auth mount. If the parent is absent and has no tombstone, it may have been lost rather than deleted. The
- * data then stays where it is, inaccessible, and is served again when the parent returns. Each cleanup job lists what it retains,
- * and deletes what an operator has discarded.
+ * as a namespace or an auth mount. If the parent is absent and has no tombstone (a record of its deletion), it may have been lost
+ * rather than deleted. The data then stays where it is, inaccessible, and is served again when the parent returns. Each cleanup
+ * job lists what it retains, and deletes what an operator has discarded.
  */
 import type { RetainedKind } from '@holdfast/api/performance-status';
 import type { Env } from '../../base/env.ts';
@@ -83,6 +83,7 @@ export function discardRetained(tx: Tx, item: Retained): void {
   putJson(tx, RETAINED + retainedId(item), { ...item, isDiscarded: true } satisfies Retained);
 }
 
+/** Whether an operator has marked the item for deletion. */
 export async function isDiscarded(tx: ReadTx, name: Name): Promise<boolean> {
   return (await findRetained(tx, retainedId(name)))?.isDiscarded === true;
 }

@@ -48,7 +48,10 @@ export function relocationOf(mount: MountId, paths: readonly string[]): Relocati
   return { from: mountPrefix(mount), to: localPrefix(mount), paths };
 }
 
-/** `tx` narrowed to `from`, with the relocated entries wherever the layout has them. */
+/**
+ * Returns `tx` narrowed to `from`. The relocated entries are read and written below `from` in the layout `joined` (before the
+ * migration), and below `to` afterwards.
+ */
 export function relocatedView(tx: Tx, relocation: Relocation): Promise<Tx>;
 export function relocatedView(tx: ReadTx, relocation: Relocation): Promise<ReadTx>;
 export async function relocatedView(tx: ReadTx, relocation: Relocation): Promise<ReadTx> {
@@ -62,7 +65,7 @@ export function isSplit(view: ReadTx): boolean {
   return view instanceof SplitView;
 }
 
-/** Moves some entries, and returns how many: 0 when none is left. */
+/** Moves a batch of entries from `from` to `to`, and returns how many: 0 when none is left. */
 export async function moveEntries(tx: Tx, { from, to, paths }: Relocation): Promise<number> {
   let [count, bytes] = [0, 0];
   for (const path of paths) {

@@ -20,6 +20,10 @@ import { allFilters, passesByPath, storeFilter } from './paths-filter.ts';
 /** UUIDs of the mounts that this node is filling. */
 export const STAGED: Slot<Set<string>> = { create: () => new Set() };
 
+/**
+ * Schedules the deletion of a mount that is about to be filled, and adds its UUID to each paths filter. A filter that would
+ * withhold the mount lists it as `disabled`.
+ */
 export async function beginStaging(tx: Tx, env: Env, mount: MountEntry): Promise<void> {
   scheduleDeletion(tx, env, mount, true);
   const { uuid } = mount;

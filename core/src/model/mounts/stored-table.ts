@@ -1,6 +1,6 @@
 /**
- * How a mount table is stored (docs/formats/mount-table.md). It has two parts, one for each key class: local mounts, and all
- * others.
+ * How a mount table is stored and searched (docs/formats/mount-table.md). It is indexed in several sort orders, such as by path
+ * and by UUID; an item is one key of such an order. It has two parts, one for each key class: local mounts, and all others.
  *
  * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both are
  * trees of pages (format 2), and a notice that version 0.1.0 cannot parse replaces each list. A table has one form at a time, and
@@ -193,7 +193,7 @@ const LIST_KEYS = {
   auth: { shared: 'shared/core/auth', local: 'local/core/auth' },
 } as const;
 
-/** The key of the list of the part that `key` holds, whole or as one of its pages. */
+/** Returns the key of a part's list, if `key` is that key or one of the part's pages. Otherwise undefined. */
 export function partOfKey(key: string): string | undefined {
   return /^((?:shared|local)\/core\/(?:mounts|auth))(?:-pages\/\w+)?$/.exec(key)?.[1];
 }

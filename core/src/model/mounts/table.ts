@@ -2,9 +2,10 @@
  * The mount tables: which backend serves which path.
  *
  * Mounts never nest, so at most one matches a request path, and it is the last one that is sorted at or before that path. Every
- * look-up here is a search, and leaves out the mounts that are hidden on this cluster (hidden.ts). It sees only the namespace of
- * its transaction, unless its name says otherwise or it searches by UUID. walk.ts iterates over all mounts, and stored-table.ts
- * knows how they are stored.
+ * look-up here is a search, and leaves out the mounts that are hidden on this cluster: shared ones that a paths filter withholds,
+ * or whose path a local mount has (hidden.ts). A table has two parts, its local and its shared mounts, and a slot is a mount's
+ * sort key there: its namespace ID and path. It sees only the namespace of its transaction, unless its name says otherwise or it
+ * searches by UUID. walk.ts iterates over all mounts, and stored-table.ts knows how they are stored.
  */
 
 import { toHex } from '../../base/bytes.ts';
@@ -179,8 +180,8 @@ export async function dropMount(
   await indexDurability(tx, entry);
   await filtersFollowMount(tx, { before: entry });
   if (!entry.local && !tx.isOutsideSet) {
-    // A secondary may still have the data of a mount that this primary lacks. Marking the UUID as held makes the secondary delete
-    // it.
+    // A secondary may still have the data of a mount that this primary lacks. Adding the UUID to the mounts whose data this
+    // cluster has (`heldMounts`) makes the secondary delete it.
     const held = await heldMounts(tx);
     if (!includesMount(held, entry.uuid)) storeHeldMounts(tx, withMount(held, entry.uuid));
   }

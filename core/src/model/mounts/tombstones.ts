@@ -28,6 +28,7 @@ export const TOMBSTONES = 'shared/core/tombstones/';
 const KEPT_MS = 90 * 24 * 3_600_000;
 const KEYS_PER_STEP_MAX = 200;
 
+/** Records a deletion. It does nothing on a cluster that has never used performance replication. */
 export async function addTombstone(tx: Tx, kind: Kind, id: string, tombstone: Tombstone = {}): Promise<void> {
   if (await isInSet(tx)) putJson(tx, `${TOMBSTONES}${kind}.${id}`, tombstone);
 }

@@ -61,8 +61,9 @@ export interface Acl {
   readonly root: boolean;
   /** Memory that it does not share with other callers. */
   readonly ownBytes?: number;
-  /** When some of its rules expire, ascending. It is out of date from the first of these times. */
+  /** The times at which some of its rules expire, ascending. The Acl is out of date from the first of them. */
   readonly expiries?: readonly number[] | undefined;
+  /** Returns whether the request is allowed, and whether its rule has `sudo`. */
   decide(request: AccessRequest): AccessDecision;
   /** The policies whose rule grants what `decide` allows: what audit lines show. */
   grantingPolicies(request: AccessPath & Pick<AccessRequest, 'operation'>): readonly GrantingPolicy[];

@@ -1,9 +1,11 @@
 /**
- * Policies compiled into one Acl.
+ * Policies compiled into one Acl. A migrated policy has "semantics": it keeps the matching rules of the product that it came from
+ * (`vault`, `vault-legacy` or `openbao`). An equivalent path is another API path with the same effect, and `spelling` converts a
+ * rule to the letter case of a request.
  *
- * Which rule decides (Vault's policy documentation): the exact path; else, for LIST, the path without its last
- * slash; else the most specific pattern (see `moreSpecific`). Rules for the same path in several policies add
- * up, a denial winning. What no rule names is denied. Where a handler ignores the letter case of a name, so do the rules.
+ * Which rule decides (Vault's policy documentation): the exact path; else, for LIST, the path without its last slash; else the
+ * most specific pattern (see `moreSpecific`). Rules for the same path in several policies add up, a denial winning. What no rule
+ * names is denied. Where a handler ignores the letter case of a name, so do the rules.
  */
 
 import { matchesAny } from '@holdfast/api/glob';

@@ -3,7 +3,7 @@
  *
  * Each compiled policy, and each set of them, is a derived value, which is cached with the storage entries that it was computed
  * from: all callers share it, and it is invalidated by the commit that changes a policy. Only the rules with templates are
- * compiled for each identity.
+ * compiled for each identity. An Acl consists of "parts", each an index of compiled rules.
  *
  * A derived value cannot depend on the clock. So an Acl lists the times at which its rules expire, and once one has passed, its
  * caller loads the Acl `asOf` that time, which is another derived value.
@@ -37,7 +37,7 @@ type PolicySet = {
   readonly acl: Acl;
   /** By policy. */
   readonly templated: readonly (readonly NamedRule[])[];
-  /** One of its policies is unreadable, so its holders may do nothing. */
+  /** One of its policies was migrated and cannot be parsed, so its holders may do nothing. */
   readonly isUnreadable?: true;
   readonly bytes: number;
 };

@@ -12,7 +12,10 @@ import { mergePermissions, type Permissions } from './permissions.ts';
 import type { PathRule } from './policy.ts';
 import { type Rendered, renderTemplate, type TemplateIdentity } from './template.ts';
 
-/** The settings of a policy that change what its rules match. Each is absent by default. */
+/**
+ * The settings of a policy that change what its rules match. `semantics` names the product whose matching rules a migrated policy
+ * keeps. The others allow slashes or wildcards in template values. Each is absent by default.
+ */
 export type Matching = {
   readonly semantics?: Exclude<PolicySemantics, 'holdfast'> | undefined;
   readonly allowsSlashes?: true | undefined;

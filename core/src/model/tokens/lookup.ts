@@ -1,4 +1,9 @@
-/** Looks up live tokens: known, not expired, in a namespace that exists, and with all ancestors live. */
+/**
+ * Looks up live tokens: known, not expired, in a namespace that exists, and with all ancestors live. After a failover, an expired
+ * token may still be live during a grace period. A token is also invalid while a prefix of its lease is being revoked, or while
+ * it is suspended because its auth mount is absent. The latter needs performance replication, so `tx.isOutsideSet` skips that
+ * check.
+ */
 
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
 import { isWithin } from '../../base/namespace.ts';

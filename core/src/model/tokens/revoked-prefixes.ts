@@ -1,6 +1,6 @@
 /**
  * Lease prefixes whose revocation takes more than one transaction. While a prefix is in this list every token below it that was
- * created before is invalid for all lookups, however far the cleanup has come (R21).
+ * created before is invalid for all lookups, however far the cleanup has come (guarantee R21).
  */
 
 import { REVOKED_PREFIXES_MAX } from '../../base/limits.ts';

@@ -1,6 +1,7 @@
 /**
- * Token texts and their storage ids. Only a keyed hash of a text is ever stored, so a reader of the disk
- * learns no token (R22), and a lookup is a key read that compares no secret byte by byte.
+ * Token texts, the strings that clients present, and their storage ids. A "long" token is one of Vault's server-side consistent
+ * tokens, which wraps an ordinary one. Only a keyed hash of a text is ever stored, so a reader of the disk learns no token
+ * (guarantee R22), and a lookup is a key read that compares no secret byte by byte.
  */
 
 import { assert } from '../../base/assert.ts';

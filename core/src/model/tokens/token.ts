@@ -18,7 +18,7 @@ export type TokenEntry = Migrated & {
   readonly metadata: Readonly<Record<string, string>>;
   /** ms since 1970. */
   readonly creationTime: number;
-  /** ms since 1970; undefined never expires (root). 0 is never stored (R26). */
+  /** ms since 1970; undefined for a root token that never expires. 0 is never stored (guarantee R26). */
   readonly expireTime: number | undefined;
   readonly creationTtlMs: number;
   readonly explicitMaxTtlMs: number;
@@ -28,7 +28,7 @@ export type TokenEntry = Migrated & {
    */
   readonly askedExplicitMaxTtlMs?: number;
   readonly periodMs: number;
-  /** For a token from Vault, whose lookups leave out what its role has set. */
+  /** For a token migrated from Vault: the values that lookups show, which leave out what its role has set. */
   readonly shown?: { readonly explicitMaxTtlMs: number; readonly periodMs: number };
   readonly renewable: boolean;
   /** Remaining uses; 0 = unlimited. */

@@ -23,7 +23,7 @@ export type TtlRequest = {
 
 export type GrantedTtl = {
   readonly ttlMs: number;
-  /** ms since 1970. Never later than `startTime` plus the cap, whatever the clock does (R26). */
+  /** ms since 1970. Never later than `startTime` plus the cap, whatever the clock does (guarantee R26). */
   readonly expireTime: number;
   readonly warnings: readonly string[];
 };

@@ -1,4 +1,4 @@
-/** Counting the uses of a token with `num_uses`. */
+/** Counts the uses of a token with `num_uses`. */
 
 import { refuseSingleUseInCopy } from '../../base/single-use.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';

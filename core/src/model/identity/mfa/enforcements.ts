@@ -1,4 +1,7 @@
-/** The login enforcements, at `shared/identity/mfa/enforcement/<name>`. Storing one needs the feature `login-mfa`. */
+/**
+ * The login enforcements, at `shared/identity/mfa/enforcement/<name>`. An enforcement requires MFA for the logins of certain
+ * mounts, groups or entities. Storing one needs the feature flag `login-mfa`.
+ */
 import { dataBytes } from '../../../base/footprint.ts';
 import { derive } from '../../../storage/barrier/derive.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
