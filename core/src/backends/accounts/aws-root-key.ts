@@ -1,4 +1,7 @@
-/** The access key with which a mount calls AWS. It is key material, so it has an entry of its own. */
+/**
+ * A mount's root key: the access key with which it calls AWS. It is key material, so it has a storage entry of its own. During a
+ * rotation that entry holds both the new and the previous key.
+ */
 
 import { AwsFailure, type AwsKeys, awsFailedAs } from '../../base/aws.ts';
 import { sameJson } from '../../base/json.ts';

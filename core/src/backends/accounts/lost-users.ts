@@ -81,7 +81,10 @@ const SERIAL_MS = 10;
 const SERIALS_PER_STEP = 128;
 /** On a busy node a search takes several tasks, each well within the deadline. */
 const TASK_MS_MAX = 10_000;
-/** How far below the last reservation a search starts: it covers the reserved block and the requests that were in flight. */
+/**
+ * Serial numbers are reserved in blocks. A search starts this far below the last known reservation, to cover the reserved block
+ * and the requests that were in flight.
+ */
 const SEARCH_MARGIN = 5000;
 const EPOCHS_MAX = 8;
 /** A first search that starts within this time of a promotion sees the users as they were at the promotion. */

@@ -34,6 +34,7 @@ export async function policyOf(
   };
 }
 
+/** Generates a password that meets the policy and is safe in LDIF. Throws Refusal 400 if the policy yields none. */
 export function newPassword(entropy: Entropy, policy: PasswordPolicy): string {
   for (let draw = 0; draw < DRAWS_MAX; draw++) {
     const password = generatePassword(entropy, policy);
@@ -60,6 +61,7 @@ export async function successor(
   return newPassword(derivedPasswordEntropy(external.env.crypto, secret, { owner, name }, stored), policy);
 }
 
+/** Builds the LDAP modification that sets the password of the entry `dn`, for the directory's schema. */
 export function passwordChange({ settings, usesPhrases }: Connection, dn: string, password: string): Change {
   const replace = (name: string, value: Bytes): Modification => ({
     operation: 'replace',

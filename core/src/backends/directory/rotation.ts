@@ -74,7 +74,10 @@ export async function rotate(external: ExternalContext, account: Account): Promi
   return true;
 }
 
-/** Reconciles a password that is in doubt, and rotates it if due. Returns the time of the next rotation. */
+/**
+ * Reconciles a password that is in doubt (a rotation is pending, or it was last checked in an earlier epoch), and rotates it if
+ * due. Returns the time of the next rotation.
+ */
 export function maintainPassword(
   external: ExternalContext,
   account: Account,

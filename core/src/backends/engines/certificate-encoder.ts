@@ -1,4 +1,7 @@
-/** A cache of encoded certificate profiles, for the mounts that issue certificates. */
+/**
+ * Provides the X.509 encoder for mounts that issue certificates. It caches the encoded extensions of each profile: the key usages
+ * and other extensions that many certificates share.
+ */
 
 import { cachingEncoder, type Encoder } from '../../base/x509/profile.ts';
 import type { Extensions } from '../../base/x509/write-values.ts';

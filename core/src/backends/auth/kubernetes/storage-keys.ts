@@ -1,4 +1,7 @@
-/** The storage keys of a Kubernetes auth method. */
+/**
+ * The key table of a Kubernetes auth method: how each storage key is replicated, put back and recovered. When a snapshot is
+ * recovered, `credentials` that were replaced after it keep their latest values, together with their `relatedFields`.
+ */
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ifPresent } from '../../../model/logical/lost-writes.ts';

@@ -1,4 +1,7 @@
-/** auth/<mount>/config and config/rotate-root. */
+/**
+ * The config and config/rotate-root endpoints of the LDAP auth method. "Root" is the directory account (binddn) with which the
+ * mount searches for users.
+ */
 
 import { ldapAuthConfig, ldapAuthRotateRoot } from '@holdfast/api/endpoints/ldap-auth';
 import { assert } from '../../../base/assert.ts';

@@ -27,7 +27,10 @@ export type AuthResult = { readonly settings: Config['settings']; readonly perso
 /** It is stored with the token, for renewals. Active Directory allows 256 characters. */
 const PASSWORD_LENGTH_MAX = 4096;
 
-/** Returns the directory's root connection. Throws Refusal 400 while no login can work. */
+/**
+ * Returns the directory connection with the mount's own bind account ("root"). Throws Refusal 400 if the mount is not configured
+ * well enough for any login to work.
+ */
 export async function rootForLogins(view: ReadTx): Promise<Root<Config>> {
   const root = await getRoot<Config>(view);
   if (root === undefined) throw badRequest('ldap backend not configured');

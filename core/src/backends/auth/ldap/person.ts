@@ -31,7 +31,7 @@ import { denialOf, find, inSession, textsOf } from '../../directory/session.ts';
 import { attributesIn, userAttribute, userFilter } from './filters.ts';
 import { checkGroupDn, groupsOf } from './groups.ts';
 
-/** `urls` are those of the mount to which the password may be sent. */
+/** A user's login name and password. `urls` are the directory servers to which the password may be sent. */
 export type Credentials = {
   readonly name: string;
   readonly password: string;
@@ -87,6 +87,10 @@ export function userBindName(settings: Settings, name: string): string {
     : `${name}@${upndomain}`;
 }
 
+/**
+ * Finds the user's entry with a search as the mount's own account ("root") or anonymously, and then checks the password by
+ * binding as that entry.
+ */
 async function searchAndBind(
   external: ExternalContext,
   session: DirectorySession,
@@ -110,6 +114,7 @@ async function searchAndBind(
   return theOnly(await find(session, settings, { base: entry.dn, attributes: query.attributes })) ?? entry;
 }
 
+/** Checks the password by binding under a name built from the settings, and then reads the user's entry. */
 async function bindAndRead(
   { env }: ExternalContext,
   session: DirectorySession,

@@ -45,7 +45,10 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
   return { data: await tokenJson(call, entry, '') };
 }
 
-/** Formats a token for a lookup. The parent is omitted, because knowing it would allow privilege escalation. */
+/**
+ * Formats a token for a lookup. Its TTL includes any grace period that it has after a failover. The parent is omitted, because
+ * knowing it would allow privilege escalation.
+ */
 async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
   const now = tokenNow(call, stored);
   const entry = await tokenAsAssumed(call.tx, stored, now);

@@ -56,7 +56,7 @@ async function renewalInputOf(
   increment: number,
 ): Promise<RenewalInput> {
   const mount = (await findMountInCluster(call.tx, entry.path))?.mount;
-  // A closed auth method cannot check whether the login would still succeed.
+  // A closed auth method, listed in sys/closed, accepts no logins. So it cannot check whether the login would still succeed.
   if (mount?.closed) throw badRequest('lease is not renewable: its auth method is closed (see sys/closed)');
   return { call, entry, text, increment, mount };
 }

@@ -73,7 +73,10 @@ export async function listRoles(
   return (await rolesIn(tx)).list('', page);
 }
 
-/** Returns the storage of token roles. Those of a namespace are shared from the start. */
+/**
+ * Returns the storage of token roles. In the root namespace they may still be under the old, local prefix. Those of any other
+ * namespace have always been under the shared one.
+ */
 export async function rolesIn(tx: ReadTx): Promise<Tx> {
   return tx.namespace ? viewOf(withoutWrites(tx), ROLES.to) : relocatedView(withoutWrites(tx), ROLES);
 }

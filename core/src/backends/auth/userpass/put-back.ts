@@ -1,7 +1,7 @@
 /**
  * Put-back for the userpass auth method: reapplies writes to users that a failover lost. `restrictions` lists the access that
- * such a write took away, where `{}` stands for the whole write. A replaced password is listed separately, so that it can be set
- * without overwriting this cluster's other changes to the user.
+ * such a write took away, where `{}` is an entry without further details that covers the whole write. A replaced password is
+ * listed separately, so that it can be set without overwriting this cluster's other changes to the user.
  */
 
 import { namedRows, onlyRow, type PutBack, type Restriction } from '../../../model/logical/lost-writes.ts';

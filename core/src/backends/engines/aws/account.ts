@@ -1,4 +1,8 @@
-/** The AWS account of a mount as it is stored: its settings, and the root access key in an entry of its own. */
+/**
+ * The stored AWS account of a mount: its settings, and the root access key in an entry of its own. In a performance replication
+ * set, where a mount's storage is split into shared and local data (`isSplit`), each cluster also keeps a local copy of the
+ * account.
+ */
 
 import { sameJson } from '../../../base/json.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';

@@ -21,6 +21,10 @@ import { staticRoutes } from './static-roles.ts';
 import { deleteRetired, maintainStatic } from './static-rotation.ts';
 import { awsKeys } from './storage-keys.ts';
 
+/**
+ * The background tasks, by kind: rotating the root access key, searching for IAM users whose leases a failover lost, rotating the
+ * keys of static roles, and deleting the keys of deleted ("retired") static roles.
+ */
 const DUTIES: Readonly<Record<string, Duty>> = {
   root: { prefix: 'root/', run: maintainRoot },
   search: {

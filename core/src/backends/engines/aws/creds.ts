@@ -1,4 +1,7 @@
-/** creds/{name} and sts/{name}: generate the credentials of a role. */
+/**
+ * creds/{name} and sts/{name}: generate the credentials of a role, which are an IAM user or STS credentials. A lease is stored
+ * before AWS is called, so that a user is deleted even if the request fails. `leaseData` is the content of that lease.
+ */
 import { awsCreds, awsSts } from '@holdfast/api/endpoints/aws';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';

@@ -14,6 +14,10 @@ export function checkSize(entry: object): void {
     throw badRequest(`the fields are longer than ${ENTRY_LENGTH_MAX / 1024} KiB`);
 }
 
+/**
+ * Throws Refusal 400 for an invalid role name. The length limit applies only to a new role (`old` is undefined) that does not
+ * come from a Vault snapshot.
+ */
 export function checkName(call: Pick<Context, 'isConversion'>, name: string, old: object | undefined): void {
   if (!/^\w(?:[\w.@-]*\w)?$/.test(name) || isNewNameTooLong(call, name, old, NAME_LENGTH_MAX)) {
     throw badRequest(

@@ -193,6 +193,10 @@ async function deleteUser(iam: AwsClient, UserName: string): Promise<void> {
   );
 }
 
+/**
+ * Deletes the IAM user and its storage entry. It retries while IAM, which is eventually consistent, may not show all of a new
+ * user yet.
+ */
 async function revokeUser(user: User, external: ExternalContext, account?: Account): Promise<void> {
   const state = await external.read((view) => getUserState(view, user));
   if (!user.isUnique && state === undefined) return;
@@ -228,7 +232,10 @@ function isUser(internal: Json): internal is User {
   return 'serial' in internal;
 }
 
-/** The lease callbacks of the engine. Leases of STS credentials have nothing to revoke. */
+/**
+ * The lease callbacks of the engine. Leases of STS credentials have nothing to revoke. `promisedUntil` returns the expiry that a
+ * former primary may have given the client, before which the user must not be deleted.
+ */
 export const userLeases: NonNullable<Backend['secrets']> = {
   async revoke(user, external) {
     if (isUser(user)) await revokeUser(user, external).catch(refusedAs(failure));

@@ -34,6 +34,7 @@ import {
 /** The rule for config/root and its access key. */
 export const rootPutBack: PutBack = rootKeyPutBack(SETTINGS, ifPresent);
 
+/** The rule for dynamic roles. It also needs the lost seed and search entry; see `planRole`. */
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'roles/'),
   withMount: true,
@@ -43,7 +44,7 @@ export const rolePutBack: PutBack = {
 
 /**
  * The rule for a static role and its access key. A lost change to a role that exists on this cluster may have taken access away,
- * so `restrictions` reports the whole write (`{}`).
+ * so `restrictions` reports it as a revived credential, without further details (`[{}]`).
  */
 export const staticRolePutBack: PutBack = {
   kind: 'static-role',

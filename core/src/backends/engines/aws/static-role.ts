@@ -1,4 +1,4 @@
-/** A static role as it is stored, and its access key in an entry of its own. */
+/** The stored form of a static role: an existing IAM user whose access key the engine rotates. The key has an entry of its own. */
 
 import type { Migrated } from '../../../base/as-migrated.ts';
 import type { AwsKeys } from '../../../base/aws.ts';

@@ -33,6 +33,7 @@ const TTL_MS_DEFAULT = 3_600_000;
 const TTL_MS_MIN = 900_000;
 const SESSION_NAME_LENGTH_MAX = 64;
 
+/** Validates a request for STS credentials of the given `type`, and builds the STS call. Throws Refusal 400. */
 export function prepareToken(call: Call, account: Account, role: Role, type: string): TokenRequest {
   const { env, fields, maxLeaseTtlMs: maxTtlMs } = call;
   const ttlMs = Math.min(
@@ -78,6 +79,7 @@ function roleArnOf({ role_arn: requested, name }: Call['fields'], { role_arns: a
   throw badRequest(`role_arn ${JSON.stringify(arn)} not in allowed role arns for Vault role "${name}"`);
 }
 
+/** Calls STS and builds the response. An AWS failure is thrown as `NothingCreated`, which means that there is nothing to revoke. */
 export function createToken(prepared: TokenRequest, external: ExternalContext): Promise<Response> {
   return requestToken(prepared, external)
     .catch(explained(prepared.action === 'AssumeRole' ? 'Error assuming role' : 'Error generating STS keys'))

@@ -51,6 +51,7 @@ const GUESS_PAUSE_MS = 300_000;
 /** The maximum login attempts of one request. A rotation may change the password while the request waits for the session. */
 const LOGINS_MAX = 3;
 
+/** Returns the account of the connection's root user: the one with which the engine logs in to manage other users. */
 export function rootAccount(connection: Connection): Account {
   return {
     owner: `root/${connection.name}`,

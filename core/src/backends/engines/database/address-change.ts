@@ -1,4 +1,8 @@
-/** Detects whether a write to a connection would send its stored passwords to another address. */
+/**
+ * Detects whether a write to a connection would send its stored passwords to another address, or with weaker TLS, so that the
+ * operator can be warned. A destination is a server address with its TLS mode (`tls`) and the settings that decide which server
+ * certificates are accepted (`trust`).
+ */
 
 import {
   type AddressChange,

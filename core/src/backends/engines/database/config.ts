@@ -1,4 +1,7 @@
-/** config/{name}: connections. */
+/**
+ * config/{name}: reads, writes and deletes database connections. A connection uses a built-in plugin or an `external` one from
+ * the catalog. A write first tests the login, and warns if it would send a stored password to a new address (`move`).
+ */
 
 import type { Field } from '@holdfast/api';
 import {

@@ -55,6 +55,7 @@ export async function getConnectionOrRetired(view: ReadTx, name: string): Promis
   return (await getConnection(view, name)) ?? getFrozenJson(view, RETIRED + name);
 }
 
+/** Returns the connection. Throws Refusal 400 if it does not exist. */
 export async function needConnection(view: ReadTx, name: string): Promise<Connection> {
   const connection = await getConnection(view, name);
   if (connection === undefined)

@@ -22,6 +22,7 @@ type CredentialInput = {
   readonly credential_config: Pairs | undefined;
 };
 
+/** Returns a role's credential settings after a write with the `requested` fields. Throws Refusal 400 for invalid ones. */
 export function changedCredential(
   env: Env,
   requested: CredentialInput,

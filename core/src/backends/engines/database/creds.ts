@@ -1,4 +1,8 @@
-/** creds/{name}: creates a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
+/**
+ * creds/{name}: creates a dynamic user. A write-ahead lease is stored first, so that the user is dropped even if the request
+ * fails (docs/decisions/0027-secrets-made-outside.md). A name `isUnique` if it contains a keyed hash of the user's serial number,
+ * which no unrelated user can have. A user's state is `intended` while it is being created, and then `leased`.
+ */
 
 import { databaseCreds } from '@holdfast/api/endpoints/database';
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
@@ -138,7 +142,10 @@ async function createUser(prepared: UserRequest, external: ExternalContext): Pro
   }
 }
 
-/** Creates the user. Fails as `lost` whenever a user may have been left behind. */
+/**
+ * Creates the user, and returns its name. If a user may have been left in the database, the failure has the kind `lost` (unknown
+ * outcome), so that the write-ahead lease drops it.
+ */
 async function create(
   { role, connection, life, user, password, displayName }: UserRequest,
   credentialFields: Issued['forDatabase'],

@@ -1,4 +1,7 @@
-/** The events of the engine. Those of connections, roles and passwords are derived from their entries. */
+/**
+ * The events that the database secrets engine publishes. Those about connections, roles and passwords are derived from committed
+ * writes to their storage entries.
+ */
 
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import {

@@ -1,9 +1,9 @@
-/** The in-memory state of a database mount. It may be lost at any role change. */
+/** The in-memory state of a database mount. It is lost whenever the node changes its role, for example from active to standby. */
 import type { Slot } from '../../../base/memory.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 
 type Memory = {
-  /** For accounts whose password could not be recovered: when to try again. */
+  /** For each account whose stored password was rejected, and whose current one could not be found: when to search for it again. */
   readonly nextGuesses: Map<string, number>;
   /** On a performance secondary, by account: the password that the database has in place of the stored one. */
   readonly successors: Map<string, { readonly stored: string; readonly password: string }>;

@@ -1,4 +1,7 @@
-/** The operator endpoints of a connection: reset, reload, rotate-root and status. */
+/**
+ * The operator endpoints of a connection: reset, reload, rotate-root and status. "Root" is the user with which the engine logs
+ * in. A self-managed connection has none. The status also reports the search for users whose leases a failover lost.
+ */
 
 import {
   databaseReload,

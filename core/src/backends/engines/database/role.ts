@@ -38,6 +38,7 @@ export function getStaticRole(view: ReadTx, name: string): Promise<StaticRole | 
   return getFrozenJson(view, STATIC_ROLES + name);
 }
 
+/** Throws Refusal 400 if a role of the other kind, dynamic or static, already has the name. */
 export function refuseDuplicateName(ofOtherKind: AnyRole | undefined): void {
   if (ofOtherKind !== undefined) throw badRequest('Role and Static Role names must be unique');
 }

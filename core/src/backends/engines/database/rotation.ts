@@ -45,7 +45,10 @@ export function rotate(external: ExternalContext, account: Account): Promise<Pas
   ).catch(rotationFailed(external, account.owner));
 }
 
-/** Reconciles a password that is in doubt, and rotates it if due. Returns the time of the next rotation. */
+/**
+ * Reconciles a password that is in doubt (a rotation is pending, or it was last checked in an earlier epoch), and rotates it if
+ * due. Returns the time of the next rotation.
+ */
 export function maintainPassword(
   external: ExternalContext,
   account: Account,
@@ -150,6 +153,10 @@ async function finish(
   return replacePassword(external, account.owner, stored, rotated(external, stored, pending));
 }
 
+/**
+ * Reconciles an account whose password the root user sets. It adopts a successor that logs in. Otherwise it keeps the stored
+ * password, sets it again, or rotates it.
+ */
 async function reconcileAsRoot(
   external: ExternalContext,
   account: Account,

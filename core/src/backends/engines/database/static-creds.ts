@@ -1,4 +1,7 @@
-/** static-creds/{name} and rotate-role/{name}. */
+/**
+ * static-creds/{name} and rotate-role/{name}: read and rotate the password of a static role. A read first waits for a rotation
+ * that is overdue, or for a check of a password that may differ from the database's.
+ */
 
 import { databaseRotateRole, databaseStaticCreds } from '@holdfast/api/endpoints/database';
 import { displayTime } from '../../../base/as-migrated.ts';

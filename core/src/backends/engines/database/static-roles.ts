@@ -1,4 +1,8 @@
-/** static-roles/{name}. */
+/**
+ * static-roles/{name}. A static role rotates the password of an existing database user. Each password is derived from the
+ * previous one and a salt, so that a promoted cluster can compute the rotations that it missed. On a self-managed connection each
+ * user changes its own password. A password's `epoch` is the last one in which it was known to match the database's.
+ */
 
 import { databaseStaticRole, databaseStaticRoles } from '@holdfast/api/endpoints/database';
 import { displayTime } from '../../../base/as-migrated.ts';

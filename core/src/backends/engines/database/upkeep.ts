@@ -1,4 +1,8 @@
-/** The job of the engine: rotates root and static passwords, and searches for lost users. */
+/**
+ * The background job of the database secrets engine. It rotates the passwords of root users and static roles, and searches for
+ * dynamic users whose leases a failover lost. Before each step it updates this cluster's local copies of connections, and closes
+ * unused plugin instances.
+ */
 
 import type { BackendJob } from '../../../model/logical/backend.ts';
 import { exclusively } from '../../accounts/locks.ts';

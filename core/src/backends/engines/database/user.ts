@@ -1,6 +1,7 @@
 /**
  * The lease of a dynamic database user: renewal and revocation. After a failover, a user is kept until the expiry that the former
- * primary gave its client. The write-ahead lease is the one that is stored before the user is created.
+ * primary gave its client. The write-ahead lease is the one that is stored before the user is created. A name `isUnique` if it
+ * contains a keyed hash that only this engine generates.
  */
 
 import { failedAs } from '../../../base/databases.ts';
@@ -218,7 +219,10 @@ async function mustBeRevocable(user: User, view: ReadTx): Promise<void> {
     throw badRequest(`the name "${user.name}" may belong to another user by now: drop it manually`);
 }
 
-/** The `internal` of each lease of this engine is a User. */
+/**
+ * The lease callbacks of the engine. The `internal` data of each lease is a User. `stranded` applies to leases that a failover
+ * lost: the user of an external plugin cannot be found by a search, and a lease is put back only if this cluster can revoke it.
+ */
 export const userLeases: NonNullable<Backend['secrets']> = {
   revoke: (user, external) => revoke(user as User, external),
   revokeMoved: (user, runExternal) => revokeMoved(user as User, runExternal),

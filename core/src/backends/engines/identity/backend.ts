@@ -13,7 +13,7 @@ import { rotateDueKeys } from './oidc/rotation.ts';
 import { identityRoutes } from './routes.ts';
 import { identityKeys } from './storage-keys.ts';
 
-/** The read of one OIDC client shows its secret, so snapshots only list clients. */
+/** The paths that can be read from a loaded snapshot. OIDC clients can only be listed there, because reading one shows its secret. */
 const SERVING: Serving = {
   inSnapshots:
     /^(?:(?:entity|group)(?:-alias)?\/(?:id|name)|mfa\/(?:login-enforcement|method|method\/totp)|oidc\/(?:config|key|role|provider|scope|assignment))(?:\/\{[^/]+)?$|^oidc\/client$/,

@@ -113,6 +113,7 @@ export const oldAliasRoutes: readonly Route[] = [
   withSubject(route(identityPersonaId, onAliasId), subject),
 ];
 
+/** Classifies a request as local or shared for performance replication, by the auth mounts of the aliases that it names. */
 async function subject({ tx, fields }: Context<typeof identityEntityAlias>): Promise<Subject> {
   const { id, mount_accessor: mountAccessor } = fields;
   const found = id ? await findAlias(tx, id) : undefined;
@@ -157,6 +158,10 @@ function without({ entity, alias }: Found, env: Env): Entity {
   return { ...entity, aliases, lastUpdateTime: env.clock.now() };
 }
 
+/**
+ * Creates an alias on the entity `canonical_id`. Without one it uses a new entity, which on a performance secondary the primary
+ * has created and reserved for it.
+ */
 async function create(
   { tx, env, identityChanged }: LoginCall,
   name: string,

@@ -51,7 +51,10 @@ async function checkLocalAliases({
   return SHARED_SUBJECT;
 }
 
-/** Merges the entities `fromIds` into `to`, and returns any warnings. */
+/**
+ * Merges the entities `fromIds` into `to`, and returns any warnings. `kept` are the IDs of the aliases that win a conflict. Those
+ * that are not on this cluster are stored as `keptAliasIds`, for the performance secondary that has them as local aliases.
+ */
 async function merge(
   tx: Tx,
   env: Env,

@@ -72,7 +72,7 @@ const DELETED_AT_ONCE_MAX = 100;
 
 export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
   // Deletes in batches, because thousands of entities do not fit into one WAL entry. Unknown IDs are skipped, so an interrupted
-  // request can be repeated.
+  // request can be repeated. `markEnded` records each deletion, so that a later put-back does not revive the entity.
   update: withExternalCall({
     prepare: async ({ fields, mount, markEnded }) => {
       const { entity_ids: ids = [] } = fields;

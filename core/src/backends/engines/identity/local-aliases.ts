@@ -62,7 +62,8 @@ async function moveInNamespace(tx: Tx, after: string): Promise<MigrationStep> {
 
 /**
  * Removes the local aliases of deleted entities, which are ignored until then. If an entity is absent without a record of its
- * deletion, its aliases are kept and listed as retained data, until they are discarded.
+ * deletion, its aliases are kept and listed as retained data, until an operator discards them. The job runs only in a performance
+ * replication set.
  */
 export const localAliasCleanup: BackendJob = {
   name: 'removal of the local aliases of deleted entities',

@@ -1,4 +1,8 @@
-/** The storage keys of identity, with login MFA and OIDC. model/identity/keys.ts describes their values. */
+/**
+ * The key table of the identity engine, with login MFA and OIDC: how each storage key is classified, put back after a failover,
+ * and recovered from a snapshot. `putBack: 'kernel'` means that the server's own rules put the key back, not a rule of this
+ * engine. `path` is the API path under which a lost write is reported. model/identity/keys.ts describes the values.
+ */
 
 import {
   ALIASES,

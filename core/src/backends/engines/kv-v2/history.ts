@@ -74,7 +74,7 @@ function version(createdTime: number, deletionTime: number | undefined): Version
   return { createdTime, destroyed: false, ...(deletionTime !== undefined && { deletionTime }) };
 }
 
-/** `history` with a new current version, and the numbers of the versions that fell out of the window. */
+/** Adds a new current version. Returns the history, and the numbers of the old versions that `max_versions` removes from it. */
 export function withNewVersion(
   history: History,
   settings: Settings,

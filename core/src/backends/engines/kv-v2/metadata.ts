@@ -61,7 +61,10 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
   };
 }
 
-/** While check-and-set is required, a client needs the version at every API level. */
+/**
+ * Returns OpenBao's metadata check-and-set fields. They are normally hidden when the server presents the API of an older Vault
+ * (`apiLevel`), but are always shown while check-and-set is required, because a client then needs the version.
+ */
 async function metadataCasJson(call: Pick<Context, 'view' | 'apiLevel'>, history: History): Promise<Json> {
   const { metadataVersion = 0, metadataCasRequired = false } = history;
   const isRequired = metadataCasRequired || (await loadSettings(call.view)).metadataCasRequired;

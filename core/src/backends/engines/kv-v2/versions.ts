@@ -37,7 +37,10 @@ export const kvV2VersionRoutes: readonly Route[] = [
   }),
 ];
 
-/** Builds the handler of one operation on versions. `missing` is Vault's error for a request that names none. */
+/**
+ * Builds the handler of one operation on versions. `missing` is Vault's error for a request that names none. A delete or destroy
+ * is recorded (`markEnded`) even for an unknown secret, which a failover may have lost, so that a put-back does not revive it.
+ */
 function versionsHandler(
   operation: VersionOperation,
   missing: string,

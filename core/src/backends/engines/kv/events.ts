@@ -53,7 +53,8 @@ export const kvEvents: EventSource = {
   versionEventsOf(write, now) {
     const { key, change } = write;
     const version = parseVersionKey(key);
-    // A new version may reuse a lost number that lay beyond the catch-up.
+    // A new version gets an event too if its number is above the range of the catch-up event. It may reuse the number of a lost
+    // version that Vault Proxy still has in its cache.
     if (version !== undefined && (change !== 'create' || version.number > CATCH_UP_VERSIONS))
       return [versionEvent(change === 'delete' ? 'destroy' : 'undelete', version.path, [version.number])];
     const deleted = key.startsWith(METADATA) && change !== 'delete' ? unnamedDeletions(write, now) : [];

@@ -34,6 +34,10 @@ const STEPS_MAX = 200;
 /** Sorts after every name in a folder. */
 const LAST_CHARACTER = '\u{10FFFF}';
 
+/**
+ * Returns up to `limit` secrets whose names match the query, from the folders that the caller may list. `next` is the position at
+ * which to continue, or undefined at the end.
+ */
 export async function searchSecrets(search: Search, external: ExternalContext): Promise<Found> {
   const fits = matcherOf(search.query);
   const matches: Match[] = [];

@@ -1,4 +1,8 @@
-/** The LDAP secrets engine: static roles, dynamic users, and libraries of accounts for check-out. */
+/**
+ * The LDAP secrets engine: static roles, dynamic users, and libraries of accounts for check-out. A check-out is called a loan.
+ * The background job rotates the bind password (`root`), static roles and library accounts (`lending`), and searches for dynamic
+ * users whose leases a failover lost.
+ */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Json } from '../../../model/logical/request.ts';

@@ -1,4 +1,7 @@
-/** config and rotate-root. */
+/**
+ * The config and rotate-root endpoints of the LDAP secrets engine. "Root" is the directory account (binddn) with which the engine
+ * binds.
+ */
 
 import { ldapConfig, ldapRotateRoot } from '@holdfast/api/endpoints/ldap';
 import { displayTime } from '../../../base/as-migrated.ts';

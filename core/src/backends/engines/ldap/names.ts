@@ -1,4 +1,4 @@
-/** Names of roles and library sets, which form folders. */
+/** Validates and lists the names of roles and library sets. A name may contain slashes, which form folders. */
 
 import { Refusal } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';

@@ -94,7 +94,7 @@ export function allowsName(role: Role, name: string): boolean {
   );
 }
 
-/** `address` has 4 or 16 bytes. */
+/** Whether the role allows an IP SAN. `address` has 4 or 16 bytes. */
 export function allowsAddress(
   { allow_ip_sans, allowed_ip_sans_cidr: ranges }: Role,
   address: Bytes,

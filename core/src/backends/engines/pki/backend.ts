@@ -1,4 +1,7 @@
-/** A certificate authority. docs/formats/pki.md lists what a mount stores. */
+/**
+ * The PKI secrets engine: a certificate authority. docs/formats/pki.md lists what a mount stores. In a performance replication
+ * set, `unifiedJob` and `receiveReports` exchange revocations between the clusters, for unified CRLs.
+ */
 
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';

@@ -145,6 +145,7 @@ export function isRoot({ id, parents }: Issuer): boolean {
   return parents.includes(id);
 }
 
+/** Returns the hash of a subject or public key by which the catalog compares issuers and keys. */
 export function shortHash({ crypto }: Env, der: Bytes): string {
   return toHex(crypto.sha256(der).subarray(0, 16));
 }

@@ -1,4 +1,8 @@
-/** Builds CRLs outside of transactions, one at a time for each CA. Readers who wait together share one build. */
+/**
+ * Builds CRLs ("lists") outside of transactions, one at a time for each CA. Readers that wait for the same CRL share one build. A
+ * unified CRL covers all clusters of a performance replication set. A CRL's `head` is its stored metadata, and its `stamp` is the
+ * version marker of the revocations that it was built from.
+ */
 
 import { type Bytes, concat } from '../../../base/bytes.ts';
 import type { Slot } from '../../../base/memory.ts';

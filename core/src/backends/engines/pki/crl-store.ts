@@ -1,5 +1,6 @@
 /**
- * Signed CRLs in storage, and when one is out of date. A change that the CRLs must show generates a new stamp, and a CRL records
+ * Stores signed CRLs ("lists"), and decides when one is out of date. A unified CRL covers all clusters of a performance
+ * replication set. A stamp is a random version marker. A change that the CRLs must show generates a new stamp, and a CRL records
  * the stamp that was read before its first entry. So no reader gets a CRL that lacks an acknowledged change.
  *
  *   crl/stamp                                 of this cluster's lists

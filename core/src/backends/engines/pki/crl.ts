@@ -1,4 +1,7 @@
-/** config/crl, crl/rotate, and every path of a CRL.  */
+/**
+ * config/crl, crl/rotate, and every path that serves a CRL ("list"). A read builds a new CRL if the stored one is out of date. A
+ * unified CRL covers all clusters of a performance replication set.
+ */
 
 import { ISSUER_PATH } from '@holdfast/api/endpoints/pki-fields';
 import { pkiConfigCrl, pkiCrl, pkiRotateCrl } from '@holdfast/api/endpoints/pki-revocation';

@@ -68,7 +68,7 @@ export function blocksIn(given: string, lengthMax = DOCUMENT_LENGTH_MAX): readon
   return blocks.filter(({ label }) => !label.startsWith('EC PARAM'));
 }
 
-/** One certificate, alone or followed by its chain. */
+/** Parses a PEM certificate that may be followed by its chain, and returns the first. Throws Refusal 400 for anything else. */
 export function certificateIn(given: string): Certificate {
   const blocks = blocksIn(given);
   if (blocks.length === 0)

@@ -49,7 +49,7 @@ import {
 } from './stored.ts';
 import { listQueue, listUnifiedRevoked } from './unified-lists.ts';
 
-/** The other paths list the revocations. */
+/** The storage prefix that each LIST path reads. Any other path lists the revocations. */
 const LISTED: Readonly<Record<string, string>> = {
   certs: CERTIFICATE_PREFIX,
 

@@ -1,4 +1,7 @@
-/** issue, sign and sign-verbatim. */
+/**
+ * The endpoints that issue leaf certificates: issue generates the key, sign takes a CSR, and sign-verbatim also takes the CSR's
+ * subject and extensions as they are. In a leaf request, `wish` holds the fields that the client asked for.
+ */
 
 import { pkiIssue, pkiSign, pkiSignVerbatim } from '@holdfast/api/endpoints/pki';
 import { ISSUER_PATH, SIGNATURE_FIELDS, USAGE_FIELDS } from '@holdfast/api/endpoints/pki-fields';

@@ -1,6 +1,10 @@
 /**
- * The users of a database behind an external plugin. A connection keeps one instance in the plugin, and a login is tested in
- * another. The protocol has no error codes, so a failed login counts as a wrong password unless it reads like a network failure.
+ * Manages the users of a database through an external plugin. An instance is one initialized database object inside the plugin's
+ * process. Each connection keeps a long-lived one, and logins are tested in a temporary one. The protocol has no error codes, so
+ * a failed login counts as a wrong password unless it reads like a network failure.
+ *
+ * Failures have a kind: `denied` (wrong password), `refused` (statement rejected), `unreached` (nothing was sent) or `lost`
+ * (unknown outcome).
  */
 import { DatabaseFailure, failedAs } from '../../../../base/databases.ts';
 import type { Signal } from '../../../../base/env.ts';

@@ -1,4 +1,7 @@
-/** Determines which MFA factors a login needs, and checks them. Both login flows use it. */
+/**
+ * Determines which MFA factors a login needs, and checks them. Both the single-request and the two-phase login use it. An
+ * enforcement is a login enforcement: a rule that requires one of several MFA methods for certain logins.
+ */
 
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { namespaceLabel } from '../../../../base/namespace.ts';

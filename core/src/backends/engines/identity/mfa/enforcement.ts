@@ -63,7 +63,10 @@ const enforcementRoute = route(mfaEnforcement, {
   },
 });
 
-/** Only a performance secondary knows its local mounts, so it checks the mounts of a write before it forwards that. */
+/**
+ * The route of one enforcement. Only a performance secondary knows its local mounts, so it validates the auth mounts in a write
+ * before it forwards the write to the primary.
+ */
 export const mfaEnforcementRoute = withSubject(enforcementRoute, async (call: Call) => {
   const { tx, request, fields } = call;
   if (request.operation === 'update' && request.forwarded === undefined) {

@@ -1,4 +1,8 @@
-/** identity/mfa/method/totp/generate, admin-generate, admin-destroy and self-enroll. */
+/**
+ * The endpoints that generate and destroy an entity's TOTP secret: identity/mfa/method/totp/generate, admin-generate,
+ * admin-destroy and self-enroll. A self-enrollment only offers a secret to a login that is waiting for MFA; it is stored when its
+ * first passcode is accepted.
+ */
 
 import {
   mfaAdminDestroy,

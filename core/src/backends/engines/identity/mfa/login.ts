@@ -1,4 +1,7 @@
-/** The second factor of a login: in the same request, or in a second one. Only these functions admit a login. */
+/**
+ * Applies login MFA. The passcode comes with the login, in the X-Vault-MFA header, or in a second request to sys/mfa/validate. A
+ * token is issued only for a response that these functions have marked as `admitted`.
+ */
 
 import { permissionDenied, Refusal } from '../../../../base/refusal.ts';
 import { IdentityWrite } from '../../../../model/identity/change.ts';

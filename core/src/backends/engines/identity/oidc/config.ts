@@ -1,4 +1,8 @@
-/** identity/oidc/config, and the address that issuers name by default. */
+/**
+ * identity/oidc/config, and the default issuer address of identity tokens. Without a configured issuer, tokens name the API
+ * address of the first node that issued one. That address is stored as `first`, so that it stays the same when another node takes
+ * over.
+ */
 
 import { identityOidcConfig } from '@holdfast/api/endpoints/identity-oidc';
 import { badRequest } from '../../../../base/refusal.ts';

@@ -1,4 +1,7 @@
-/** identity/oidc/key and identity/oidc/key/{name}/rotate. */
+/**
+ * identity/oidc/key and identity/oidc/key/{name}/rotate. A named key signs identity tokens. It holds two key pairs: the current
+ * one, and the one that signs after the next rotation.
+ */
 
 import {
   identityOidcKey,

@@ -200,7 +200,7 @@ function changedMeanwhile(): Refusal {
   return new Refusal(409, 'another request changed the key at the same time; try again');
 }
 
-/** `key` with its next pair signing, and `next` after that. */
+/** Returns `key` after a rotation: its former next pair now signs, and the pair `next` will follow it. */
 export function rotated(
   key: NamedKey & { readonly pairs: NonNullable<NamedKey['pairs']> },
   next: KeyPair,

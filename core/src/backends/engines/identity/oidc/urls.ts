@@ -11,7 +11,10 @@ export type OidcUrls = {
   readonly userinfo: string;
 };
 
-/** `address` is scheme, host and port. Without `provider` they are the URLs of identity tokens. */
+/**
+ * Returns the URLs of the OIDC provider `provider`, or without one those of identity tokens. `address` is the scheme, host and
+ * port.
+ */
 export function oidcUrls(address: string, namespace: Namespace | undefined, provider?: string): OidcUrls {
   const path = provider === undefined ? 'identity/oidc' : `identity/oidc/provider/${provider}`;
   const issuer = `${address}/v1/${namespacePath(namespace)}${path}`;

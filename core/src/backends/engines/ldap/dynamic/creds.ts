@@ -1,4 +1,8 @@
-/** creds/{name}: creates a dynamic user. Its lease is stored first (docs/decisions/0027-secrets-made-outside.md). */
+/**
+ * creds/{name}: creates a dynamic user. A lease is stored first, so that the user is deleted even if the request fails
+ * (docs/decisions/0027-secrets-made-outside.md). A name `isUnique` if it contains a keyed hash of the user's serial number, which
+ * no unrelated entry can have. A user's state is `intended` while it is being created, and then `leased`.
+ */
 import { ldapCreds } from '@holdfast/api/endpoints/ldap';
 import { DirectoryFailure, type DirectorySession, failedAs } from '../../../../base/directories.ts';
 import { notFound } from '../../../../base/refusal.ts';
@@ -77,7 +81,10 @@ async function createUser(prepared: UserRequest, external: ExternalContext): Pro
   }
 }
 
-/** Creates the user. Fails as `lost` whenever something may have been left behind; the lease then runs deletion_ldif. */
+/**
+ * Applies the changes of creation_ldif. If something may have been left in the directory, the failure has the kind `lost`
+ * (unknown outcome), and the lease then runs deletion_ldif.
+ */
 async function create(
   { root, user, creation, rollback }: UserRequest,
   session: DirectorySession,

@@ -11,7 +11,7 @@ type Pair = Line & { readonly name: string; readonly value: Bytes };
 
 const OPERATIONS = ['add', 'delete', 'replace'] as const;
 
-/** Throws LdifError. */
+/** Parses LDIF into directory changes. Throws LdifError. */
 export function parseLdif(source: string): readonly Change[] {
   const changes = recordsOf(source).map(changeOf);
   if (changes.length === 0) throw new LdifError('must specify at least one LDIF entry');

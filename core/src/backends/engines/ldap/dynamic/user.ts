@@ -31,6 +31,7 @@ export type User = UserId &
     readonly isUnique: boolean;
   };
 
+/** Throws Refusal 400 unless a generated name is safe in a DN. */
 export function checkUsername(name: string): void {
   if (!isPlainName(name))
     throw badRequest(
@@ -71,6 +72,10 @@ async function isTargetMissing(
   return comparisons.length > 0 && (await find(session, root.connection.settings, query)).length === 0;
 }
 
+/**
+ * Runs the user's deletion_ldif when its lease is revoked, and removes its storage entry. It fails, so that the revocation is
+ * retried, while a new user may not have reached this directory server.
+ */
 export async function deleteUser(external: ExternalContext, user: User): Promise<void> {
   const [root, state] = await external.read(
     async (view) => [await getRootOfUsers(view), await getUserState(view, user)] as const,
@@ -113,6 +118,7 @@ async function unreplicated(
     : undefined;
 }
 
+/** Returns the role whose TTLs apply to a renewal. Throws Refusal 400 if the user or the role is deleted. */
 export async function roleToRenew(view: ReadTx, user: User): Promise<Role> {
   await refuseDeleted(view, user);
   const role = await getRole(view, user.role);

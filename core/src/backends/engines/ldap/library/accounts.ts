@@ -78,6 +78,7 @@ export async function storeAccount(
   );
 }
 
+/** Whether the account can be checked out now: it has an unseen password that was set in this epoch. */
 export function isReady(
   external: Pick<ExternalContext, 'epochs'>,
   account: Account,

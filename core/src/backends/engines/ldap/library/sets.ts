@@ -32,6 +32,7 @@ export type LibrarySet = {
 };
 
 type Call = Context<typeof ldapLibrary>;
+/** The initial state of an added account: `rotating` gets a new password, and `imported` keeps its present one. */
 type NewAccount = { readonly kind: 'rotating' } | { readonly kind: 'imported'; readonly epoch: string };
 type SetChange = Awaited<ReturnType<typeof prepareWrite>>;
 

@@ -1,4 +1,7 @@
-/** static-cred/{name} and rotate-role/{name}. */
+/**
+ * static-cred/{name} and rotate-role/{name}: read and rotate the password of a static role. A read first waits for a rotation
+ * that is overdue, or for a check of a password that may differ from the directory's.
+ */
 
 import { ldapRotateRole, ldapStaticCred } from '@holdfast/api/endpoints/ldap';
 import { displayTime } from '../../../../base/as-migrated.ts';

@@ -1,4 +1,7 @@
-/** static-role/{name}. */
+/**
+ * static-role/{name}. A static role rotates the password of an existing directory account. A new password is stored as `pending`
+ * until the directory has confirmed it, and the background job finishes an interrupted rotation.
+ */
 
 import { ldapStaticRole } from '@holdfast/api/endpoints/ldap';
 import { displayTime } from '../../../../base/as-migrated.ts';

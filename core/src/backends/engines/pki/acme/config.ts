@@ -104,7 +104,10 @@ const SERVERS_ONLY: Partial<Role> = {
   ext_key_usage_oids: [],
 };
 
-/** The names of a list; none for "*". */
+/**
+ * Returns the names in `allowed_roles` or `allowed_issuers`, or none for "*". Throws Refusal 400 if the list is empty, or mixes
+ * "*" with names.
+ */
 function namedIn(config: Config, kind: 'role' | 'issuer'): readonly string[] {
   const names = config[`allowed_${kind}s`];
   if (names.length === 0)

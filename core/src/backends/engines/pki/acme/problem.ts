@@ -26,6 +26,7 @@ const STATUSES = {
 
 type Kind = keyof typeof STATUSES;
 
+/** Builds a Refusal that is sent as an ACME problem document of this type. */
 export function problem(kind: Kind, detail: string, status: number = STATUSES[kind]): Refusal {
   return new Refusal(status, detail, {
     type: `urn:ietf:params:acme:error:${kind}`,

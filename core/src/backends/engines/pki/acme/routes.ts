@@ -1,6 +1,6 @@
 /**
- * The ACME routes. Every request runs once, outside the kernel's transaction, because it consumes a nonce and may contact another
- * host.
+ * The ACME routes. A request consumes a nonce and may contact another host, so it must not be repeated. It therefore runs outside
+ * the transaction in which the server normally runs, and retries, a handler.
  */
 import { pkiAcmeMessage, pkiAcmeStart } from '@holdfast/api/endpoints/pki-acme';
 import { assert } from '../../../../base/assert.ts';

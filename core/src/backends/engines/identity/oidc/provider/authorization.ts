@@ -20,8 +20,8 @@ export type Authorization = {
   /** The scopes, without `openid`. */
   readonly scopes: readonly string[];
   /**
-   * By alias ID, as the user's own login saw it: an alias holds the metadata of its latest login, which may be somebody
-   * else's (logical/caller.ts).
+   * The metadata of the user's aliases, by alias ID, as it was at the user's own login. It is copied here because an alias holds
+   * the metadata of its latest login, which may be that of another user of the same role.
    */
   readonly aliasMetadata: Readonly<Record<string, StringMap>>;
 };

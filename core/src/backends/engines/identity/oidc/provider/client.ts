@@ -111,7 +111,7 @@ async function changedClient({ tx, env, fields, given }: Context<typeof identity
   return [fields.name, client] as const;
 }
 
-/** The key of a client. Refusal 400 when the client may not be stored. */
+/** Validates a client's TTLs and assignments, and returns its signing key. Throws Refusal 400 if the client may not be stored. */
 async function checkedKey(call: Pick<Context, 'tx' | 'env'>, client: Client): Promise<NamedKey> {
   checkDuration('id_token_ttl', client.idTokenTtlMs);
   checkDuration('access_token_ttl', client.accessTokenTtlMs);

@@ -55,7 +55,10 @@ export function createCode(call: Call, request: CodeRequest): string {
   return code;
 }
 
-/** Spends the code. Undefined when it is unknown, used, expired or from before a promotion. */
+/**
+ * Consumes a code, and returns the request for which it was issued. Returns undefined if it is unknown, used, expired or from
+ * before a promotion.
+ */
 export async function spendCode(call: Call, code: string): Promise<CodeRequest | undefined> {
   const { tx, env } = call;
   if (!CODE.test(code)) return undefined;

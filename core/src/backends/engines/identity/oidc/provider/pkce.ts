@@ -9,7 +9,7 @@ export type Challenge = { readonly method: 'plain' | 'S256'; readonly value: str
 const LENGTH_MIN = 43;
 const LENGTH_MAX = 128;
 
-/** Throws OAuthError for a malformed one. */
+/** Validates a code challenge and its method. Throws OAuthError if either is malformed. */
 export function parseChallenge(value: string, given: string | undefined): Challenge {
   const method = given || 'plain';
   if (method !== 'plain' && method !== 'S256') throw invalidRequest('invalid code_challenge_method');
