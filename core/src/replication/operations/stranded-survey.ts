@@ -31,7 +31,10 @@ export type StrandedSurvey = {
   readonly lacksReportedSet: boolean;
 };
 
-/** Lists the stranded sets. A quarantined set is included only if its full ID is given. */
+/**
+ * Lists the stranded sets. A quarantined set holds the entries that a Merkle sync replaced, until the primary has verified its
+ * own data. It is included only if its full ID is given.
+ */
 export async function surveyStranded(
   dr: Dr,
   performance: Performance,

@@ -1,5 +1,7 @@
 /**
- * Notifies the configured hooks of each role change of this cluster. Without a hook it stores and runs nothing.
+ * Notifies the configured hooks of each role change of this cluster. Without a hook it stores and runs nothing. The journal
+ * stores each event and its deliveries. `HookEdge` is what the server supplies: the configured hooks, and access to
+ * `public_addr`.
  *
  *   stored role ─▶ event (role-change.ts) ─▶ journal.ts ─▶ one sender.ts for each hook ─▶ edge.ts
  */
@@ -38,7 +40,7 @@ export class Hooks {
   #journal: HookJournal | undefined;
   /** Present once the journal has been read. */
   #senders: { readonly parts: SenderParts; readonly names: Set<string> } | undefined;
-  /** Role changes under way that began without a journal. None is opened until they end. */
+  /** The number of running role changes that began without a journal. The journal is not opened until they end. */
   #unjournalled = 0;
   #checking: Promise<PublicAddressCheck> | undefined;
   #isTesting = false;
@@ -134,7 +136,7 @@ export class Hooks {
     return check && check.state === 'reaches';
   }
 
-  /** Callers need no token, so those that overlap share one request. */
+  /** Checks `public_addr`. Callers need no token, so concurrent calls share one request. */
   #checkPublicAddress(): Promise<PublicAddressCheck> | undefined {
     const { publicAddress } = this.#edge;
     if (publicAddress === undefined) return undefined;

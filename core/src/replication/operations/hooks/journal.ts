@@ -49,7 +49,10 @@ export class HookJournal {
   readonly #mutex = new Mutex();
   /** A copy of the stored row, which only the active node writes. */
   #row: Row | undefined;
-  /** Read once: the restore of another cluster's snapshot seals the node. */
+  /**
+   * The IDs of the epochs in which a snapshot was restored. They are read once, because restoring another cluster's snapshot
+   * seals the node.
+   */
   #restoredIn: readonly string[] = [];
   #roleChanges = 0;
 
@@ -77,6 +80,7 @@ export class HookJournal {
     if (this.#roleChanges === 0) await this.#mutex.run(() => this.#write());
   }
 
+  /** Brings the journal up to date, then runs `change` while journal writes are blocked. */
   duringRoleChange<T>(change: () => Promise<T>): Promise<T> {
     this.#roleChanges += 1;
     return this.#mutex
@@ -90,6 +94,7 @@ export class HookJournal {
       });
   }
 
+  /** Applies `change` to the delivery of event `sequence` to `hook`, and commits it. */
   update(sequence: number, hook: string, change: (stored: Delivery) => Delivery): Promise<void> {
     return this.#mutex.run(() =>
       this.#write((delivery, entry) =>

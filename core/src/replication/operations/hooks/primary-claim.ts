@@ -1,7 +1,8 @@
 /**
- * Decides whether this cluster may tell a hook that it is the primary. One that was down or partitioned may have been replaced
- * without knowing it, and its event would draw the clients back. So a late event needs evidence: an exclusive write lease, or a
- * new heartbeat from each secondary that could have been promoted. After a failover there is no secondary to wait for.
+ * Decides whether this cluster may tell a hook that it is the primary. That notification is called the claim here. A cluster that
+ * was down or partitioned may have been replaced without knowing it, and its event would draw the clients back. So a late event,
+ * which is not sent promptly after the role change, needs evidence: an exclusive write lease, or a new heartbeat from each
+ * secondary that could have been promoted. After a failover there is no secondary to wait for.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import type { Dr } from '../../dr/dr.ts';

@@ -6,7 +6,7 @@ import { followedEpoch, loadNewerPrimary } from '../../performance/fencing/newer
 import { loadRole } from '../../performance/rows.ts';
 import type { ReplicationKind } from '../../skeleton/kind.ts';
 
-/** The epoch is that of this cluster's data. So a former primary keeps its own until it follows. */
+/** A cluster's role, and the epoch of its data. A former primary keeps its own epoch until it follows the new primary. */
 export type RoleInEpoch = {
   readonly role: HookRole;
   readonly set: string;
@@ -14,16 +14,22 @@ export type RoleInEpoch = {
   readonly epochId: string;
 };
 
-/** A role is absent while it is unknown or dormant. Its appearance is then no event. */
+/**
+ * The DR role and the performance role. A role is absent while it is unknown or not running, as on a DR secondary. No event is
+ * sent when it appears.
+ */
 export type Roles = { readonly [kind in ReplicationKind]?: RoleInEpoch | undefined };
 
 type Change = 'enable' | 'promote' | 'demote' | 'fence' | 'follow' | 'disable';
 
-/** By the role before, then after: the event within one epoch, and the event across epochs. */
+/**
+ * The event for each transition, indexed by the old role and then the new one. The pair holds the event if the epoch is
+ * unchanged, and the event if it changed.
+ */
 const CHANGES: Record<HookRole, Partial<Record<HookRole, readonly [Change | undefined, Change]>>> = {
   disabled: { primary: ['enable', 'enable'], secondary: ['follow', 'follow'], fenced: ['fence', 'fence'] },
   primary: {
-    // A copy from a snapshot opens an epoch without a command.
+    // A primary that is restored from a snapshot can open an epoch without a promote command.
     primary: [undefined, 'promote'],
     secondary: ['demote', 'demote'],
     fenced: ['fence', 'fence'],
@@ -32,7 +38,7 @@ const CHANGES: Record<HookRole, Partial<Record<HookRole, readonly [Change | unde
   secondary: {
     primary: ['promote', 'promote'],
     secondary: [undefined, 'follow'],
-    // A demoted performance primary that learns of its successor had stopped already.
+    // A demoted performance primary had already stopped writing, so learning of its successor is no event.
     fenced: [undefined, 'fence'],
     disabled: ['disable', 'disable'],
   },
@@ -69,10 +75,11 @@ export async function readRoles(dr: DrContext, before: Roles): Promise<Roles> {
   };
 }
 
+/** Returns this cluster's DR role. During an initial sync it returns `before`. */
 export function drRole({ state, deps }: DrContext, before: RoleInEpoch = DISABLED): RoleInEpoch {
   const row = state.row();
   if (row.mode === 'bootstrapping') return before;
-  // The epoch that a leaving cluster opens is no epoch of the replication set.
+  // A cluster opens a private epoch when it leaves the replication set. Keep reporting its last epoch in the set.
   if (row.mode === 'disabled') return { ...before, role: 'disabled' };
   const { counter, id } = deps.barrier.ledger.head().epoch;
   return {

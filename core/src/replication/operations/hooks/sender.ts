@@ -1,5 +1,7 @@
 /**
- * Delivers the events of one hook: oldest first, one attempt at a time, at least once. Nothing waits for a sender.
+ * Delivers the events of one hook: oldest first, one attempt at a time, at least once. Nothing waits for a sender. An event that
+ * announces this cluster as the primary is a *claim*. If a claim is *late*, it first waits for evidence that the cluster has not
+ * been replaced.
  *
  * Invariant: each attempt is committed before it begins. So a node that is no longer active, or a primary that has been fenced,
  * begins none for its old role.
@@ -144,7 +146,8 @@ export class HookSender {
     void journal.changes.until(() => attempt.signal.aborted || isCancelled(), WAIT_MS_MAX).then(attempt.end);
     try {
       const event = eventOf(entry);
-      // A receiver accepts a restored primary whatever its epoch, so a mere copy must not draw the clients away.
+      // The hook's receiver accepts a restored primary whatever its epoch. Do not redirect clients to a restored copy while
+      // another primary serves them.
       if (event.restored && edge.publicAddress !== undefined) {
         const hasRival = await reachesRival(dr, edge.publicAddress, attempt.signal);
         if (attempt.signal.aborted || this.#next()?.entry.sequence !== entry.sequence) return undefined;

@@ -1,9 +1,15 @@
-/** The journal as the status and the reports show it. Pure. */
+/**
+ * Converts the journal of hook events to the deliveries that the hook status and the DR workflow reports show. This file does no
+ * I/O.
+ */
 import type { HookDelivery } from '@holdfast/api/hooks';
 import { timeOrNull } from '../../skeleton/words.ts';
 import type { HookJournalEntry } from './journal.ts';
 
-/** A workflow run. `until` is the start of the next one. Times are ms since 1970. */
+/**
+ * The time span of one DR workflow run, in ms since 1970. `until` is the start of the next run. `epochId` is set if the run
+ * promoted this cluster.
+ */
 type Span = {
   readonly started: number;
   readonly until: number | undefined;

@@ -26,6 +26,7 @@ export class DamageRepairer {
     this.#fromBackups = healFromBackups;
   }
 
+  /** Whether this cluster is a DR or performance secondary, and so has a primary to repair from. */
   get hasPrimary(): boolean {
     return this.#dr.state.role() === 'secondary' || this.#performance.roles.running()?.kind === 'secondary';
   }
@@ -91,7 +92,7 @@ export class DamageRepairer {
 
   /**
    * Saves entries that the Merkle index lacks in a stranded set: each may be a deleted entry that came back, or the only copy.
-   * One that does not decrypt is neither.
+   * Entries that do not decrypt are not saved.
    */
   async #saveUnindexed(
     strays: readonly Entry[],

@@ -1,4 +1,8 @@
-/** `merkle-check`: compares all data with the Merkle index, repairs what differs, and stores the result. */
+/**
+ * Implements `merkle-check`: compares all data with the Merkle index, repairs what differs, and stores the result. Intact copies
+ * come from the local storage, connected clusters, the WAL or backups. `ledger.member` is set only on a Raft cluster, where it
+ * reaches the other nodes.
+ */
 
 import { backoffMs } from '@holdfast/api/retry';
 import { Mutex } from '../../../base/mutex.ts';
@@ -80,12 +84,12 @@ export class MerkleChecker {
     await this.#resyncIfUnlocated();
   }
 
-  /** Like `repair`, for the data alone. */
+  /** Repairs the data like `repair`, but not the stored Merkle index. */
   repairData(): Promise<void> {
     return this.#mutex.run(() => this.#repairData());
   }
 
-  /** Searches again for what is still damaged, and checks all data once nothing is. */
+  /** Searches again for intact copies of the entries that are still damaged. Once none is damaged, it checks all data again. */
   async retry(): Promise<void> {
     const { ledger } = this.#dr.deps.barrier;
     if (!this.#wasCorrupted) return;
@@ -118,7 +122,7 @@ export class MerkleChecker {
     const { ledger } = deps.barrier;
     const { integrity } = ledger;
     if (this.#awaitsCopy()) return;
-    // A client is waiting for the entries that are known already.
+    // First repair the entries that are already known to be damaged, because a client may be waiting for them.
     await this.#repairer.fromPeers();
     for (let round = 1; ; round++) {
       await ledger.verify();

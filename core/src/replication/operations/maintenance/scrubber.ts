@@ -74,6 +74,7 @@ export class Scrubber {
     env.metrics.gauge('vault.storage.scrub_age_seconds', -1);
   }
 
+  /** Updates the gauges, and makes the background task check whether it has urgent work. */
   wake(): void {
     this.#publish();
     this.#waiters.wake();
@@ -85,7 +86,7 @@ export class Scrubber {
     signal.addEventListener('abort', () => this.#waiters.wake(), { once: true });
     const isReplacing = () => state.role() === 'bootstrapping';
     const isUrgent = () => !isReplacing() && (integrity.isNew || this.#isAwaited());
-    // A restore or an outage of the storage ends a scan once.
+    // A restore or a storage outage can make a single scan fail, so the first failures are logged only at debug level.
     const failures = new FailureLog(deps.env.clock, log, RETRY_MS + 2 * SLEEP_MS_MAX, 'error');
     for (;;) {
       await this.#waiters.until(() => signal.aborted || isUrgent(), RETRY_MS);
@@ -105,7 +106,10 @@ export class Scrubber {
     }
   }
 
-  /** Whether a check is awaited: a file copy is unverified, or a secondary waits for this primary's check. */
+  /**
+   * Whether a scrub is needed now: the files copied by an initial sync are not verified yet, or a secondary is waiting for this
+   * primary to verify its data.
+   */
   #isAwaited(): boolean {
     const { deps, copy } = this.#dr;
     const { ledger } = deps.barrier;

@@ -21,7 +21,7 @@ import { changesBetween, DORMANT, type Observation, observe } from './observatio
 import { performanceReadinessOf } from './readiness.ts';
 import { membersOf, storeMembers, topologyOf } from './topology.ts';
 
-/** The checks that a promotion reports as its possible loss. */
+/** The promotion's own response reports these checks as possible data loss, so they are not repeated as warnings. */
 const LOSS_CHECKS: readonly PerformanceCheckName[] = ['link', 'epoch', 'lag', 'equality'];
 
 export class PerformanceMonitor {
@@ -76,7 +76,10 @@ export class PerformanceMonitor {
     return this.#readinessOf(await this.#performance.status());
   }
 
-  /** Promotes this cluster. The commit refuses for a newer epoch, partial data or a filter. Other findings become warnings. */
+  /**
+   * Promotes this cluster. The promotion is refused if a newer epoch is known, a sync is incomplete, or a paths filter has
+   * withheld data. Other checks that do not pass become warnings.
+   */
   async promote(options: PromoteOptions): Promise<Response> {
     const { checks } = await this.readiness();
     const response = await this.#performance.promote(options);

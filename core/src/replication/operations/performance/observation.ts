@@ -1,4 +1,7 @@
-/** Samples of the performance role for the history, and the events between two of them. */
+/**
+ * Samples this cluster's performance replication role for the event history, and derives events from the difference between two
+ * samples.
+ */
 import { promotedText } from '../../performance/fencing/newer-primary.ts';
 import { lagMsOf } from '../../performance/primary/change-sender.ts';
 import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
@@ -8,12 +11,13 @@ import type { Change } from '../history/events.ts';
 import type { Sample } from '../history/history.ts';
 
 export type Observation = Sample & {
-  /** `dormant`: no role has started since the unseal, as on a DR secondary. */
+  /** `dormant`: no role has started since the unseal, as on a DR secondary. `idle`: a secondary that follows no primary. */
   readonly role: 'dormant' | 'disabled' | 'bootstrapping' | 'primary' | 'secondary' | 'idle' | 'fenced';
   /** The name of the primary that this secondary is connected to. */
   readonly primary: string | undefined;
+  /** Whether the shared data is incomplete because a Merkle sync has not finished. */
   readonly isPartial: boolean;
-  /** What is known of a newer primary. */
+  /** Describes the promotion that replaced the primary, if this cluster knows of one. */
   readonly replaced: string | undefined;
 };
 

@@ -1,6 +1,7 @@
 /**
- * The clusters of the performance replication set with their DR secondaries. The clusters report each other over their links,
- * so no API port has to be open between regions. A DR secondary has no such link, and reads the list that its primary stores.
+ * Builds the topology of a performance replication set: its clusters (the members) and their DR secondaries. The clusters report
+ * each other over their replication connections, so no API port has to be open between regions. A DR secondary has no such
+ * connection, and reads the list that its primary stores.
  */
 import type {
   ReplicationCluster,
@@ -17,7 +18,10 @@ import type { PerformanceRoleMachine } from '../../performance/role-machine.ts';
 import { SECONDARIES } from '../../performance/rows.ts';
 import type { PerformanceSecondaryRole } from '../../performance/secondary/secondary-role.ts';
 
-/** A cluster of the replication set. In a list the primary comes first, and a member with a `secondaryId` follows it. */
+/**
+ * A cluster of the replication set. The primary comes first in a list, and each member with a `secondaryId` replicates from it.
+ * `isOwn` marks this cluster.
+ */
 export type Member = SetMember & {
   readonly mode: ReplicationCluster['performance_mode'];
   readonly isOwn: boolean;
@@ -32,6 +36,7 @@ const UNKNOWN = {
   drSecondaries: [],
 } as const;
 
+/** Lists the members that this cluster knows, including itself. */
 export async function membersOf(roles: PerformanceRoleMachine): Promise<readonly Member[]> {
   const { deps } = roles;
   const role = roles.running();

@@ -74,6 +74,7 @@ export class ReadinessChecker {
     this.#rekeys.reset();
   }
 
+  /** Returns the steps for a promotion report that tell the operator which plugin binaries to install. */
   pluginSteps(): readonly string[] {
     return this.#plugins?.nextSteps() ?? [];
   }
@@ -113,7 +114,8 @@ export class ReadinessChecker {
     const { deps, state, guard } = dr;
     const bootstrapping = state.row().mode === 'bootstrapping';
     const stored = bootstrapping || deps.barrier.sealed() ? undefined : await this.#readStored();
-    // A failed check would make a promotion need force.
+    // An unfit node (one whose self-tests fail) only warns on a secondary, because a failed check would make a promotion need
+    // `force`.
     const ifUnfit = ['primary', 'disabled'].includes(state.role()) ? 'stop' : 'warn';
     const checks = [
       ...fitnessChecks(deps.unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
@@ -145,12 +147,15 @@ export class ReadinessChecker {
     });
   }
 
-  /** On a primary: whether each secondary could serve the data. */
+  /** On a primary, checks whether each secondary's release supports the data in use. */
   secondaryVersions(): Promise<readonly Check[]> {
     return secondaryVersionChecks(this.#dr, this.#census);
   }
 
-  /** For the report of a run that began at `started`: an open problem with the key shares, or which shares apply. */
+  /**
+   * Returns the notice about key shares for the report of a DR operation that began at `started`. It describes a rekey that the
+   * new primary lacks, or says which shares are valid now.
+   */
   sharesNotice(started: number): Promise<string | undefined> {
     return sharesNoticeOf(this.#dr, this.#rekeys, started);
   }

@@ -2,7 +2,7 @@
 import type { Check, CheckName, CheckState } from '@holdfast/api/failover';
 import { CAUSES, type Cause } from '../../../model/ha/fitness.ts';
 
-/** The other causes have checks of their own. */
+/** The name of the check for each cause. Causes that are not listed are covered by other checks. */
 const NAMES: { readonly [cause in Cause]?: CheckName } = {
   audit: 'audit',
   commits: 'storage',

@@ -45,7 +45,7 @@ export class HostProbe {
   readonly #jobs: Jobs;
   #period: ModeProbeState = { mode: 'disabled' };
   #portHolders = 0;
-  /** By the UUID of the device. */
+  /** The running probe of each audit device, by its UUID. */
   readonly #auditProbes = new SingleFlight<string | undefined>();
   /** When the next routine test write is due, monotonic ms. */
   #testWriteAt = 0;
@@ -113,6 +113,7 @@ export class HostProbe {
     });
   }
 
+  /** Starts a probe if the new role is that of a secondary. */
   roleStarting(): void {
     // A primary is about to open its cluster port, which a probe would occupy for a moment.
     if (this.#currentPeriod().mode === 'secondary') this.refreshInBackground();

@@ -1,6 +1,8 @@
 /**
  * Readiness checks and report notices for keys that exist on only one cluster: a rekey, a root key rotation or a mount's new key
- * that no secondary has confirmed, and a rekey that a failover lost.
+ * that no secondary has confirmed, and a *lost rekey*, which the former primary completed but the promoted cluster never
+ * received. The former primary's rejoin then stops, and stores a *conflict* that stays open until an operator chooses which key
+ * shares to keep.
  */
 
 import type { Check } from '@holdfast/api/failover';

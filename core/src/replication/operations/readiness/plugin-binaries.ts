@@ -65,7 +65,7 @@ export class PluginBinaries {
   #catalog: Catalog | undefined;
   #last: { readonly report: BinaryReport; readonly endedMonotonic: number } | undefined;
   #probing: Promise<void> | undefined;
-  /** The labels of the entries that nothing used at the last search. Any other counts as used. */
+  /** The labels of the catalog entries that were unused at the last search. All other entries count as used. */
   #unused: ReadonlySet<string> = new Set();
   #searchDueMonotonic = 0;
   #searching: Promise<void> | undefined;
@@ -263,7 +263,10 @@ function labelOf({ kind, name, version }: PluginId): string {
   return `the ${kind} plugin ${name}${version && ` ${version}`}`;
 }
 
-/** Unused plugins are named only when all the used ones can run. */
+/**
+ * Returns a node's problems with its plugin binaries, if it has any. An empty `problems` means that its state is unknown. Unused
+ * plugins are named only when all the used ones can run.
+ */
 function findingOf(
   { id, entries }: Catalog,
   unused: ReadonlySet<string>,

@@ -6,6 +6,10 @@ import type { Check } from '@holdfast/api/failover';
 import type { WriteGuard } from '../../dr/safety/write-guard.ts';
 import { stop, warn } from './check.ts';
 
+/**
+ * Returns a check only if writes are blocked or the requirement is suspended. `guard` enforces both features. It is *on
+ * probation* while its write lease has lapsed, as after a restart, and will return without an operator.
+ */
 export async function safetyChecks(guard: WriteGuard): Promise<readonly Check[]> {
   const blockage = await guard.blockage();
   if (blockage !== undefined) {

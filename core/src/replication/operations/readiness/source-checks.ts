@@ -39,6 +39,7 @@ function skippedCheck(count: number): Check {
   );
 }
 
+/** Warns of mounts and items that could not be converted. They are kept closed, and do not work here. */
 function closedCheck(count: number): Check {
   return warn(
     'link',

@@ -1,6 +1,7 @@
 /**
- * Finds a rekey that release 0.1.0 lost. That release rejoins a primary without comparing key shares, so the primary searches its
- * stranded sets for a rekey. The search runs in the background: a readiness check never waits for the network.
+ * Finds a rekey that a former primary completed and the promoted cluster never received. Later releases stop the rejoin in that
+ * case, but release 0.1.0 rejoins without comparing key shares. So the primary searches the stranded sets of such a secondary for
+ * a rekey. The search runs in the background: a readiness check never waits for the network.
  */
 import type { Check } from '@holdfast/api/failover';
 import type { Jobs } from '../../../base/jobs.ts';
@@ -22,7 +23,7 @@ type Rekey = { readonly config: SealConfig; readonly time: number };
 /** `rekeys` is undefined while the sets are being read, and when they cannot be read. */
 type Search = { readonly records: number; rekeys?: readonly Rekey[] };
 
-/** The data format of the first release that stops at a lost rekey. */
+/** The data format of the first release that stops its rejoin when the new primary lacks a rekey. */
 const STOPS_FROM_FORMAT = 3;
 
 export class StrandedRekeySearch {

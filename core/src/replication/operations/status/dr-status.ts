@@ -113,12 +113,12 @@ function epochView(epoch: Epoch | undefined): EpochStatus | null {
   return { counter, id, cluster_id: clusterId, from_index: fromIndex, time: rfc3339(time) };
 }
 
-/** Vault's fields of both modes. */
+/** The fields that Vault reports on both a primary and a secondary. */
 function vaultFields(facts: StatusFacts) {
   return { merkle_root: shownRoot(facts.ledger.head().root), ...treeStatus(facts) };
 }
 
-/** The fields of both modes that Vault does not have. */
+/** Holdfast's additional fields, on both a primary and a secondary. */
 function ownFields(facts: StatusFacts) {
   return {
     cluster_name: facts.self.clusterName ?? '',

@@ -54,6 +54,7 @@ export class PrimaryLocator {
     this.#status = status;
   }
 
+  /** Returns the state of this cluster and of every known peer, and which of them serves clients. */
   async locate(): Promise<WhoServes> {
     const dr = this.#dr;
     const self = await this.observeOwnCluster();
@@ -120,6 +121,7 @@ export class PrimaryLocator {
   }
 }
 
+/** Queries the Vault or OpenBao cluster that this warm standby copies. */
 async function observeSource(dr: LocatorContext, source: Peer): Promise<ObservedCluster> {
   const seen = await dr.source.sharedProbe(dr.state.signal());
   const observedCluster = observedClusterOf(

@@ -62,6 +62,7 @@ export class StatusReader {
     });
   }
 
+  /** Returns the status of the Merkle index: known damage, the last check and the last reindex. */
   async tree(): Promise<TreeStatus> {
     const { barrier } = this.#dr.deps;
     const reindex = this.#parts.reindexer.status();

@@ -1,4 +1,8 @@
-/** Builds the fields of a primary's status that describe its write lease and synchronous replication. */
+/**
+ * Builds the fields of a primary's status that describe its write lease and synchronous replication, which the API calls
+ * `durability`. `guard.mostWanted()` is the largest number of secondaries that any write must wait for. A suspension lets the
+ * primary write without them.
+ */
 import type { DurabilityStatus, SafetyStatus, WriteLeaseStatus } from '@holdfast/api/dr-status';
 import { rfc3339 } from '../../../base/time.ts';
 import { durabilityText } from '../../../model/mounts/durability.ts';

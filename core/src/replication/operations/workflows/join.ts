@@ -1,4 +1,9 @@
-/** How a fenced or demoted primary, or one of its secondaries, finds the current primary and enrols with it. */
+/**
+ * Finds the current DR primary and enrols with it, on a fenced or demoted primary or on one of its secondaries. The result is a
+ * `Link`: the primary's address and the TLS credentials for following it. An operator's rejoin uses an activation token, which is
+ * either given or requested from the primary. An automatic rejoin uses credentials that the two clusters exchanged before the
+ * failover.
+ */
 
 import type { Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
@@ -32,8 +37,9 @@ import type { WorkflowRequest } from './request.ts';
 
 type Route = (signal: Signal) => Promise<Connection>;
 /**
- * TLS credentials for calling a primary. The operator's token is sent to whichever cluster responds, and a revoked cluster also
- * has a certificate of a retired CA. So with a retired CA, only peers whose public key fingerprint is in `pins` are accepted.
+ * TLS credentials for calling a primary. A root key rotation replaces the replication CA, and the old one is then *retired*. The
+ * operator's token is sent to whichever cluster responds, and a revoked cluster also has a certificate of a retired CA. So with a
+ * retired CA, only peers whose public key fingerprint is in `pins` are accepted.
  */
 type Credentials = { readonly material: TlsMaterial; readonly pins?: readonly string[] };
 type DiscoveredPrimary = PeerResponses['introduce'] & { readonly route: Route };
@@ -115,6 +121,10 @@ export async function findPrimary(
   );
 }
 
+/**
+ * Returns the cluster addresses at which the current primary may be: those of the known peers, of the last primary, and of its
+ * reported successors.
+ */
 export function addressesToTry(row: RoleRow, peers: readonly Peer[]): readonly string[] {
   const link = row.mode === 'secondary' ? row.link : undefined;
   const all = [

@@ -21,7 +21,7 @@ const JOURNAL_KEY = 'own/replication/dr/journal';
 const STORED_WORKFLOW_FIELD = 'verb';
 const STORED_NAMES = new Map([['workflow', STORED_WORKFLOW_FIELD]]);
 const FIELD_NAMES = new Map([[STORED_WORKFLOW_FIELD, 'workflow']]);
-/** Years of monthly switchovers, in a row of some 100 KiB. */
+/** Enough for years of monthly switchovers. The stored entry is then about 100 KiB. */
 const RUNS_MAX = 64;
 
 export type StepName =
@@ -40,11 +40,11 @@ export type WorkflowRun = {
   readonly workflow: Workflow;
   /** This failover was a direct call of Vault's `promote`. */
   readonly byPromote?: true;
-  /** No operator started its latest attempt. */
+  /** Set if the latest attempt was started automatically, not by an operator. */
   readonly automatic?: true | undefined;
   /** For an automatic failover: how this cluster claimed the primary role at the witness. */
   readonly claim?: Claim | undefined;
-  /** It runs on a warm standby. */
+  /** Set if the run is on a warm standby, which takes over from a Vault or OpenBao cluster (its source). */
   readonly ofSource?: true | undefined;
   /** ms since 1970. */
   readonly started: number;
@@ -53,9 +53,10 @@ export type WorkflowRun = {
   /** The display name of the caller's token. Only callers with a token see it. */
   readonly holder?: string | undefined;
   readonly attempts: number;
-  /** From the latest attempt that gave one. */
+  /** The `primary_cluster_addr` of the latest attempt that specified one. */
   readonly primaryClusterAddr?: string | undefined;
   readonly self: Peer;
+  /** The primary that this cluster takes over from, or follows. */
   readonly other: Peer | undefined;
   /** The epoch of this cluster when the run began. */
   readonly from: { readonly counter: number; readonly id: string };
@@ -64,6 +65,7 @@ export type WorkflowRun = {
   readonly error?: string | undefined;
   /** The progress of the catch-up when the last attempt ended. */
   readonly waiting?: string | undefined;
+  /** The failed checks that `force` overrode. */
   readonly skipped: readonly string[];
   readonly promotion?: Promotion;
   readonly completeUntil?: number | undefined;
@@ -168,7 +170,7 @@ export function resumableRun(
 
 /**
  * Records where a rejoining former primary's WAL ended, as its first handshake shows. The failover report can then state the
- * exact data loss (R13).
+ * exact data loss.
  */
 export async function recordFormerPrimaryEnd(
   dr: DrContext,

@@ -43,7 +43,7 @@ type Situation = DrSnapshot & {
   readonly writers: readonly ObservedCluster[];
 };
 
-/** The checks that pass once this cluster has caught up. */
+/** The checks that pass once this cluster has caught up. A switchover or failback waits for that, so it ignores them. */
 const DATA_CHECKS: readonly CheckName[] = ['epoch', 'lag'];
 
 export const NO_WITNESS =
@@ -194,6 +194,7 @@ function obstaclesOf({
   return [...(linked ? [alive] : []), ...unlinked.map(splitBrainText), ...failuresIn(checks)];
 }
 
+/** Returns the IDs of the clusters that block a failover because they still accept writes. */
 function servingObstacles({ workflow, linked, primary, writers }: Situation): readonly string[] {
   if (workflow !== 'failover') return [];
   return [...writers.map(({ cluster_id }) => cluster_id), ...(linked && primary ? [primary.clusterId] : [])];
@@ -222,8 +223,8 @@ function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number
 }
 
 /**
- * Warns that the last rejoin stopped because the primary lacks a rekey. Only the primary knows whether that is still so, so the
- * plan does not refuse.
+ * Warns that the last rejoin stopped because the primary never received this cluster's last rekey. Only the primary knows whether
+ * that is still so, so the plan does not refuse.
  */
 async function lostRekeyWarning(dr: DrContext): Promise<string> {
   const conflict = await currentConflict(dr);

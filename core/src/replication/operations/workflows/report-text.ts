@@ -16,6 +16,7 @@ import { automaticFailoverOf, automaticRows } from './automatic-text.ts';
 import type { WorkflowRun } from './journal.ts';
 import { STEPS, stepsOf } from './steps.ts';
 
+/** The present state of the cluster, with which a report compares its run. */
 export type CurrentState = {
   readonly state: Report['state'];
   /** What has changed since the run. Undefined while its result holds. */
@@ -28,7 +29,7 @@ export type CurrentState = {
   readonly awaitsFormer: boolean;
   /** What the performance secondaries of this cluster need after a failover. */
   readonly performanceSteps: readonly string[];
-  /** One for each node that lacks the binary of a plugin in use. */
+  /** One next step for each node that lacks the binary of a plugin in use. */
   readonly pluginSteps?: readonly string[];
   /** Names the mounts whose calls to external systems were interrupted. */
   readonly interruption?: { readonly reason: string; readonly remedy: string } | undefined;
@@ -38,7 +39,7 @@ export type CurrentState = {
   readonly lostWrites: boolean;
   /** Why the write lease or synchronous replication is blocked or suspended on this cluster now. */
   readonly shortfall: string | undefined;
-  /** A rekey that one side lacks, or which key shares apply after one. */
+  /** A notice that one cluster lacks a rekey, or that says which key shares are valid after one. */
   readonly shares?: string | undefined;
   /** Set while the cooldown keeps automatic failover from arming. */
   readonly cooldownUntil?: number | undefined;
@@ -72,6 +73,10 @@ const CURRENT_STEP: { readonly [state in Report['state']]: Step['state'] } = {
   done: 'done',
 };
 
+/**
+ * Builds the report of `run`. `run.claim` is set for an automatic failover, and `promotion.source` if a warm standby took over
+ * from Vault or OpenBao.
+ */
 export function reportOf(run: WorkflowRun, present: CurrentState): Report {
   const { state, hooks, publicAddress } = present;
   const { finished, servedUntil } = run;

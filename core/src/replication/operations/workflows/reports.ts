@@ -98,6 +98,7 @@ async function notEnrolled({ deps, state }: DrContext, peers: PeerRegistry): Pro
   return peers.known().filter(({ clusterId }) => !enrolled.includes(clusterId));
 }
 
+/** Returns a next step for each performance secondary that is paused until an operator decides on its paths filter. */
 async function pausedLinks({ deps, state }: DrContext): Promise<readonly string[]> {
   if (state.role() !== 'primary' || deps.barrier.ledger.integrity.isDamaged) return [];
   if ((await deps.barrier.read(loadRole)).mode !== 'primary') return [];
@@ -106,6 +107,7 @@ async function pausedLinks({ deps, state }: DrContext): Promise<readonly string[
     .map(({ id }) => `${PERFORMANCE_TEXT.linkPaused(id)} ${PERFORMANCE_TEXT.decideFilter}`);
 }
 
+/** Describes why the write lease or synchronous replication blocks writes on this primary, or is suspended. */
 async function shortfallOf({ state, guard }: Pick<Dr, 'state' | 'guard'>): Promise<string | undefined> {
   if (state.role() !== 'primary') return undefined;
   const blockage = await guard.blockage();
