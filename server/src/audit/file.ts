@@ -1,4 +1,7 @@
-/** The `file` audit device, which appends one line per entry. It refuses executable files and files with a second hard link. */
+/**
+ * The `file` audit device, which appends one line per entry. It refuses executable files and files with a second hard link.
+ * `place` is the resolved path that a device writes to, and `takesBlocks` means that one write may contain several lines.
+ */
 
 import { writeFile } from 'node:fs';
 import { constants, type FileHandle, lstat, open, statfs } from 'node:fs/promises';

@@ -6,7 +6,7 @@ import type { DrillResponse } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
 import { continueWithList, restoreMethod } from '../http/list-method.ts';
 
-/** The fields of drill/request. */
+/** An HTTP request in the form that the `drill/request` endpoint takes. `body` is base64. */
 type DrillRequest = { method: string; target: string; headers: Record<string, string>; body: string };
 
 export type DrillListener = Disposable & { readonly address: string };

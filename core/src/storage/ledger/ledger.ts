@@ -195,7 +195,7 @@ export interface Reading {
   head(): Head;
   /** Oldest first; the last one is current. Kept in `shared/core/epochs`. */
   epochs(): readonly Epoch[];
-  /** The features in use. */
+  /** The storage features in use: additions to the format that an older version would misread. */
   features(): Features;
   /** Whether a repair has begun and not ended, so that the head may not describe the data. */
   repairing(): boolean;
@@ -262,6 +262,7 @@ export interface Committing {
   wasRefused(): boolean;
   /** Defined while a commit waits for this node's own disk or for the Raft log. The number changes whenever that makes progress. */
   diskWait(): number | undefined;
+  /** Returns the interface through which request workers on other threads read and commit. */
   writerAccess(): WriterAccess;
   /** Opens a new epoch at the head, as a promotion does. The writes of `transaction` are in the same WAL entry. */
   openEpoch(epoch: Epoch, transaction: LedgerTransaction): Promise<CommitResult>;
@@ -319,7 +320,10 @@ export interface Following {
   dropDifferences(): Promise<void>;
 }
 
-/** Entries that must change in one commit, together with the `own/` rows that `adopt` passes to `commit`. */
+/**
+ * The entries that hold the encryption keys. They must change in one commit, together with the `own/` rows that `adopt` passes to
+ * `commit`.
+ */
 export type KeyEntries = {
   readonly keys: readonly Key[];
   adopt(writes: readonly Write[], commit: (own: readonly Entry[]) => Promise<void>): Promise<void>;
@@ -370,7 +374,10 @@ export interface Repairing {
 
 /** Replaces all data at once. */
 export interface Staging {
-  /** A second, empty ledger beside this one in the same engine, for a staged enable (R14). */
+  /**
+   * Creates a second, empty ledger beside this one in the same engine. A new secondary fills it, and keeps its old data until the
+   * copy is complete (R14).
+   */
   stage(): Promise<Ledger>;
   /** File-level copies, which only the embedded store supports. An import also yields a staged ledger. */
   fileCopies(): FileCopies | undefined;
@@ -380,7 +387,7 @@ export interface Staging {
   discard(staged: Ledger): Promise<void>;
 }
 
-/** A consumer takes only the parts that it needs. */
+/** The whole ledger. A consumer depends only on the parts that it needs. */
 export interface Ledger extends Reading, Committing, Following, Repairing, Staging {
   /** Stops all commits and background work, and waits for what is in progress. The engine stays open. */
   close(options?: { readonly checkpoint?: boolean }): Promise<void>;

@@ -15,8 +15,8 @@ import { StateMachine } from './state-machine.ts';
 /**
  * Opens the ledger that `engine` holds, or a new one when it is empty. `fence` comes from the engine's `acquire`. Throws Fault
  * when what is stored cannot be trusted: a row that points to the others is damaged or of an unknown format. Damaged data alone
- * does not stop it: the log says so, reads of damaged entries fail, and `verify` names them. What waits in the inbox is applied
- * first.
+ * does not stop it: the log says so, reads of damaged entries fail, and `verify` names them. WAL entries that a secondary had
+ * received but not yet applied are applied first.
  */
 export async function openLedger(
   engine: StorageEngine,

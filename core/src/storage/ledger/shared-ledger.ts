@@ -1,6 +1,8 @@
 /**
  * The ledger of one node on a storage that several nodes share (PostgreSQL or etcd). It follows the active node's WAL, and writes
- * once this node has taken over. If the database has lost its last commits, it then writes them again from memory.
+ * once this node has taken over. If the database has lost its last commits, it then writes them again from memory. Entries below
+ * `own/` are not replicated and are in no WAL entry, so they are remembered separately. A generation is one complete copy of the
+ * data.
  */
 
 import type { Bytes } from '../../base/bytes.ts';

@@ -8,12 +8,17 @@ import type { LogTail } from './wal/log-tail.ts';
 
 /** A ledger's state when it was closed. The next ledger over the same store starts from it. */
 export type LastKnownState = {
+  /** The WAL position, Merkle index and epochs. */
   readonly content: Content<'memory'>;
+  /** The newest WAL entries. */
   readonly tail: LogTail;
+  /** WAL entries that were durable once, and that the storage has lost. */
   readonly missing: readonly EncodedRecord[];
-  /** What the ledger wrote last below own/. */
+  /** The ledger's latest unreplicated writes (below `own/`), which are in no WAL entry. */
   readonly own: RecentOwnWrites;
+  /** The stored Merkle index was found wrong, and must be rewritten. */
   readonly staleIndex: boolean;
+  /** How many more times this node declines to become active, because its data is damaged. */
   readonly takeoversToDecline: number;
 };
 

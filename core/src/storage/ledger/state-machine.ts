@@ -1,7 +1,9 @@
 /**
- * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners for those changes. A
- * commit is "noted" once its keys are recorded for conflict detection, which happens before it is durable. A draft comes from
- * this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
+ * The state machine of a ledger: its current content, which drafts replace one at a time, and the listeners for those changes.
+ * The content is the immutable in-memory state: the head (WAL position and Merkle roots), the Merkle index and the epochs. A
+ * draft is a set of pending changes to it. A generation is one complete copy of the data, and entries below `own/` are never
+ * replicated. A commit is "noted" once its keys are recorded for conflict detection, which happens before it is durable. A draft
+ * comes from this node's transactions (`commit/`), or from what was committed elsewhere (`apply/`).
  *
  * Invariants
  *   R1  The content advances, and listeners are notified, only after the commit is durable.
@@ -30,7 +32,10 @@ import type { IndexChanges } from './merkle/index-changes.ts';
 import type { BackingOf, Generation, IndexStore } from './merkle/index-store.ts';
 import { LogTail } from './wal/log-tail.ts';
 
-/** This many WAL entries of another ledger in one call count as a batch of a backlog. */
+/**
+ * This many WAL entries of another ledger in one call count as a batch of a backlog: a burst that a secondary applies to catch
+ * up.
+ */
 const BACKLOG_RECORDS_MIN = 128;
 
 /** A write to this key simulates a client's write, so it may not use the disk's reserve. */

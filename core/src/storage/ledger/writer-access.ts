@@ -8,21 +8,22 @@ import type { SharedIndex } from './pages/shared-index.ts';
 export type WriteWatcher = {
   /** Commit number `sequence` is about to write `key`. No read of the storage shows that yet. */
   writing(sequence: number, key: Key): void;
+  /** Called when the ledger begins to refuse replicated writes. */
   frozen(): void;
 };
 
 export interface WriterAccess {
   /** Number of the last durable commit. */
   sequence(): number;
-  /** Whether a listing may show commits that the watcher has not been notified of. */
+  /** Whether a listing may show commits that the watcher has not been notified of, as on a standby node with a shared storage. */
   trailsStorage(): boolean;
   /** Resolves when the commit that is in progress has ended. */
   settled(): Promise<void>;
   /** A transaction that has read `keys` and `ranges` as they were after commit number `sequence`. */
   resume(sequence: number, keys: readonly Key[], ranges: readonly ReadRange[]): LedgerTransaction;
-  /** Undefined where the index is not in pages. */
+  /** Returns the pages of the Merkle index in the form that other threads read. Undefined except in the embedded store. */
   sharedIndex(): SharedIndex | undefined;
-  /** For a reader that checks the value against `sharedIndex`. */
+  /** Reads a stored value without verifying it. The caller must check it against `sharedIndex`. */
   getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** There is one watcher. Undefined removes it. */
   watch(watcher: WriteWatcher | undefined): void;

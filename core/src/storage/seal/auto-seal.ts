@@ -1,6 +1,7 @@
 /**
- * The background work of an auto seal: it unseals the node, checks each seal regularly, and rewraps the root key on the
- * active node. It never holds the seal's mutex while it waits for a key service.
+ * The background work of an auto seal: it unseals the node, checks each seal regularly, and rewraps the root key on the active
+ * node. One pass over this work is a round. The plan says how the node unseals, and its slots are the enabled seals, each with
+ * its stored copy of the root key. It never holds the seal's mutex while it waits for a key service.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';

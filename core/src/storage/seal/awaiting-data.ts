@@ -1,6 +1,7 @@
 /**
- * Marks a cluster that was initialized only to receive a backup or an initial sync. Its health check fails, because it would
- * refuse the tokens of clients as invalid. The data that it receives replaces the mark.
+ * Marks a cluster that was initialized only to receive a backup or an initial sync. The mark is a storage feature: a stored flag
+ * that makes older versions refuse the data. The cluster's health check fails, because it would refuse the tokens of clients as
+ * invalid. The data that it receives replaces the mark.
  */
 import { putJson } from '../barrier/json-entry.ts';
 import type { Tx } from '../barrier/store.ts';

@@ -43,7 +43,10 @@ export type CeremonyCaller = {
   readonly nonce: string;
 };
 
-/** One token-generation ceremony: `generate-root` or `generate-operation-token`; they share one slot. */
+/**
+ * One token-generation ceremony: `generate-root` or `generate-operation-token`; only one of the two can have an attempt in
+ * progress.
+ */
 export interface TokenCeremony {
   status(): Promise<CeremonyStatus>;
   /** Refusal 429 when too many attempts were started. */
@@ -51,7 +54,10 @@ export interface TokenCeremony {
     options: { readonly otp: string; readonly pgpKey: string },
     remoteAddress: string,
   ): Promise<CeremonyStatus>;
-  /** Submits one share. A wrong set of shares never ends the attempt. */
+  /**
+   * Submits one share. A wrong set of shares never ends the attempt. With `deliver`, the status afterwards shows the encoded
+   * token, for the user who started the attempt. With `rejectsWrong`, a wrong share is refused at once.
+   */
   update(
     share: Bytes,
     nonce: string,
@@ -120,7 +126,7 @@ export type RekeyVerified = {
 export interface RekeyGuard {
   /** After a rekey has replaced the root key: keeps the unused activation tokens valid. */
   keepActivations?(): Promise<void>;
-  /** Refusal 400 on a cluster that does not own its key shares. */
+  /** Throws Refusal 400 on a cluster that gets its key shares from its primary, and so cannot replace them. */
   mustAllow?(): void;
   /**
    * Called at the start and before each share. Refusal 503 where synchronous mode lacks a secondary. With `probes`, a secondary

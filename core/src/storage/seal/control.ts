@@ -1,6 +1,7 @@
 /**
  * The seal as the layers above see it: init, unseal and seal, which decide when this node holds the root key. Strict recovery
- * keys cannot decrypt the root key. Rows below `own/` are never replicated.
+ * keys cannot decrypt the root key. Rows below `own/` are never replicated. In a self-initialization, a node initializes itself
+ * from its configuration, without an operator.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -66,9 +67,9 @@ export type InitOptions = ShareOptions & {
   readonly strict?: boolean;
   /** Present in a self-initialization, which returns no shares. */
   readonly selfInitBy?: SelfInitRun;
-  /** The cluster belongs to a generated deployment. */
+  /** The cluster belongs to a deployment whose configuration files were generated, and is meant to run without a root token. */
   readonly isGenerated?: boolean;
-  /** Present if it is initialized only to receive data. */
+  /** Present if the cluster is initialized only to receive a backup or an initial sync. */
   readonly awaitsData?: Omit<SelfInitRun, 'processId'> | undefined;
 };
 
@@ -209,7 +210,10 @@ export type SealHooks = {
   writeAccess?(): WriteAccess;
   /** Called when a quorum has submitted the shares that have this nonce. */
   proved?(nonce: string): void;
-  /** Both refuse while a node or secondary lacks the feature. */
+  /**
+   * Returns the guard for storage features that older versions lack. `check` and `use` both refuse while a node or secondary
+   * lacks the feature, and `use` also records that it is in use.
+   */
   versionGate?(): {
     check(tx: ReadTx, feature: Feature): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;

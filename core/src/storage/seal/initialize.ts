@@ -1,4 +1,9 @@
-/** The init of an empty storage: generates the shares of the root key, and writes the first commit. */
+/**
+ * The init of an empty storage: generates the shares of the root key, and writes the first commit. Strict recovery keys cannot
+ * decrypt the root key. In a self-initialization (`selfInitBy`) a node initializes itself from its configuration: nobody gets the
+ * shares (`unissued`), and the storage is marked as unfinished until the configuration is applied. `awaitsData` marks a cluster
+ * that only waits for a backup or an initial sync.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';

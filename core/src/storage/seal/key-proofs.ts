@@ -3,7 +3,7 @@
  * start needs a quorum again. Under an auto seal `replication/dr/keys/last-quorum.ts` keeps it across restarts.
  */
 
-/** `nonce` names the set of shares, as in the seal's configuration. `time` is ms since 1970. */
+/** One submission by a quorum. `nonce` names the set of shares, as in the seal's configuration. `time` is ms since 1970. */
 export type KeyProof = { readonly nonce: string; readonly time: number };
 
 /** Several sets of shares are remembered, because a restore may bring an earlier one back. */

@@ -1,6 +1,7 @@
 /**
- * The marker of a restore of a Vault or OpenBao snapshot, in the data that it is to replace (docs/formats/restore-marker.md). It
- * is stored in clear, because a sealed node reports it, and so it names no path of the snapshot.
+ * Records that a restore of a Vault or OpenBao snapshot is pending or has failed. The marker is stored in the data that the
+ * restore is to replace (docs/formats/restore-marker.md). It is stored in clear, because a sealed node reports it, and so it
+ * names no path of the snapshot.
  */
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';

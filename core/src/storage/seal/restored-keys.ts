@@ -12,8 +12,9 @@ import { bridged } from './sealed-root-key.ts';
 import { putShareEntries, resealed, type ShareEntries, sealedShares } from './sealed-shares.ts';
 
 /**
- * Puts `restored`, which is unsealed with a root key that `present` holds, under the present root key. `shares` says whose key
- * shares open it afterwards. Call it before any other write to `restored`, while `present` accepts no writes.
+ * `present` is the barrier of the running cluster, and `restored` that of the restored data, unsealed with a root key that
+ * `present` still holds. This re-encrypts `restored` under the current root key. `shares` says whose key shares open it
+ * afterwards. Call it before any other write to `restored`, while `present` accepts no writes.
  */
 export async function bringUnderPresentKey(
   env: Env,
@@ -34,6 +35,10 @@ export async function bringUnderPresentKey(
   });
 }
 
+/**
+ * Returns seal entries with which the restored key shares yield the current root key. That key is encrypted to the shares' public
+ * key, or if that is unknown, under the old root key.
+ */
 function forPresentKey(
   env: Env,
   entries: ShareEntries,

@@ -1,6 +1,7 @@
 /**
- * Brings the stored copies of the root key in line with the configured seals: a migration, an added or removed seal, or
- * a rotated service key.
+ * Brings the stored copies of the root key in line with the configured seals: a migration, an added or removed seal, or a rotated
+ * service key. Each auto seal stores its own encrypted copy of the key. A slot is an enabled seal with its copy, and the plan
+ * lists the slots.
  *
  * Invariants
  *   - Each change is one commit, so a crash leaves the old entries or the new ones.

@@ -1,9 +1,11 @@
 /**
- * Gets the root key from the seal entries, through a key service or from key shares. It needs no storage, so a node that
- * joins a cluster uses it too.
+ * Gets the root key from the seal entries, through a key service or from key shares. The seal entries are the stored share
+ * configuration and the encrypted copies of the root key. The plan compares them with the configured seals, and a slot is an
+ * enabled seal with its copy. Strict recovery keys cannot decrypt the root key. This class needs no storage, so a node that joins
+ * a cluster uses it too.
  *
- * Recovery keys decrypt the root key only when every share came with `recover`, or with `migrate` during a migration.
- * Otherwise they authorize the unseal and the key service decrypts, as in Vault.
+ * Recovery keys decrypt the root key only when every share came with `recover`, or with `migrate` during a migration. Otherwise
+ * they authorize the unseal and the key service decrypts, as in Vault.
  */
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';

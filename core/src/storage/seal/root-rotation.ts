@@ -1,5 +1,7 @@
 /**
- * Replaces the root key, alone or as part of a rekey (docs/decisions/0110-root-key-rotation.md).
+ * Replaces the root key, alone or as part of a rekey (docs/decisions/0110-root-key-rotation.md). `handOver` returns the rows from
+ * which this cluster's other nodes get the new key. The version gate refuses a rotation while a node or secondary is too old for
+ * it. Strict recovery keys cannot decrypt the root key, so a rotation leaves their entries alone.
  *
  * Invariants
  *   - A rotation is one commit, and the key services are called before it. A crash leaves the old keys or the new ones.
@@ -58,10 +60,12 @@ export class RootRotation {
     this.#deps = deps;
   }
 
+  /** Returns the stored entries of the current key shares, with their public key if it is known. */
   presentShares(): Promise<SealedShares> {
     return this.#deps.barrier.read((tx) => this.#sharesIn(tx));
   }
 
+  /** Replaces the root key, and encrypts the new one for the existing shares. Throws NotRotated if that is impossible now. */
   rotate(options: RotationOptions): Promise<void> {
     return this.#mutex.run(() =>
       this.#rotate(options, this.#deps.signal, async (tx, rootKey) => {

@@ -1,4 +1,8 @@
-/** Calls to a key service. Each has a deadline, is counted under Vault's metric names, and fails only with SealError. */
+/**
+ * Calls to a key service. Each has a deadline, is counted under Vault's metric names, and fails only with SealError. A slot is an
+ * enabled seal with its stored copy of the root key. The slot `isContested` if a disabled seal of the same type may have wrapped
+ * that copy, and then only the configured key is tried.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, equalConstantTime, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -38,7 +42,7 @@ export async function unwrapRootKey(
 
 /**
  * Checks a seal with the calls that the next start and the next rewrap will make. A seal without a stored copy of the root key
- * unwraps what it has just wrapped.
+ * unwraps what it has just wrapped. With `recentWrap`, an earlier check whose wrap is still recent, it only unwraps.
  */
 export async function checkSeal(
   env: Env,

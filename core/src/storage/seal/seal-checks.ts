@@ -43,6 +43,7 @@ export class SealChecks {
     this.#last = new WeakMap();
   }
 
+  /** Returns the last check of `slot`. Undefined if there is none for its current copy. */
   of({ wrapper, copy }: SealSlot): SealCheck | undefined {
     const check = this.#last.get(wrapper);
     const [checked, stored] = [check?.slot.copy?.ciphertext, copy?.ciphertext];
@@ -69,6 +70,7 @@ export class SealChecks {
     return clock.monotonic() - check.wrappedAt < METERED_WRAP_MS ? check : undefined;
   }
 
+  /** Records the outcome of a check, schedules the next one, and logs a change of health. */
   note(env: Env, slot: SealSlot, outcome: SealOutcome): void {
     const before = this.#last.get(slot.wrapper);
     const { error, keyId, wrappedAt = env.clock.monotonic() } = outcome;

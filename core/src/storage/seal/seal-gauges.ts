@@ -1,4 +1,7 @@
-/** The health of the seals as metrics. */
+/**
+ * Reports the health of the auto seals as metrics. `fullyWrapped` means that the root key is stored under the current key of
+ * every enabled seal, and `recovered` that the node was unsealed with recovery keys.
+ */
 import type { Env } from '../../base/env.ts';
 import type { SealHealth } from './seal-health.ts';
 

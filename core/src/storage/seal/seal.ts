@@ -1,6 +1,9 @@
 /**
- * The seal of a node. One mutex serialises everything that opens or closes the barrier through it. Nothing waits for a key
- * service while it holds that mutex, so a service that hangs delays neither the status, nor a seal, nor a shutdown.
+ * The seal of a node: init, unseal, seal and the replacement of keys. `SealControl` documents the public methods. A stand-in
+ * handles status and unseal requests on a Raft node that cannot read any data yet. `hooks.proved` reports that a quorum has
+ * submitted its shares, and strict recovery keys cannot decrypt the root key. One mutex serialises everything that opens or
+ * closes the barrier through it. Nothing waits for a key service while it holds that mutex, so a service that hangs delays
+ * neither the status, nor a seal, nor a shutdown.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, EMPTY, wipe } from '../../base/bytes.ts';

@@ -1,7 +1,8 @@
 /**
- * The first commit of a self-initialization stores the ID of its process, and the last one deletes it. In between only that
- * process may become active, so data that a failure or a crash has left half configured is never served. Snapshots and secondaries
- * would not get the marker, so no data is copied to them meanwhile.
+ * In a self-initialization, a node initializes and configures an empty cluster from its configuration file. The first commit of a
+ * self-initialization stores the ID of its process, and the last one deletes it. In between only that process may become active,
+ * so data that a failure or a crash has left half configured is never served. Snapshots and secondaries would not get the marker,
+ * so no data is copied to them meanwhile.
  */
 import { Fault } from '../../base/refusal.ts';
 import { getJson, putJson } from '../barrier/json-entry.ts';
@@ -12,7 +13,10 @@ import type { EntryReader } from './seal-config.ts';
 
 const KEY = 'own/core/self-initialization';
 
-/** In use as long as the marker is stored, so that versions that do not know the marker refuse the storage. */
+/**
+ * A storage feature (a stored flag in the format). It is set as long as the marker is stored, so that versions that do not know
+ * the marker refuse the storage.
+ */
 export const UNFINISHED_FEATURE: Feature = 'local-unfinished-initialization';
 
 export const UNFINISHED =

@@ -1,7 +1,7 @@
 /**
- * Records how a cluster was initialized if it is meant to run without a root token: as a generated deployment, or by
- * self-initialization. `operator import` then protects its operators' access. Only the first commit writes the entry. It is
- * replicated and restored together with the logins and policies.
+ * Records how a cluster was initialized if it is meant to run without a root token: as part of a deployment whose configuration
+ * files were generated, or by a node that initialized itself from its configuration file. `operator import` then protects its
+ * operators' access. Only the first commit writes the entry. It is replicated and restored together with the logins and policies.
  */
 import { getJson, putJson } from '../barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../barrier/store.ts';

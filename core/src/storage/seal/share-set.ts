@@ -34,8 +34,8 @@ type SplitKey = { readonly unsealKey: Bytes; readonly shares: readonly Bytes[] }
 const UNSEAL_KEY_BYTES = 32;
 
 /**
- * Generates a set of shares for `rootKey`, or without one a set of strict recovery keys. For invalid options it throws Refusal
- * 400, with `prefix` before Vault's message.
+ * Generates a set of shares for `rootKey`, or without one a set of strict recovery keys, which cannot decrypt the root key. For
+ * invalid options it throws Refusal 400, with `prefix` before Vault's message.
  */
 export async function generateShareSet(
   env: Env,

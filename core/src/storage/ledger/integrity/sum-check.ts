@@ -25,7 +25,7 @@ import { Directory } from '../pages/directory.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { pagesOf } from './scan.ts';
 
-/** One row for each entry of a class. */
+/** Describes the rows to check: one for each entry of a replicated key class (`shared/` or `local/`). */
 type Rows = {
   readonly keyClass: ReplicatedClass;
   readonly prefix: Key;
@@ -36,6 +36,7 @@ type Rows = {
 const IN_KEY_ORDER: readonly ReplicatedClass[] = ['local', 'shared'];
 const STEP_PARTS = 16;
 
+/** Whether the data and the stored form of the Merkle index both match the index in memory. `step` is awaited with the progress. */
 export async function isIntact(machine: StateMachine, step: CheckStep): Promise<boolean> {
   const {
     index,

@@ -1,4 +1,8 @@
-/** Verifies all stored data against the Merkle index, and rebuilds the index from the data. */
+/**
+ * Verifies all stored data against the Merkle index, and rebuilds the index from the data. The index has one trie for each
+ * replicated key class, `shared/` and `local/`. A finding is one damaged entry. `isIndexLost` means that the index was rebuilt
+ * from damaged data, and so cannot verify it.
+ */
 
 import { type Bytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';

@@ -1,7 +1,8 @@
 /**
  * Manages the generations of a ledger in one engine. A generation is one complete copy of the data. One row names the current
  * one, so that changing it is one commit; every other generation is staged (being filled to replace it) or obsolete, and obsolete
- * ones are deleted in small steps.
+ * ones are deleted in small steps. A generation is live while it is current or staged. Its head row stores its WAL position and
+ * Merkle roots.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -61,6 +62,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
     this.#env = env;
   }
 
+  /** Makes this node the writer, with the engine's fencing token. */
   begin(fence: FencingToken): void {
     this.#fence = fence;
   }
@@ -215,6 +217,7 @@ export async function deleteGenerations(
   }
 }
 
+/** Returns the write that makes `generation` the current one. */
 export function pointerTo(generation: number, sha256: (message: Bytes) => Bytes): Write {
   return { key: CURRENT_ROW, value: encodeDocument({ format: FORMAT, generation }, sha256) };
 }
@@ -255,6 +258,7 @@ export async function isMovedToRaft(
   );
 }
 
+/** Reads the head row of a generation. Undefined if it is missing. Throws Fault for a format or feature that this version lacks. */
 export async function readHead(
   engine: Pick<StorageEngine, 'get'>,
   rows: RowKeys,

@@ -1,4 +1,7 @@
-/** The only code that distinguishes the embedded store from the row engines. */
+/**
+ * Chooses how a ledger is laid out in `engine`: in folders with a paged Merkle index for the embedded store, and as key-value
+ * rows for any other engine, such as PostgreSQL or etcd. No other code distinguishes them.
+ */
 
 import type { RowEngine, StorageEngine } from '../../engine/engine.ts';
 import { isEmbedded } from '../../engine/engine.ts';

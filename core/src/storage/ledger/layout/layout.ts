@@ -34,15 +34,16 @@ export interface Layout<Index extends IndexStore = IndexStore> {
 /** The maintenance work of an open ledger that depends on its layout. It outlives a change of the generation. */
 export interface Upkeep<Index extends IndexStore = IndexStore> {
   readonly inbox: (Inbox & { recover(): Promise<void>; close(): Promise<void> }) | undefined;
-  /** As `Repairing.repairIndex`. `progress` may throw to end it. */
+  /** Rewrites the stored form of the Merkle index, without changing any hash. `progress` may throw to end it. */
   repairIndex(progress: Progress): Promise<void>;
   /** Rebuilds the Merkle index from the data as it is. */
   reindex(progress: Progress): Promise<void>;
-  /** One step of `Committing.truncateBefore`. Returns whether it was the last. */
+  /** Truncates one batch of the WAL before `index`. Returns whether it was the last. */
   truncate(index: number): Promise<boolean>;
-  /** One step of `Generations.sweep`. */
+  /** Deletes one batch of an obsolete generation. Returns whether there may be more. */
   sweep(): Promise<boolean>;
   compact(): Promise<boolean>;
+  /** Returns the file-level export and import of the data. Undefined except in the embedded store. */
   fileCopies(ledgerOver: (staged: StateMachine<Index>) => Ledger): FileCopies | undefined;
   /** Waits for the background work, and starts no more. `checkpoint` saves the next start from replaying the WAL. */
   stop(options: { readonly checkpoint: boolean }): Promise<void>;

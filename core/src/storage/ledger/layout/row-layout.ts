@@ -1,4 +1,8 @@
-/** A ledger as rows alone, as on PostgreSQL and etcd. Its Merkle index is held in memory. */
+/**
+ * The layout of a ledger that consists only of key-value rows, as on PostgreSQL and etcd. Its Merkle index is held in memory, and
+ * stored as one row per entry. WAL entries from a primary are applied at once, so there is no inbox of unapplied ones. A
+ * generation is one complete copy of the data.
+ */
 
 import { SWEEP_ROWS_MAX } from '../../../base/limits.ts';
 import type { Key, RowEngine, Write } from '../../engine/engine.ts';
@@ -26,6 +30,7 @@ export class RowLayout implements Layout<IndexRows> {
     return new IndexRows(this.engine, rows, env);
   }
 
+  /** Returns the maintenance operations of an open ledger. */
   upkeepOf(machine: StateMachine<IndexRows>, generations: Generations<IndexRows>): Upkeep<IndexRows> {
     return {
       inbox: undefined,
@@ -50,6 +55,7 @@ export class RowLayout implements Layout<IndexRows> {
     return false;
   }
 
+  /** Deletes one batch of a generation's rows, from the row `first` on. */
   async drop(
     { prefix }: RowKeys,
     first: Key,

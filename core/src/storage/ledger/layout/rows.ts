@@ -29,7 +29,10 @@ export const CURRENT_ROW: Key = 'current';
 export const COPY_ROW: Key = 'copy';
 export const GENERATIONS: Key = 'g/';
 
-/** The class of a logical key, or undefined when it begins with none. */
+/**
+ * Returns the class of a logical key, which says where it is replicated: `shared` to all secondaries, `local` only to DR
+ * secondaries, and `own` nowhere. Undefined for any other prefix.
+ */
 export function keyClassOf(key: Key): KeyClass | undefined {
   if (key.startsWith('shared/')) return 'shared';
   if (key.startsWith('local/')) return 'local';

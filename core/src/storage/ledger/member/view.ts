@@ -1,9 +1,13 @@
-/** A Raft member's view of its own store and those of the other members. */
+/**
+ * A Raft member's view of its own store and those of the other members. The store is the node's copy of the data, which it builds
+ * by applying the Raft log.
+ */
 import type { Signal } from '../../../base/env.ts';
 import type { StoreStatus } from './store-status.ts';
 
 export const STALE_STORE = 'the data of this Raft node is not up to date';
 
+/** The result of a member's scrub. An 'incomplete' store cannot apply the Raft log. */
 export type MemberCheck = 'intact' | 'damaged' | 'incomplete' | 'unknown';
 
 export interface MemberView {

@@ -1,7 +1,8 @@
 /**
  * Maintains the on-disk pages of a ledger's Merkle index. It writes the changes to them (a checkpoint) while commits continue,
- * and rebuilds damaged pages from the data. A backlog is a burst of WAL entries that a secondary applies to catch up. A failure
- * here costs memory and start time, never data.
+ * and rebuilds damaged pages from the data. A backlog is a burst of WAL entries that a secondary applies to catch up. A
+ * checkpoint is spread, which means throttled, unless a caller waits for it. `exclusive` is the ledger's commit lock, and the
+ * head is its WAL position with the expected Merkle roots. A failure here costs memory and start time, never data.
  */
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { type Pace, paceOf, runPaced } from '../../../base/pace.ts';

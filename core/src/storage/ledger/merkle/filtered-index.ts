@@ -65,13 +65,14 @@ export class FilteredIndex {
     this.#unwatch = [ledger.onChange((keys) => this.#note(keys)), ledger.onReplace(() => this.reset())];
   }
 
+  /** Whether a call of `snapshot` is in progress. */
   get isBusy(): boolean {
     return this.#snapshots > 0;
   }
 
   /**
-   * Returns the index at the ledger's head at some moment during this call, with the `staged` writes on top. Throws Fault once
-   * the index is closed.
+   * Returns the index at the ledger's WAL position (head) at some moment during this call. `staged` are writes that were received
+   * but not yet applied, and are put on top. Throws Fault once the index is closed.
    */
   snapshot(staged?: Staged): Promise<IndexSnapshot> {
     this.#snapshots += 1;

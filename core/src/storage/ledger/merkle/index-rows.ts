@@ -1,6 +1,7 @@
 /**
  * Stores the Merkle index as one row per entry, written in the same commit as the entry. The index is held in memory, so the
- * hooks that only paged indexes need do nothing here.
+ * hooks that only paged indexes need do nothing here. It has one trie for each replicated key class, `shared/` and `local/`. A
+ * generation is one complete copy of the data.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -38,6 +39,7 @@ export class IndexRows implements IndexStore<'memory'> {
     return new IndexRows(this.#engine, rows, this.#env);
   }
 
+  /** Reads the tries into memory. `isStale` says that the rows did not match the stored Merkle roots, and must be rewritten. */
   async load(content: Content): Promise<LoadedIndex<'memory'>> {
     const read = (keyClass: ReplicatedClass) => {
       const root = content.head[`${keyClass}Root`];
@@ -65,6 +67,7 @@ export class IndexRows implements IndexStore<'memory'> {
       : undefined;
   }
 
+  /** Returns nothing, because other threads cannot read this kind of index. */
   shared(): undefined {
     return undefined;
   }
@@ -93,6 +96,7 @@ export class IndexRows implements IndexStore<'memory'> {
     }));
   }
 
+  /** Returns the trie paths at which the rows differ from the index in memory. */
   damagedPaths(machine: StateMachine): Promise<readonly string[]> {
     return scanOnline(
       machine,

@@ -1,6 +1,7 @@
 /**
  * Where one generation (a complete copy of the data) stores its Merkle index: in rows beside its data (`index-rows.ts`), or in
- * the pages of the embedded store (`pages/index-pages.ts`). The engine's `Layout` creates one for each generation.
+ * the pages of the embedded store (`pages/index-pages.ts`). The index has one trie for each replicated key class. The engine's
+ * `Layout` creates one for each generation.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -31,12 +32,15 @@ export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
 
   /** Returns the key with this hash. Undefined if the index lacks the entry, or its row is damaged. */
   keyOf(keyClass: ReplicatedClass, keyHash: Bytes): Promise<Key | undefined>;
-  /** What other threads can read of it, if anything. */
+  /** Returns what other threads can read of the index, if anything. */
   shared(): SharedIndex | undefined;
 
-  /** Announces a bulk load, whose entries are committed without `note`. */
+  /** Announces a bulk load, whose entries are committed without a call to the index for each write. */
   beginBulkLoad(): void;
-  /** Makes `gathered` the index, once its rows are stored. `writeHead` runs in `exclusive`. */
+  /**
+   * Ends a bulk load: makes the index of the `gathered` entries the current one, once its rows are stored. `writeHead` stores the
+   * new Merkle roots, and runs under the commit lock.
+   */
   endBulkLoad(
     machine: StateMachine,
     gathered: GatheredClasses,
@@ -52,7 +56,7 @@ export interface IndexStore<B extends Backing = Backing> extends IndexWriter {
 }
 
 export type LoadedIndex<B extends Backing> = {
-  /** If they lack the Merkle roots of the head, they describe the damaged data as it is. */
+  /** If they lack the Merkle roots that the last commit stored, they describe the damaged data as it is. */
   readonly tries: Tries<B>;
   /** The stored form does not describe these tries, and is to be rewritten. */
   readonly isStale: boolean;

@@ -1,4 +1,7 @@
-/** Builds a trie from entries in any order: sorted bucket by bucket, which is far cheaper than as many edits. */
+/**
+ * Builds a Merkle trie from entries in any order. A bucket holds the entries whose key hashes have the same first byte. Sorting
+ * bucket by bucket is far cheaper than inserting each entry into the trie.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Steps } from '../../../base/pace.ts';

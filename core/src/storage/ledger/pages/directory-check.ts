@@ -1,6 +1,7 @@
 /**
- * Validates a page directory of the Merkle index that came from another server. The directory has the file position and the hash
- * of each page. The pages' entries are verified later, by `isIntact`.
+ * Validates a page directory of the Merkle index that came from another server. A page holds the entries of one slot, which is a
+ * prefix of the key hash. The directory has the file position and the hash of each page, and the hashes of the trie nodes above
+ * them. The pages' entries are verified later, by `isIntact`.
  */
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { Steps } from '../../../base/pace.ts';

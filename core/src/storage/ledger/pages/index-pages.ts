@@ -1,6 +1,7 @@
 /**
- * Stores the Merkle index of the embedded store in page files. Changes since the last checkpoint are replayed from the WAL, so a
- * commit writes no index row.
+ * Stores the Merkle index of the embedded store in page files. A checkpoint writes the changed pages. Later changes are replayed
+ * from the WAL at a start, so a commit writes no index row. The index has one trie for each replicated key class, `shared/` and
+ * `local/`.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -39,6 +40,7 @@ export class IndexPages implements IndexStore<'pages'> {
     return { tries: await readPages(this.#engine, content, this.pages, this.#env), isStale: false };
   }
 
+  /** Called before an entry is written or deleted. `newKey` is its key, unless the index already has it. */
   note(keyHash: Bytes, newKey: Bytes | undefined): void {
     this.pages.note(keyHash, newKey);
   }
@@ -55,6 +57,7 @@ export class IndexPages implements IndexStore<'pages'> {
     return this.pages.keyOf(keyClass, keyHash);
   }
 
+  /** Returns the last checkpoint in the form that other threads read. */
   shared(): SharedIndex | undefined {
     return this.pages.shared();
   }
@@ -86,6 +89,10 @@ export class IndexPages implements IndexStore<'pages'> {
     return (await this.pages.damagedPaths(pace)).length === 0;
   }
 
+  /**
+   * Returns the trie paths of the damaged pages. If damage is known that a scan could not locate, or a scan missed or added an
+   * entry, it first reads every entry directly.
+   */
   async damagedPaths(machine: StateMachine): Promise<readonly string[]> {
     const { integrity } = machine;
     if (integrity.isUnlocated || integrity.findings().some((one) => one.isMisplaced)) await readEach(machine);

@@ -1,4 +1,8 @@
-/** Appends a trie to a file as pages, and builds their directory. Pages that are already in the file are not written again. */
+/**
+ * Appends a Merkle trie to a file as pages, and builds their directory. A page holds the entries of one slot, which is a prefix
+ * of `depth` hex digits of the key hash. The directory has each page's position and hash. Pages that are already in the file are
+ * not written again.
+ */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
 import type { VolumeFile } from '../../engine/volume.ts';
@@ -20,7 +24,10 @@ export type PageWork = {
   readonly trie: Trie;
   readonly depth: number;
   readonly target: PageFile;
-  /** The pages that the trie's stored parts refer to. `isInTarget` means that they need not be copied. */
+  /**
+   * The pages of the previous checkpoint, to which the unchanged ('stored') parts of the trie refer. `isInTarget` means that they
+   * are in the target file, and need not be copied.
+   */
   readonly before: { readonly pages: Pages; readonly isInTarget: boolean } | undefined;
   readonly keys: PageKeys;
   readonly sha256: (message: Bytes) => Bytes;

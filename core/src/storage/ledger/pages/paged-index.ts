@@ -1,7 +1,8 @@
 /**
  * The on-disk Merkle index of the embedded store. A checkpoint writes the changes since the last one to page files, one for each
- * replicated key class, and records its WAL position. Until then the new keys are kept here, and changed keys are marked for the
- * threads that read the pages.
+ * replicated key class, and records its WAL position. A page holds the entries with one key hash prefix, and a directory locates
+ * the pages. Until the next checkpoint the new keys are kept here, and changed keys are marked for the threads that read the
+ * pages.
  */
 import { type Bytes, text, toHex } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
@@ -127,6 +128,7 @@ export class PagedIndex {
     if (newKey !== undefined) this.#newKeys.at(-1)?.add(keyHash, newKey);
   }
 
+  /** Returns the last checkpoint in the form that other threads read. Undefined while there is none that they may use. */
   shared(): SharedIndex | undefined {
     const [stored, marks] = [this.#stored, this.#marks];
     return (
@@ -372,6 +374,7 @@ export class PagedIndex {
   }
 }
 
+/** Returns the tries that are stored in these pages, or empty ones. */
 export function triesOf(classes: PagedClasses | undefined): Tries {
   if (classes === undefined) return { shared: EMPTY_TRIE, local: EMPTY_TRIE };
   return { shared: storedTrie(classes.shared.pages), local: storedTrie(classes.local.pages) };

@@ -32,11 +32,15 @@ export class PagedLayout implements Layout<IndexPages> {
     return new IndexPages(this.engine, rows, env);
   }
 
+  /** Starts the maintenance work of an open ledger: checkpoints of the index, WAL truncation and compaction. */
   upkeepOf(machine: StateMachine<IndexPages>, generations: Generations<IndexPages>): Upkeep<IndexPages> {
     return new PagedUpkeep(machine, generations);
   }
 
-  /** The oldest WAL entries are missing if their segments were deleted by hand. */
+  /**
+   * Returns the index of the oldest WAL entry that is really stored. It may be later than the recorded `oldest`, if WAL segment
+   * files were deleted by hand.
+   */
   async oldestOf(rows: RowKeys, { head, oldest }: HeadDocument): Promise<number> {
     if (oldest > head.index) return oldest;
     const range = { from: rows.logRow(oldest), to: rows.logRow(head.index + 1), limit: 1, keysOnly: true };

@@ -1,5 +1,6 @@
 /**
- * The last checkpoint of the Merkle index, as other threads read it. They get its memory, and the descriptors of its files.
+ * The last checkpoint of the Merkle index, as other threads read it. A checkpoint is the index as it was last written to page
+ * files, and a mark says that a key may have changed since. They get its memory, and the descriptors of its files.
  *
  * Invariant: a key is marked before its commit begins. So the pages are right about a key that is unmarked after the lookup.
  */
@@ -53,6 +54,7 @@ export class Marks {
   }
 }
 
+/** Describes the pages of one key class for another thread. */
 export function sharedClass({ pages, file }: PagedClass): SharedClass {
   const { depth, directory, resident } = pages;
   return { depth, directory: directory.bytes.buffer, resident, descriptor: file.file.descriptor };

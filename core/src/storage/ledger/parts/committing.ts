@@ -1,4 +1,8 @@
-/** Builds the part of the `Ledger` interface that commits this cluster's own writes and truncates the WAL. */
+/**
+ * Builds the part of the `Ledger` interface that commits this cluster's own writes and truncates the WAL. `machine` holds the
+ * ledger's in-memory state, and `upkeep` is the maintenance that depends on the storage engine. A frozen ledger refuses
+ * replicated writes.
+ */
 
 import { Committer } from '../commit/committer.ts';
 import { Transaction } from '../commit/transaction.ts';
@@ -38,6 +42,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
   };
 }
 
+/** Builds the interface through which request workers on other threads read and commit. */
 function writerAccess(machine: StateMachine, committer: Committer): WriterAccess {
   return {
     sequence: () => machine.sequence,

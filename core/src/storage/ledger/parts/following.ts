@@ -1,6 +1,8 @@
 /**
  * Builds the part of the `Ledger` interface that replicates another ledger: by applying its WAL entries, or by a repair (Merkle
- * sync). The inbox holds WAL entries that were received but not yet applied.
+ * sync). A patch is a write of a repair, without a WAL entry. `settle` ends a repair at the source's WAL position, where the
+ * local WAL then restarts. A staged repair stores the differences beside the data until they are complete. The inbox holds WAL
+ * entries that were received but not yet applied.
  */
 
 import { Mutex } from '../../../base/mutex.ts';
@@ -16,7 +18,7 @@ export type FollowingDeps = {
   readonly machine: StateMachine;
   readonly log: StoredLog;
   readonly inbox: Inbox | undefined;
-  /** Whether a bulk load is allowed, which is only in a staged ledger. */
+  /** Whether a bulk load is allowed, which is only in a staged ledger: a copy of the data that is not in use yet. */
   readonly isFillable: boolean;
   sweep(): void;
 };

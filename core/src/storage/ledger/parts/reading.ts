@@ -1,4 +1,8 @@
-/** Builds the part of the `Ledger` interface that reads the data, the WAL and the Merkle index. */
+/**
+ * Builds the part of the `Ledger` interface that reads the data, the WAL and the Merkle index. `machine` holds the ledger's
+ * in-memory state. Its `reads` is set while another node writes, and `trailsStorage` if a shared storage may then show commits
+ * that this node has not applied.
+ */
 
 import { Transaction } from '../commit/transaction.ts';
 import { fetchEntries, scanEntries, settledScan } from '../copy/fetch.ts';

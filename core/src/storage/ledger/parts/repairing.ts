@@ -1,4 +1,8 @@
-/** Builds the part of the `Ledger` interface that verifies the stored data and repairs damage. */
+/**
+ * Builds the part of the `Ledger` interface that verifies the stored data and repairs damage. `salvage` repairs entries from the
+ * storage itself. `repairIndex` rewrites the stored Merkle index without changing a hash, whereas `reindex` rebuilds it from the
+ * data and so accepts any damage.
+ */
 
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';

@@ -1,6 +1,8 @@
 /**
- * The binary encoding of a WAL entry (docs/formats/log-record.md). The encoding is canonical, so that its hash is the same on
- * every cluster. An entry is encoded once, and replicated as the bytes that were synced.
+ * The binary encoding of a WAL entry (docs/formats/log-record.md). Identifiers call it a record. An op is one write in it, and
+ * `was` is the hash of the value that the op replaces. A log row is the stored form: the encoded entry, followed by its hash. The
+ * encoding is canonical, so that its hash is the same on every cluster. An entry is encoded once, and replicated as the bytes
+ * that were synced.
  */
 
 import { assert } from '../../../base/assert.ts';

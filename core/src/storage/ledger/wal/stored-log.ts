@@ -12,7 +12,10 @@ const READ_ROWS_MAX = 1024;
 
 export class StoredLog {
   readonly #machine: StateMachine;
-  /** The last damaged entry that a read has met. Each log has an object of its own, so a late read cannot mark the next log. */
+  /**
+   * The last damaged entry that a read has found. `beginAnew` replaces the object, so a read that began earlier cannot mark the
+   * new WAL as damaged.
+   */
   #hole = { index: 0 };
 
   constructor(machine: StateMachine) {
@@ -20,6 +23,7 @@ export class StoredLog {
     machine.onReplace(() => this.beginAnew());
   }
 
+  /** Forgets the known hole. Call it when the WAL restarts, after a repair or a replacement of the data. */
   beginAnew(): void {
     this.#hole = { index: 0 };
   }

@@ -3,8 +3,9 @@
  *
  * The same commit replaces the root key (`../root-rotation.ts`), so the old shares open nothing that is written afterwards.
  *
- * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no
- * shares, and replaces only the root key.
+ * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no shares, and
+ * replaces only the root key. ¶  ¶ `rekeyGuard` checks before and after the commit that the secondaries are reachable and have
+ * the new keys. Shares are `unissued` on a cluster that initialized itself, where nobody holds any yet.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -70,6 +71,7 @@ const NO_KEYS_YET =
 const KEEPS_SHARES =
   'This cluster has an auto seal, so this rekey concerns only the root key. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key).';
 
+/** Creates this node's rekey ceremony for the unseal keys ('barrier') or the recovery keys. */
 export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
   const { env } = deps;
   const log = env.log.named('core');

@@ -50,7 +50,7 @@ export type CeremonyDeps = {
   sealed(): boolean;
   /** Absent where there is no replication. */
   readonly rekeyGuard?: RekeyGuard;
-  /** Creates a root token and returns its text: `text` if given (a UUID), or else one of the usual form. */
+  /** Creates a root token and returns it. The token is `text` if that is given (a UUID), and otherwise has the usual form. */
   createRootToken(text: string | undefined): Promise<string>;
   /** Makes `token` the DR operation token of this node. */
   storeOperationToken(token: string): Promise<void>;
