@@ -1,4 +1,7 @@
-/** issuers, issuer/{issuer_ref}, config/issuers, and the deletion of all. */
+/**
+ * The endpoints that list, read, change, revoke and delete issuers, set the default one, and delete all issuers and keys (DELETE
+ * root). The catalog is the storage entry that lists a mount's issuers and keys. A "list" in function names is a CRL.
+ */
 
 import {
   ISSUER_SETTINGS,

@@ -1,4 +1,7 @@
-/** keys, key/{key_ref}, keys/generate, keys/import and config/keys. */
+/**
+ * keys, key/{key_ref}, keys/generate, keys/import and config/keys. The catalog is the storage entry that lists a mount's issuers
+ * and keys. A key `isHeld` if the mount has its private half, which a migration may have left behind.
+ */
 
 import {
   pkiConfigKeys,

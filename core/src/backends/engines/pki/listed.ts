@@ -1,6 +1,6 @@
 /**
- * Looks up an issuer's revocations for the CRLs and the OCSP responder. Each revocation has an index key,
- * `listed/<CA>/<serial>/<seconds>`.
+ * Looks up an issuer's revocations for the CRLs and the OCSP responder. A unified CRL covers all clusters of a performance
+ * replication set. Each revocation has an index key, `listed/<CA>/<serial>/<seconds>`.
  */
 
 import type { CrlEntry } from '../../../base/x509/write-crl.ts';

@@ -1,6 +1,7 @@
 /**
- * Revokes, by its serial number alone, a certificate that a failover or a restore may have lost. Its issuer is unknown, so the number
- * goes on the CRL of each. That harms no other certificate, because only long, random numbers are accepted.
+ * Revokes, by its serial number alone, a certificate that a failover or a restore may have lost. Its issuer is unknown, so the
+ * number goes on the CRL of each. That harms no other certificate, because only long, random numbers are accepted. A "list"
+ * identifies the CRL of one CA, and `otherLists` has the further CRLs that carry the number.
  */
 
 import { paceOf } from '../../../base/pace.ts';

@@ -15,6 +15,10 @@ const SIZES = { rsa: [2048, 3072, 4096, 8192], ec: [256, 224, 384, 521] } as con
 
 export const RSA_BITS_MIN = 2048;
 
+/**
+ * Validates a requested key type and size, and fills in the default size. Throws Refusal 400 with a message that begins with
+ * `before`.
+ */
 export function requestedKey(
   { key_type: type, key_bits: given }: Settings<typeof KEY_FIELDS>,
   before = '',

@@ -39,7 +39,8 @@ const parsed = (stored: Bytes | undefined) => stored && parseJsonEntry<Catalog>(
 
 /**
  * Builds the part of the rule that issuers and keys share. Each also has a row at `<kind>/<id>`, which is created and deleted
- * with it.
+ * with it. `mayBeLost` says whether an item can be the one that a lost write of the catalog changed, given the other keys of that
+ * write. In the rules below, `restricts` says whether the change took access away.
  */
 function catalogItems<T extends Issuer | ListedKey>(
   kind: 'issuer' | 'key',

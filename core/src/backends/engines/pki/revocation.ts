@@ -60,6 +60,10 @@ export async function signerOf(
 /** A lease expires with its certificate, within this tolerance. */
 const EXPIRED_WITHIN_MS = 2000;
 
+/**
+ * Revokes a certificate, and builds the response. An expired one only gets a warning. Throws Refusal 400 for one of the mount's
+ * own issuers.
+ */
 export async function revokeCertificate(storage: PkiStorage, certificate: Certificate): Promise<Response> {
   const { view, env } = storage;
   const serial = serialHex(certificate.serial);
@@ -97,6 +101,7 @@ export async function settledRevocation(
   return replaceRevocation(storage, serial, before, await revocationOf(storage, certificate, before.time));
 }
 
+/** Replaces the stored revocation `before`, if any, with `after`, and updates its index keys. */
 export async function replaceRevocation(
   storage: PkiStorage,
   serial: string,
@@ -113,6 +118,7 @@ export async function replaceRevocation(
   return revocation;
 }
 
+/** Whether the revocation appears on the CRL of the CA `wanted`. */
 export function isOnList({ list, otherLists = [] }: Revocation, wanted: string): boolean {
   return list === wanted || otherLists.includes(wanted);
 }

@@ -1,4 +1,8 @@
-/** revoke, revoke-with-key, and the end of a lease. */
+/**
+ * revoke and revoke-with-key, and the revocation of a certificate whose lease ends. A serial number that this cluster has no
+ * certificate for may belong to another cluster of a performance replication set (`isSplit` is true in one), or may have been
+ * lost in a failover.
+ */
 
 import type { Endpoint } from '@holdfast/api';
 import { pkiRevoke, pkiRevokeWithKey } from '@holdfast/api/endpoints/pki-revocation';

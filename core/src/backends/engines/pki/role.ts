@@ -60,7 +60,7 @@ export async function getRole(view: ReadTx, name = ''): Promise<Role | undefined
     name.length <= PATH_BYTES_MAX && isIdentifier(name)
       ? await getFrozenJson<Role>(view, ROLE_PREFIX + name)
       : undefined;
-  // An entry may be older than these bounds.
+  // A role that was stored before `not_after_bound` existed gets the defaults of the newer fields.
   return stored === undefined || stored.not_after_bound ? stored : { ...defaultRole(), ...stored };
 }
 

@@ -1,4 +1,7 @@
-/** Roles and configurations are stored under the names of their declared fields, with durations in ms. */
+/**
+ * Helpers for settings that are defined by an endpoint's field declarations. Roles and configurations are stored under the names
+ * of those fields, with durations in ms.
+ */
 
 import type { Endpoint, Field, Fields } from '@holdfast/api';
 import { isIdentifier } from '../../../base/identifier.ts';
@@ -79,7 +82,8 @@ export function shownSettings<D extends Declared>(declared: D, settings: Setting
 
 /**
  * Defines a stored configuration of the mount. `initial` has the defaults that a declaration cannot express. `needsFormat3` says
- * whether it has a restriction that format 2 would ignore.
+ * whether it has a restriction that older servers would ignore. It is then stored in document format 3, which they refuse to
+ * read.
  */
 export function configAt<D extends Declared>(
   key: string,

@@ -1,4 +1,8 @@
-/** The storage keys of a PKI secrets engine. docs/formats/pki.md describes their values. */
+/**
+ * The key table of a PKI secrets engine: how each storage key is classified, put back after a failover, and recovered from a
+ * snapshot. `isLocal` keys are not shared by performance replication. `staysLost` is the reason shown for a lost write that is
+ * not put back. docs/formats/pki.md describes the values.
+ */
 
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { asLastStored, ifKnown } from '../../../model/logical/recovery.ts';
@@ -61,7 +65,8 @@ export const pkiKeys: KeyTable = keyTable([
     recover: recoverRevocation,
   },
 
-  // A recovered mount keeps the head of a CRL for its number, and rebuilds the parts.
+  // The signed parts of a CRL are not recovered, because they can be rebuilt. Its metadata (next row) is recovered, so that CRL
+  // numbers continue.
   { keys: 'crl/', names: /^[^/]+\/[^/]+\//, class: 'ephemeral', isLocal: true, path: 'crl' },
   { keys: 'crl/', class: 'index', isLocal: true, path: 'crl', recover: asLastStored },
   { keys: 'crl-stamp', class: 'index', path: 'crl' },

@@ -39,7 +39,7 @@ export const tidyJob: BackendJob = {
   step: tidyMount,
 };
 
-/** Returns how long the mount has nothing to do, ms. */
+/** Advances or starts a mount's tidy run by a bounded number of steps. Returns the time until the mount has more work, ms. */
 async function tidyMount({
   mount,
   instance,

@@ -1,4 +1,7 @@
-/** A tidy run is stored as an entry with its position and counts. Each step advances it in the transaction that does the work. */
+/**
+ * A tidy run deletes expired certificates, revocations, issuers and ACME data. A tidy run is stored as an entry with its position
+ * and counts. Each step advances it in the transaction that does the work.
+ */
 
 import type { TIDY_SETTINGS } from '@holdfast/api/endpoints/pki-revocation';
 import { paceOf } from '../../../base/pace.ts';

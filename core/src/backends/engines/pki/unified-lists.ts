@@ -1,4 +1,8 @@
-/** certs/unified-revoked and certs/revocation-queue. Both include what this cluster has not reported yet. */
+/**
+ * The LIST endpoints certs/unified-revoked and certs/revocation-queue. The first lists the revocations of all clusters of a
+ * performance replication set. The second lists requests that another cluster revoke a certificate. Both include what this
+ * cluster has not yet reported to the primary.
+ */
 
 import { paceOf } from '../../../base/pace.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';

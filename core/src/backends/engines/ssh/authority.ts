@@ -98,6 +98,10 @@ export function submittedKeyPair({ crypto }: Env, publicText: string, privateTex
   return { publicKey, privateKey: toBase64(pair.privateKey) };
 }
 
+/**
+ * Validates a submitted public key, and returns the line to store: the given text if it is a single key line, and otherwise a
+ * normalized one.
+ */
 export function submittedLine(text: string): string {
   const line = publicKeyLine(
     givenKey('Unable to parse public_key as an SSH public key', text, readPublicKey),

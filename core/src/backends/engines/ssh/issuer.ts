@@ -1,4 +1,7 @@
-/** The CA keys, all in the entry `issuers`. Vault's single CA is the default issuer. */
+/**
+ * A CA key of an SSH mount. All of them are stored in the one entry `issuers`. The single CA of Vault's API is the default
+ * issuer.
+ */
 
 import { isIdentifier } from '../../../base/identifier.ts';
 import { lowerUuid } from '../../../base/ids.ts';
@@ -18,7 +21,7 @@ export type Issuer = {
   readonly privateKey: string;
 };
 
-/** `defaultId` may name none of them. */
+/** All issuers, and the ID of the default one. After a deletion `defaultId` may name none of them. */
 export type Issuers = { readonly all: readonly Issuer[]; readonly defaultId: string };
 
 export const DEFAULT_REF = 'default';

@@ -111,7 +111,8 @@ function caRole(given: Given) {
     max_ttl: secondsOf('max_ttl', given.max_ttl),
     not_before_duration: secondsOf('not_before_duration', given.not_before_duration),
     ttl: secondsOf('ttl', given.ttl),
-    // OpenBao's two settings show only where they matter. Version 0.1.0 allows commas unless it finds `false` here.
+    // This setting and `issuer_ref` come from OpenBao, and are stored and shown only where they matter. Version 0.1.0 allows
+    // commas unless it finds `false` here.
     allow_commas_in_identity_templates:
       given.allow_commas_in_identity_templates ?? (listsByTemplate ? false : undefined),
     issuer_ref: given.issuer_ref === DEFAULT_REF ? undefined : given.issuer_ref || undefined,

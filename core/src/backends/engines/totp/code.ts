@@ -1,4 +1,7 @@
-/** <mount>/code/<name>. */
+/**
+ * <mount>/code/<name>: a read generates the current code, and a write validates one. The time step ("period") of an accepted code
+ * is stored as spent, so that the code cannot be used twice.
+ */
 
 import { totpCode } from '@holdfast/api/endpoints/totp';
 import { badRequest } from '../../../base/refusal.ts';

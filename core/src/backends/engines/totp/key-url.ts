@@ -6,7 +6,7 @@ import type { Key } from './key.ts';
 
 export type Given = Fields<typeof totpKey>;
 
-/** `secret` is in base32. */
+/** Builds the URL of a key. `secret` is in base32. */
 export function keyUrl(key: Key, secret: string): string {
   const label = `${escaped(key.issuer)}:${escaped(key.accountName)}`;
   const settings = `algorithm=${key.algorithm}&digits=${key.digits}&issuer=${escaped(key.issuer)}`;

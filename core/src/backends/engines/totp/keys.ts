@@ -1,4 +1,4 @@
-/** <mount>/keys and <mount>/keys/<name>. */
+/** <mount>/keys and <mount>/keys/<name>. Replacing a key's secret or period also clears its record of used ("spent") codes. */
 
 import { totpKey, totpKeys } from '@holdfast/api/endpoints/totp';
 import { type Bytes, toBase64 } from '../../../base/bytes.ts';

@@ -14,7 +14,7 @@ const ZLIB_HEADER = 0x7801;
 const CHUNK_BYTES = 16_384;
 const ADLER_MODULUS = 65_521;
 
-/** A set bit of a row is white; the highest bit of a byte is its first pixel. */
+/** Encodes rows of pixels as a PNG. A set bit is white, and the highest bit of a byte is its first pixel. */
 export function* blackAndWhitePng(width: number, rows: readonly Bytes[]): Steps<Bytes> {
   const crc32 = crcOf(0xedb88320);
   const header = new BinaryWriter().uint32(width).uint32(rows.length).raw(Uint8Array.from(FORMAT)).finish();

@@ -27,7 +27,7 @@ export const keyPutBack: PutBack = {
 
 /**
  * Adds the lost spent periods whose codes are still valid to this cluster's. That always takes access away, so `restrictions`
- * reports the whole write (`{}`).
+ * always reports the write, without further details (`[{}]`).
  */
 export const spentPutBack: PutBack = {
   ...namedRows('code', SPENT, 'code/'),

@@ -1,6 +1,6 @@
 /**
- * The periods whose codes were validated. They are stored, so that a promoted DR secondary refuses those codes too. As in
- * Vault, each cluster of a performance replication set has its own.
+ * The "spent" periods of each key: the time steps whose codes were validated, and must not be accepted again. They are stored, so
+ * that a promoted DR secondary refuses those codes too. As in Vault, each cluster of a performance replication set has its own.
  *
  *   spent/<name>      the latest periods
  *   spent-for/<name>  in a set: a hash of the key that they count for, since only the primary sees a key being replaced

@@ -16,6 +16,7 @@ export const totpKeys: KeyTable = keyTable([
     recover: recoverKey,
   },
   { keys: SPENT, class: 'revocation', isLocal: true, putBack: [spentPutBack], recover: recoverSpent },
-  // If it named a replaced key, the spent codes of the new one would not count.
+  // The hash of the key that the spent codes belong to. It is not recovered: if it named a replaced key, the spent codes of the
+  // new one would not count.
   { keys: SPENT_FOR, class: 'index', isLocal: true, path: 'code', recover: 'omit' },
 ]);

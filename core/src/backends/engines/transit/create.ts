@@ -20,7 +20,7 @@ export type GeneratedKey = { readonly key: Key; readonly version: KeyVersion };
 
 const HOUR_MS = 3_600_000;
 
-/** The period in whole seconds. Fails for one below an hour that is not 0. */
+/** Validates an auto_rotate_period, and returns it in ms, truncated to whole seconds. Fails unless it is 0 or at least an hour. */
 export function autoRotatePeriod(ms: number | undefined): number {
   const period = Math.trunc((ms ?? 0) / 1000) * 1000;
   if (period === 0 || period >= HOUR_MS) return period;

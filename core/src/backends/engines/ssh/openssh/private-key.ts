@@ -31,7 +31,7 @@ export function pairOf(keys: Keys, privateKey: Bytes): KeyPair {
   return { privateKey, publicKey: publicKeyOf(keys.toJwk(privateKey)) };
 }
 
-/** Throws MalformedBinary. */
+/** Parses an unencrypted private key file, in PEM or in OpenSSH's format. Throws MalformedBinary. */
 export function readPrivateKey(keys: Keys, file: string): KeyPair {
   if (/BEGIN ENCRYPTED|,ENCRYPTED/.test(file)) throw new MalformedBinary(LOCKED);
   const block = pemBlocks(file).find(({ label }) => label.endsWith('PRIVATE KEY'));
