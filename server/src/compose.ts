@@ -1,4 +1,7 @@
-/** Builds the server's core over its storage: engine, ledger, core. They are wired by hand, in order, and closed in reverse. */
+/**
+ * Opens the storage engine, the ledger (the WAL and data on top of it) and core's `Vault` instance, in that order, and closes
+ * them in reverse.
+ */
 import type { Env } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { RaftNode } from '@holdfast/core/cluster/raft/raft-node';
@@ -40,7 +43,7 @@ export type VaultEdges = Pick<
 
 export type OpenVault = {
   readonly vault: Vault & Partial<Pick<RaftNode, 'quorumLost'>>;
-  /** Whether this is a copy of a Raft node, which clients must not be sent to. */
+  /** Whether this is an isolated copy of a Raft node's data, which clients must not be sent to. */
   isIsolated?(): boolean;
   /** Seals, then closes ledger and engine. */
   close(): Promise<void>;

@@ -33,8 +33,8 @@ const PROCESS_PREFIX = `${HOST_PREFIX}${process.pid}-${Math.floor(performance.ti
 const remove = (path: string) => rm(path, { recursive: true, force: true });
 
 /**
- * Returns a function that creates an empty storage engine for `bytes` of data. It throws Fault if the disk has too little free
- * space.
+ * Returns a function that creates an empty storage engine for `bytes` of data. With the content `ledger` it is an embedded store,
+ * as a server uses, and otherwise a scratch engine. It throws Fault if the disk has too little free space.
  */
 export function scratchStorages(storage: StorageConfig, log: Log): BackupEdge['scratch'] {
   return async (bytes, content = 'ledger') => {

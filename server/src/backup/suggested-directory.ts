@@ -1,4 +1,4 @@
-/** A directory for backups that this server can write to, for clients to propose. Nothing is created. */
+/** Chooses a directory for backups that this server can write to, which clients offer as the default. Nothing is created. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { StorageConfig } from '../config/storage-stanza.ts';

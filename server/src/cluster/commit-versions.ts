@@ -57,7 +57,10 @@ export class VersionClient {
     this.#log = log;
   }
 
-  /** A `FetchCommitVersion`. Reads never wait for a handshake: without a connection it rejects, and connects in the background. */
+  /**
+   * Fetches the active node's commit version, or undefined if it has none. Reads never wait for a handshake: without a connection
+   * it rejects, and connects in the background.
+   */
   readonly ask = async (active: ActiveNode, signal: Signal): Promise<string | undefined> => {
     const connection = this.#take(active);
     const close = () => connection.close();

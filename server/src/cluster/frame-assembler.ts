@@ -50,6 +50,7 @@ export class FrameAssembler {
     }
   }
 
+  /** Removes and returns the oldest complete frame, if there is one. */
   take(): Bytes | undefined {
     const frame = this.#complete.shift();
     if (frame !== undefined) this.#completeBytes -= OVERHEAD_BYTES + frame.length;

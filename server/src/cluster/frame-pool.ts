@@ -14,6 +14,7 @@ export class FramePool implements FrameBuffers {
   readonly #lent = new WeakSet<ArrayBufferLike>();
   readonly #idle: ArrayBufferLike[] = [];
 
+  /** Lends a buffer for a frame of `length` bytes. Returns undefined unless the frame has about the size of a file piece. */
   take(length: number): Bytes | undefined {
     if (length < PIECE_BYTES_MAX || length > BUFFER_BYTES) return undefined;
     const buffer = this.#idle.pop() ?? new ArrayBuffer(BUFFER_BYTES);
@@ -21,6 +22,7 @@ export class FramePool implements FrameBuffers {
     return new Uint8Array(buffer, 0, length);
   }
 
+  /** Takes back a buffer that `take` has lent. Any other is ignored. */
   recycle({ buffer }: Bytes): void {
     if (this.#lent.delete(buffer) && this.#idle.length < IDLE_MAX) this.#idle.push(buffer);
   }

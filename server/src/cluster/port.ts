@@ -47,7 +47,10 @@ export type ClusterPort = {
 
 type Served = Service & { readonly sockets: Set<Socket>; contexts?: readonly [TlsMaterial, SecureContext][] };
 
-/** Listens on `binds`, and holds at most `handshakesMax` connections that have not presented a certificate. */
+/**
+ * Listens on `binds`, and holds at most `handshakesMax` connections that have not presented a certificate. `multiplier` scales
+ * the handshake timeout.
+ */
 export function clusterPort(
   binds: readonly BindAddress[],
   log: Log,
@@ -176,6 +179,10 @@ export function clusterPort(
   };
 }
 
+/**
+ * Returns the TLS context for a caller. If the caller's ALPN list names a former (`retired`) CA of the service, it gets the
+ * certificate from that CA.
+ */
 function contextOf(service: Served | undefined, protocols: readonly string[]): SecureContext | undefined {
   const all = service?.material();
   if (service === undefined || all === undefined) return undefined;

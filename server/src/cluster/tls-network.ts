@@ -31,7 +31,10 @@ export function serverNameOf(alpn: string): string {
   return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
 }
 
-/** Creates the network. `requests` is served wherever DR replication listens, with the same certificates. */
+/**
+ * Creates the network. `requests` is served wherever DR replication listens, with the same certificates. The "alternate" is a
+ * second service on the DR port, with its own server name and certificates, which `connectAlternate` reaches.
+ */
 export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material'>): ReplicationNetwork {
   return {
     connect: (address, options, signal) => dial(address, serverNameOf(options.alpn), options, signal),
@@ -108,6 +111,7 @@ function readsInto(feed: (chunk: Uint8Array) => void): { readonly onread: OnRead
   return { onread: { buffer: new Uint8Array(TLS_RECORD_BYTES), callback } };
 }
 
+/** Splits `host:port`, and removes the brackets of an IPv6 address. */
 export function splitAddress(address: string): { host: string; port: number } {
   const at = address.lastIndexOf(':');
   return { host: address.slice(0, at).replace(/^\[|\]$/g, ''), port: Number(address.slice(at + 1)) };

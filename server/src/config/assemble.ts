@@ -1,6 +1,7 @@
 /**
  * Builds the final configuration, where the environment overrides files and files override defaults, and runs the checks that
- * involve several settings.
+ * involve several settings. `findings` collects errors and warnings. A "restriction" there is a setting that this server cannot
+ * enforce (`unobeyed`): it stops a new node, and only warns on an initialized one.
  */
 
 import { resolve } from 'node:path';

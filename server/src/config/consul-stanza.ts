@@ -1,4 +1,4 @@
-/** `service_registration "consul"`. Its settings override the variables of Consul's client, as in Vault. */
+/** Parses `service_registration "consul"`. As in Vault, its settings override the CONSUL_* environment variables. */
 import type { SecureVersion } from 'node:tls';
 import { isObject, parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';

@@ -1,4 +1,4 @@
-/** The settings and variables of `storage "etcd"`, which are Vault's. `witness "etcd"` shares those that reach the cluster. */
+/** Parses the settings and variables of `storage "etcd"`, which are Vault's. `witness "etcd"` uses the same connection settings. */
 import type { BlockReader } from './block-reader.ts';
 import type { Findings, SourcePosition } from './findings.ts';
 

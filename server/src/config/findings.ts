@@ -33,6 +33,7 @@ export class Findings {
   readonly #unobeyed: string[] = [];
   readonly #needless = new Set<string>();
 
+  /** Records a mistake, which stops the start. */
   problem(place: SourcePosition, message: string): void {
     this.#problems.push({ place, text: `${positionText(place)}: ${message}` });
   }
@@ -61,7 +62,10 @@ export class Findings {
     this.#unobeyed.push(text);
   }
 
-  /** For settings that earlier versions ignored: the problems that `read` finds become restrictions, or mere warnings. */
+  /**
+   * Runs `read` for settings that earlier versions ignored, so that a mistake in them cannot stop an existing node. The problems
+   * that it finds become restrictions, or mere warnings.
+   */
   leniently<T>(read: () => T, as: 'restriction' | 'warning' = 'restriction'): T {
     const before = this.#problems.length;
     const result = read();
@@ -72,7 +76,7 @@ export class Findings {
     return result;
   }
 
-  /** A setting or variable of Vault Enterprise that nothing here needs. All of them share one note. */
+  /** Records a setting or variable of Vault Enterprise that is not needed here. All of them share one note. */
   needless(name: string): void {
     this.#needless.add(name);
   }

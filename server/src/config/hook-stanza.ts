@@ -46,6 +46,7 @@ const MAPS = {
   headers: { name: /^(?!webhook-|content-|transfer-encoding$)[\w-]+$/i, value: /^[ -~]*$/ },
 } as const;
 
+/** Reads the `hook` stanzas of one file. Mistakes go to its findings. */
 export function readHooks(file: BlockReader): readonly HookConfig[] {
   return file.blocks('hook', 1).flatMap(({ labels, body, place }) => {
     const type = (labels[0] ?? '').toLowerCase();

@@ -47,6 +47,10 @@ const IGNORED: Readonly<Record<string, string>> = {
   doNotStoreLatestState: SELF_TUNING,
 };
 
+/**
+ * Reads the settings. A mistake in `retry_join` is recorded as a "restriction": it stops a new node, and only warns on an
+ * initialized one.
+ */
 export function readRaft(reader: BlockReader): RaftSettings {
   for (const [setting, why] of Object.entries(IGNORED)) reader.ignored(setting, why);
   const retryJoin = reader.blocksOrJson('retry_join').flatMap(({ body, place }) => {

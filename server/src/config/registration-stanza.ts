@@ -1,6 +1,6 @@
 /**
- * The `service_registration` stanza. Released versions ignored it, so what makes it unusable is a restriction: it stops a
- * new node, and an initialized one warns and runs without registration.
+ * Parses the `service_registration` stanza. Earlier releases ignored it, so a mistake in it is recorded as a "restriction"
+ * (listed in `findings.unobeyed`): it stops a new node, and an initialized one warns and runs without registration.
  */
 import { didYouMean } from '@holdfast/api/suggest';
 import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';

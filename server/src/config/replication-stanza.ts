@@ -51,7 +51,10 @@ export function readReplication(reader: BlockReader): ReplicationConfig {
   return config;
 }
 
-/** Merges a top-level `fence` block. The one inside `replication` takes precedence, but cannot undo `stop_reads`. */
+/**
+ * Merges a top-level `fence` block, which configures the write lease. The one inside `replication` takes precedence, but cannot
+ * undo `stop_reads`.
+ */
 export function withFence(
   config: ReplicationConfig,
   fence: WriteLeaseSettings | undefined,

@@ -1,4 +1,7 @@
-/** Parses the `seal` stanzas (older names `hsm` and `kms`), and combines them with the environment into the node's seals. */
+/**
+ * Parses the `seal` stanzas (older names `hsm` and `kms`), and combines them with the environment into the node's seals. A
+ * mistake that is recorded as a "restriction" stops a new node, and only warns on an initialized one.
+ */
 import { didYouMean } from '@holdfast/api/suggest';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
@@ -34,7 +37,9 @@ export type SealsConfig = {
   /** Auto seals only, by priority. */
   readonly seals: readonly SealConfig[];
   readonly multiseal: boolean;
+  /** False if VAULT_SEAL_REWRAP_SAFETY is `disable`. */
   readonly rewrapSafety: boolean;
+  /** Whether an enabled seal sets `recovery_strict`. */
   readonly strictRecovery: boolean;
 };
 

@@ -69,9 +69,9 @@ export type ServerConfig = {
   /** Standby nodes serve reads. */
   readonly performanceStandby: boolean;
   readonly strictParsing: boolean;
-  /** `strict_parsing = false` is set explicitly. */
+  /** Whether `strict_parsing = false` is set explicitly, which accepts paths with empty segments. */
   readonly passesEmptySegments: boolean;
-  /** `allow_server_credentials_in_namespaces`. */
+  /** Whether mounts in namespaces may use the server's own credentials (`allow_server_credentials_in_namespaces`). */
   readonly sharesCredentials: boolean;
   readonly responseHeaderHostname: boolean;
   readonly responseHeaderRaftNodeId: boolean;

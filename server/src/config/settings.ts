@@ -28,7 +28,7 @@ import { readWitness, type WitnessConfig } from './witness-stanza.ts';
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
 
-/** The most request workers. One writer cannot keep more of them busy. */
+/** The most request worker threads. The main thread, which commits all writes, cannot keep more of them busy. */
 export const REQUEST_WORKERS_MAX = 64;
 
 /** The settings of one or more files. An undefined field was not set. */

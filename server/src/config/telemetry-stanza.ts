@@ -69,6 +69,10 @@ const IGNORED: Readonly<Record<string, string>> = {
   rollback_metrics_include_mount_point: ALWAYS,
 };
 
+/**
+ * Reads the stanza. A mistake in the filter or in a collector's address is recorded as a "restriction": it stops a new node, and
+ * only warns on an initialized one.
+ */
 export function readTelemetry(reader: BlockReader): TelemetryConfig {
   const config: TelemetryConfig = {
     prometheusRetentionMs:

@@ -91,8 +91,9 @@ const generations = new RoundRobinQueue<Job>();
 const waitingBytes = new Shares(WAITING_BYTES_MAX, NESTED_FRACTION);
 
 /**
- * Runs one operation on a thread. Throws Refusal 429 if too many jobs of the caller or with this key are waiting, 503 if its
- * tenant has used its share, and Fault if the thread failed.
+ * Runs one operation on a thread. `owner` is the path of the tenant, and `requester` identifies the caller within it; the queues
+ * are fair among both. Throws Refusal 429 if too many jobs of the caller or with this key are waiting, 503 if its tenant has used
+ * its share, and Fault if the thread failed.
  */
 export function onThread<Name extends keyof Operations>(
   name: Name,

@@ -48,7 +48,7 @@ const runInline: Run = async (name, input) => {
 
 const TOO_LONG = 'the input is too long for this key, or is not the hash that it should be';
 
-/** A parsed key, with the queue that all of its jobs share. */
+/** A parsed key. `asker` names the queue that all jobs with this key share. */
 type Parsed = { readonly key: GivenKey; readonly asker: Requester };
 
 /** Parses each source once. The map is weak, so a key is reachable only through the object that already holds its DER. */

@@ -46,8 +46,8 @@ export function readBackup(reader: BlockReader, place: SourcePosition): Backup |
 }
 
 /**
- * The body of the API request that configures the backup. References are read on this machine, and a relative path is resolved
- * against the description. Throws ConfigError.
+ * Returns the body of the API request that configures the backup. References (`env://`, `file://`) are read on this machine, and
+ * a relative path is resolved against the description. Throws ConfigError.
  */
 export function backupFields({ file, backup }: Description, environment: Environment): Backup['fields'] {
   const resolved = Object.entries(backup.fields).map(([name, value]) => {

@@ -1,6 +1,7 @@
 /**
  * Generates the CA of a deployment and the certificate of each node, and adds them to the draft, which is the set of files that
- * this run will write. A node keeps its key when its certificate is renewed.
+ * this run will write. `draft.want` adds a file: a `key` is never replaced, an `adopted` file keeps its content from disk, and a
+ * `derived` one is computed. A node keeps its key when its certificate is renewed.
  */
 import { generateKeyPairSync, type KeyObject, type X509Certificate } from 'node:crypto';
 import { pem, pemBlocks, pemText } from '@holdfast/api/pem';

@@ -1,4 +1,7 @@
-/** The parsed description of a deployment, with defaults applied. `read-description.ts` has checked every name and path in it. */
+/**
+ * The parsed description, with defaults applied. A description is the HCL file from which `deploy generate` derives the files for
+ * both sites of a deployment. `read-description.ts` has checked every name and path in it.
+ */
 
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';

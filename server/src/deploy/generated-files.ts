@@ -1,4 +1,7 @@
-/** Lists the files that each host should have according to a description and its directory, for the doctor. Nothing is written. */
+/**
+ * Lists the files that each host should have, for the doctor. They follow from a deployment's description file, and from the
+ * directory that `deploy generate` has written for it. Nothing is written.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Generated } from '@holdfast/api/doctor/files';

@@ -1,4 +1,7 @@
-/** The systemd unit, log settings and installation script of a host. The unit and the logrotate file derive from the Debian package's. */
+/**
+ * Generates the systemd unit, log settings and installation script of a host, for `deploy generate`. The unit and the logrotate
+ * file derive from the Debian package's.
+ */
 import { dirname } from 'node:path';
 import { AUDIT_LIMIT } from '../config/size-limit.ts';
 import { asset } from './assets.ts';

@@ -1,6 +1,7 @@
 /**
- * The checksums of the generated files on this host, for the doctor. The names are fixed, and none is that of a secret. A
- * configuration that was written by hand may hold a weak password, which its checksum would let a reader guess, so it gets none.
+ * Reports the checksums of this host's files from `deploy generate`, for the doctor. The names are fixed, and none is that of a
+ * secret. A configuration that was written by hand may hold a weak password, which its checksum would let a reader guess, so it
+ * gets none.
  */
 import { hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';

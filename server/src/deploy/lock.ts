@@ -1,7 +1,7 @@
 /**
- * The lock file records what earlier runs generated, so that a later run recognizes foreign keys, hand edits and changes that
- * would make the data unreadable. The lock file is public. A checksum would give away a short secret such as a PIN, so those of
- * `secrets/` are kept there.
+ * The lock file records what earlier runs of `deploy generate` wrote, so that a later run recognizes keys of another deployment,
+ * hand edits, and changes that would make the data unreadable. The lock file is public. A checksum would give away a short secret
+ * such as a PIN, so the checksums of the files in `secrets/` are in a second lock file there.
  */
 import { isObject } from '@holdfast/api/values';
 import type { Description, Site } from './description.ts';

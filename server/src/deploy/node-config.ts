@@ -1,4 +1,7 @@
-/** The hardened configuration of a node. It uses only settings that 0.3.0 knows, so that an upgrade can be rolled back. */
+/**
+ * Generates the hardened server configuration of a node from a deployment's description file. It uses only settings that 0.3.0
+ * knows, so that an upgrade can be rolled back.
+ */
 import { isIP } from 'node:net';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { hostPortText } from '../config/address.ts';

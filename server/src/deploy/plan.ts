@@ -1,4 +1,8 @@
-/** Plans the file changes of `deploy generate`. All validation happens here, before any file is written. */
+/**
+ * Plans the file changes of `deploy generate`, which derives the files of both sites from a description file. The draft collects
+ * the files to write (`draft.want`), and the lock file records what the last run wrote. All validation happens here, before any
+ * file is written.
+ */
 
 import { readFileSync, statSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';

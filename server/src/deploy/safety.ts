@@ -1,4 +1,7 @@
-/** Refuses a well-formed description whose deployment would not survive the loss of a site, or would not be hardened. */
+/**
+ * Checks a description, the HCL file that describes both sites of a deployment. It refuses one whose deployment would not survive
+ * the loss of a site, or would not be hardened.
+ */
 import { dirname } from 'node:path';
 import type { Settings } from '@holdfast/core/backup/settings';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';

@@ -47,6 +47,7 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
   ['peers', 'check for raft quorum'],
 ]);
 
+/** Runs all checks that are not skipped, and returns their results. `began` is called as each one starts. */
 export async function diagnose({ configPaths, skip, began, ...given }: DiagnoseOptions): Promise<Diagnosis> {
   restrictFileMode();
   disableReports();

@@ -1,6 +1,7 @@
 /**
  * Checks whether a Raft cluster stays available while this node restarts. Nodes are queried at their cluster ports, so no
- * listener setting matters.
+ * listener setting matters. Each Raft node runs an etcd member for the consensus, and keeps its data in its own store. The
+ * registry lists the nodes, each with its `pin`, the hash of its public key.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';

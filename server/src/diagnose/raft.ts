@@ -1,4 +1,8 @@
-/** Whether a Raft node would return to its cluster, and whether the cluster keeps its quorum meanwhile. */
+/**
+ * Checks of `operator diagnose`: whether a Raft node would return to its cluster after a restart, and whether the cluster keeps
+ * its quorum meanwhile. A member of a cluster runs etcd for the consensus. Its state file has the registry, the list of the
+ * cluster's nodes, in which a node is identified by its `pin`, the hash of its public key.
+ */
 
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';

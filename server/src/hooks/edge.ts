@@ -91,7 +91,10 @@ function hookOf({ clock, timers }: Env, config: HookConfig): Hook {
   return { name, type, events, run };
 }
 
-/** TLS is not verified: the request carries no secret, and its result can at most delay a hook. */
+/**
+ * Creates the health check of `public_addr`. TLS is not verified: the request carries no secret, and its result can at most delay
+ * a hook.
+ */
 function publicAddressAt(address: string): PublicAddress {
   let lookup: Promise<readonly string[]> | undefined;
   // Do not use the usual resolver, which falls back to its last result. Only one lookup runs at a time, because one that hangs

@@ -1,4 +1,8 @@
-/** Handles one API request, from reading its body to the response of this node or the active node. */
+/**
+ * Handles one API request, from reading its body to the response of this node or the active node. `ingress` says how the request
+ * arrived; its `believed` is defined only if another node has forwarded it. A "misdirected" request reached a node that cannot
+ * serve it, and did not run. The "successor" is the new primary after a switchover, and its "predecessor" the former one.
+ */
 
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';

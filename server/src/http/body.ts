@@ -113,8 +113,8 @@ const YIELD_BYTES: number = 256 * 1024;
 
 /**
  * Reads the whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as the body is known to be too large, Refusal 503 if
- * all bodies together are, and BodyAborted if the client disconnected. When it is done with the body, the caller returns its
- * length to `budget` and releases it.
+ * all bodies together are, and BodyAborted if the client disconnected. An operator's request may exceed the shared `budget` by a
+ * reserve. When it is done with the body, the caller returns its length to `budget` and releases it.
  */
 export function readBody(
   request: HttpRequest,

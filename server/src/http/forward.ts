@@ -1,6 +1,6 @@
 /**
  * The sending side of request forwarding: a standby node sends a request to the active node, or a former primary to its
- * successor.
+ * successor, the new primary. Event subscriptions share one connection, on which each has a channel.
  *
  * Invariants
  *   -    A request runs at most once. It is retried or redirected only if it certainly did not run: no connection was

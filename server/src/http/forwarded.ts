@@ -1,4 +1,8 @@
-/** The receiving side of request forwarding: requests that standby nodes, or a former primary, send over the cluster port. */
+/**
+ * The receiving side of request forwarding: requests that standby nodes, or a former primary, send over the cluster port. The
+ * origin header of each identifies the client, and gives the rules of the listener that received it. A node that accepts no
+ * request from the sender responds with MISDIRECTED, so that it is sent elsewhere.
+ */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Bytes } from '@holdfast/core/base/bytes';

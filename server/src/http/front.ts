@@ -1,4 +1,8 @@
-/** The HTTP front end, which turns a request into a response. The cheapest check comes first, so that a flood costs little. */
+/**
+ * The HTTP front end, which turns a request into a response. The cheapest check comes first, so that a flood costs little. A
+ * response may come from this node, or be `relayed` from the active node. A request worker thread may instead decline a request,
+ * and hand it over to the main thread. `ingress.believed` is defined only for a request that another node has forwarded.
+ */
 
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
@@ -63,7 +67,7 @@ export type FrontDeps = Start & {
   readonly subscribersMax?: number;
   /** Present on a request worker. */
   readonly worker?: {
-    /** False leaves the request to the main thread before its body is read. `path` is canonical. */
+    /** Whether the worker attempts this request. If not, it goes to the main thread before its body is read. `path` is canonical. */
     tries(request: HttpRequest, path: string): boolean;
     handOver(
       request: HttpRequest,

@@ -1,4 +1,7 @@
-/** TLS and HTTP with their limits, over connections that a listener has accepted. Each thread has one for each listener. */
+/**
+ * Serves TLS and HTTP, with their limits, over connections that a listener has accepted. Each thread has one such server for each
+ * listener.
+ */
 import {
   createServer as createHttp,
   type IncomingMessage,
@@ -42,7 +45,10 @@ export type HttpServerDeps = {
   readonly clock: Clock;
   readonly metrics?: Pick<Metrics, 'gauge'>;
   readonly pool: ConnectionPool;
-  /** Absent where no other thread serves the listener. */
+  /**
+   * A cache of client certificate chains that all threads share, for resumed TLS sessions. Absent where no other thread serves
+   * the listener.
+   */
   readonly chains?: ChainCache;
   readonly handshakeMsMax?: number;
 };

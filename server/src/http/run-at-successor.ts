@@ -1,4 +1,7 @@
-/** After a switchover: sends a request that reached the former primary to its successor. Core decides whether, and where. */
+/**
+ * After a switchover, forwards a request that reached the former primary to its successor, the new primary. Core decides whether
+ * to forward: its response then has `successor`, with the address.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { HOLD_MS_MAX } from '@holdfast/core/replication/dr/forwarding';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
@@ -10,7 +13,7 @@ const PAUSE_MS = 50;
 
 /**
  * Forwards the request. `first` is this cluster's response, which names the successor. While it is certain that the request did
- * not run there, `inCluster` is called again, because after a failback the request runs here. Throws Refusal.
+ * not run there, `inCluster` tries it in this cluster again, because after a failback the request runs here. Throws Refusal.
  */
 export async function runAtSuccessor(
   first: HttpResult,

@@ -1,4 +1,8 @@
-/** Routes an API request: it runs on this node if this node can serve it, and otherwise on the active node. */
+/**
+ * Routes an API request: it runs on this node if this node can serve it, and otherwise on the active node. Core's
+ * `handler.elsewhere` returns where to send it, or undefined for this node. It is told whether this node has `declined` the
+ * request (its response was `misdirected`), and whether an attempt to forward it was `refused`.
+ */
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '@holdfast/core/base/limits';

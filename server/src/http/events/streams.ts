@@ -1,5 +1,6 @@
 /**
- * The subscriptions that this node serves or relays, as streams of frames.
+ * The subscriptions that this node serves or relays, as streams of frames. A standby node relays the stream of the active node to
+ * its own client. `ingress.believed` is defined only for a request that another node has forwarded.
  *
  * Invariants
  *   -    Nothing waits for a subscriber.
@@ -39,7 +40,7 @@ export class EventStreams {
     this.#metrics = metrics;
   }
 
-  /** Whether another subscription is allowed. One that another node relays uses no connection here, and always is. */
+  /** Whether another subscription is allowed. One that another node relays uses no connection here, and is always allowed. */
   hasCapacity(ingress: Ingress, directMax: number): boolean {
     return ingress.believed !== undefined || this.#direct.size < directMax;
   }
