@@ -1,6 +1,8 @@
 /**
- * Tracks what a root key rotation has yet to replace in both kinds of replication, and runs its last step: renewing the salt of
- * rotated passwords.
+ * Tracks which credentials must still be replaced after a root key rotation: the CAs and certificates of both kinds of
+ * replication, and last the password salt. Rotated passwords are derived with that salt, which is derived from the root key. The
+ * `active` salt changes only after all certificates are renewed. The `known` salts are tried to recover a password that a
+ * failover lost.
  */
 
 import { toHex, utf8 } from '../base/bytes.ts';
@@ -23,7 +25,7 @@ import { loadRole, SECONDARIES } from './performance/rows.ts';
 import { noteRotationTime } from './rotation-times.ts';
 import { followRotations, type RenewalDeps } from './skeleton/renewal/follow-up.ts';
 
-/** The number is limited because each salt is another chain of passwords to try after a failover. */
+/** The number of known salts is limited, because each adds a sequence of passwords to try after a failover. */
 const SALTS_MAX = 4;
 const SALT_LABEL = utf8('holdfast password salt v1');
 
@@ -45,14 +47,15 @@ export function renewPasswordSalts(deps: RenewalDeps, scope: Scope): () => void 
       if (rotation !== rotationOf(barrier)) return false;
       await noteRotationTime(deps, tx);
       const before = await loadOwnSalts(tx);
-      // Without a rotation, stored salts are those of a lost one, or of other data.
+      // If there is no rotation, any stored salts belong to one that a failover lost, or to replaced data.
       const isReady =
         rotation === undefined ||
         before.active === known[0] ||
         (await pendingLinks(tx, rotation)).length === 0;
       const after = { known, active: isReady ? known[0] : all.find((salt) => salt === before.active) };
       if (JSON.stringify(after) !== JSON.stringify(before)) putJson(tx, PASSWORD_SALTS_KEY, after);
-      // One rotation early, so that no secondary gets the rotation that displaces the salt before this entry.
+      // Replicate an active salt that is about to drop out of the known ones. Do so one rotation early, so that no secondary gets
+      // the rotation that drops it before this entry.
       if (all.length >= SALTS_MAX && !barrier.ledger.frozen())
         await replicateSalt(
           tx,
@@ -75,6 +78,7 @@ function saltsOf(barrier: BarrierControl): readonly string[] {
   return macs.map((mac) => toHex(mac));
 }
 
+/** Lists the replication CAs and certificates that have not been renewed since `rotation`. */
 async function pendingLinks(tx: ReadTx, rotation: string): Promise<readonly string[]> {
   const dr = await readRole(tx);
   // A DR secondary rotates no password, and the performance role in its data is not its own.

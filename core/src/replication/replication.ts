@@ -52,6 +52,10 @@ import { VersionGate, type VersionGateDeps } from './version-gate.ts';
 
 export type ReplicationDeps = DrDeps & OperationsDeps & NodeDeps & Partial<Pick<VersionGateDeps, 'raft'>>;
 
+/**
+ * Builds the DR, performance and operations layers. Returns the interface that the node and the `sys/` endpoints call, whose
+ * methods mostly delegate to those layers.
+ */
 export function createReplication(deps: ReplicationDeps): ReplicationControl & ReplicationLifecycle {
   const logReaders = async () => [...((await deps.logReaders?.()) ?? []), ...(await performance.followers())];
   let salting: { readonly scope: Scope; readonly wake: () => void } | undefined;

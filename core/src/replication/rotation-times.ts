@@ -16,6 +16,7 @@ const TIMES_KEY = 'own/core/rotation-times';
 /** A rotation is dated before its commit, and a file may be written in between. */
 const COMMIT_MS_MAX = 10_000;
 
+/** Stores the time of the current root key's rotation, unless it is stored already. */
 export async function noteRotationTime({ env, barrier }: RenewalDeps, tx: Tx): Promise<void> {
   const { id, time, generation, retired } = barrier.rootKeyInfo();
   if (time === undefined) return;

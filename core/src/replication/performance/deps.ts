@@ -22,7 +22,7 @@ export type PeerCall = {
   readonly mounts: MountSet;
 };
 
-/** Absent where replication runs without a kernel. */
+/** Callbacks into the request kernel, which owns mounts and leases. They are absent where replication runs without one. */
 export type PerformanceHooks = {
   /** Writes what a new secondary does not get from its primary, such as the cubbyhole mount. May be retried. */
   prepareSecondary(tx: Tx): Promise<void>;
@@ -51,7 +51,7 @@ export type NodeDeps = SkeletonDeps & {
   readonly raft?: Pick<RaftCluster, 'lastForcedRecovery' | 'nodesLackingSpace'> | undefined;
 };
 
-/** A cluster, and the link to its primary. Null means unknown. */
+/** A cluster, and the state of its connection to its primary. Null means unknown. */
 export type LinkedCluster = {
   readonly clusterName: string;
   readonly apiAddress: string;
@@ -64,15 +64,18 @@ export type PerformanceDeps = NodeDeps & {
   /** This cluster's names and the cluster addresses of its nodes. */
   identity(setId: string): Identity;
   readonly dr: DrProtection;
-  /** Absent without a kernel. */
+  /** Lets calls to external systems finish before a role change. Absent where replication runs without a request kernel. */
   readonly drain?: DrainThenStop;
-  /** `check` and `use` refuse while a node or DR secondary is too old (`../version-gate.ts`). */
+  /**
+   * Guards the first use of a storage feature. `check` and `use` refuse while a node or DR secondary is too old for it.
+   * `readersLack` lists the features that one of them does not support (`../version-gate.ts`).
+   */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
     readersLack(): Promise<readonly string[]>;
   };
-  /** `text` is a sentence that callers without a token may read. */
+  /** Adds an event to the replication history. Callers without a token may read `text`. */
   recordEvent(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
   drSecondaries(): readonly LinkedCluster[];
   /** The status fields of this cluster's Merkle tree, which both kinds of replication share. */

@@ -57,7 +57,7 @@ export class Performance {
     return row.mode === 'primary' || row.mode === 'secondary' ? row.setId : '';
   }
 
-  /** Whether this is a secondary whose shared data must not be served. */
+  /** Whether this is a secondary whose shared data is incomplete during a sync, and must not be served. */
   isPartial(): boolean {
     return this.roles.secondary()?.applier.isPartial === true;
   }
@@ -93,8 +93,8 @@ export class Performance {
   }
 
   /**
-   * On a primary: what requests must wait for after a process pause, until it knows that it was not replaced. Undefined if they
-   * need not wait.
+   * On a primary after a process pause, returns a promise that resolves once it has checked that it was not replaced. Requests
+   * must wait for it. Undefined if they need not wait.
    */
   settled(): Promise<void> | undefined {
     return this.roles.primary()?.settled();
@@ -111,7 +111,7 @@ export class Performance {
     if (role?.kind !== 'bootstrapping') role?.resetIndexes();
   }
 
-  /** What the secondaries still need of the WAL. */
+  /** Returns the WAL position of each secondary, so that the entries that it still needs are retained. */
   async followers(): Promise<readonly WalFollower[]> {
     return this.roles.primary()?.server.followers() ?? [];
   }

@@ -9,7 +9,10 @@ import { REPLICATION_TEXT } from '../skeleton/texts.ts';
 import type { PerformanceRoleMachine } from './role-machine.ts';
 import { PERFORMANCE_TEXT } from './texts.ts';
 
-/** Extends DR's rekey guard with the rules of performance replication. */
+/**
+ * Extends DR's rekey guard with the rules of performance replication. `admit` runs before a rekey and `confirm` after it, and
+ * both return warnings. `only` is set if just the root key is rotated, and the shares stay the same.
+ */
 export function guardRekey(roles: PerformanceRoleMachine, drGuard: RekeyGuard): RekeyGuard {
   const warnings = async (text: (ids: string) => string): Promise<readonly string[]> => {
     const ids = (await roles.primary()?.server.drain(ROTATION_WAIT_MS)) ?? [];

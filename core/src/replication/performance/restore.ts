@@ -90,6 +90,10 @@ export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise
   });
 }
 
+/**
+ * Copies this cluster's current role, secondaries, epochs, paths filters and shared keyring into the restored data. The gap
+ * entry, which records that filters may have been lost, is kept too.
+ */
 async function preserveMembership(
   { barrier: present, env }: PerformanceDeps,
   restored: BarrierControl,
@@ -119,7 +123,8 @@ async function preserveMembership(
     if (purge !== undefined) tx.put(PURGE_KEY, purge);
     if (gap !== undefined) tx.put(GAP_KEY, gap);
     if (epochs !== undefined) tx.put(EPOCHS_KEY, epochs);
-    // Without a position a secondary compares its data. A replay would pass through key shares that were replaced.
+    // Clear the position, so that the secondary runs a Merkle sync. Replaying the WAL would temporarily bring back key shares
+    // that were replaced.
     if (role.mode === 'secondary')
       storeProgress(tx, { ...progress, position: undefined, lastShared: 0, partial, completeAt });
   });
@@ -128,7 +133,10 @@ async function preserveMembership(
   await restored.transact(async (tx) => restored.followSet(tx));
 }
 
-/** The snapshot may be older than the filter. The departures revoke the leases of these mounts, and ask for the purge. */
+/**
+ * Deletes the restored data of the mounts that the paths filter now excludes, because the snapshot may be older than the filter.
+ * A stored departure (cleanup record) for each mount later revokes its leases and purges it from the WAL.
+ */
 async function removeWithheld(
   deps: Pick<PerformanceDeps, 'barrier' | 'env'>,
   withheld: MountSet,

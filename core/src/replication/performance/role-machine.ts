@@ -43,7 +43,7 @@ export class PerformanceRoleMachine {
     this.#fencer = new SharedDataFencer(deps);
   }
 
-  /** The role row as last loaded. A secondary's link changes without a reload. */
+  /** Returns the stored role (the role row) as last loaded. A secondary's primary address and credentials may have changed since. */
   row(): RoleRow {
     const { role, last } = this.#runner.state;
     return (role ?? last)?.row ?? DISABLED;
@@ -60,7 +60,7 @@ export class PerformanceRoleMachine {
     this.#runner.remember({ row: this.row(), after: wasDown ? 'outage' : undefined });
   }
 
-  /** False on a DR secondary and during a role change. */
+  /** Whether the stored role has started. False on a DR secondary and during a role change. */
   isStarted(): boolean {
     const { kind } = this.#runner.state;
     return kind === (this.row().mode === 'disabled' ? 'idle' : 'running') && !this.signal().aborted;

@@ -1,6 +1,7 @@
 /**
  * The stored state of performance replication (docs/formats/performance-replication.md). The role is below `local/`, so a
- * promoted DR secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them.
+ * promoted DR secondary takes it over. Epochs and filters are below `shared/`, so a promoted performance secondary has them. A
+ * `PrimaryLink` (link) is the address and credentials for dialling a primary.
  */
 
 import { toHex } from '../../base/bytes.ts';
@@ -74,7 +75,7 @@ export type SecondaryRow = Membership & {
   readonly link: PrimaryLink | undefined;
   /** It has no link because it is a copy of another cluster of the set. */
   readonly isCopy?: true | undefined;
-  /** The link that it was told to forget. A promotion is announced over it. */
+  /** The link that `update-primary` told it to forget. If this cluster is promoted, it announces that at this address. */
   readonly forgotten?: PrimaryLink | undefined;
   /** The certificates of a former primary, until it follows another. It keeps serving its cluster port. */
   readonly former?: Certificates | undefined;
@@ -96,11 +97,14 @@ export type SecondaryProgress = {
   readonly lastShared: number;
   /** The shared data is a mixture that the primary never had. It must not be served. */
   readonly partial: boolean;
-  /** The primary's position when it last staged writes that are not complete yet. This cluster follows no older primary. */
+  /**
+   * The primary's position when this cluster last staged writes (stored them aside) for a sync that has not finished. This
+   * cluster follows no older primary.
+   */
   readonly staging?: { readonly epoch: SetEpoch; readonly position: Position } | undefined;
   /**
-   * The hash of `position` while the staged writes that lead there are applied. An older release keeps the field while it
-   * advances.
+   * The hash of `position`, while the staged writes that lead to it are being applied. It is a hash and not a flag, because an
+   * older release would keep the field while it advances.
    */
   readonly applying?: string | undefined;
   /** Every write that the primary made before this Unix time in ms is here. */
@@ -128,9 +132,9 @@ export type SetEpoch = {
 export type StoredEpoch = SetEpoch & {
   readonly memberId: string;
   readonly time: number;
-  /** The last position in the former primary's WAL that this primary had at its promotion. */
+  /** The last position in the former primary's WAL that this epoch's primary had received when it was promoted. */
   readonly from?: Position | undefined;
-  /** It had every shared write of that primary. Releases up to 0.4.0 do not record this. */
+  /** Set if it had every shared write of the former primary. Releases up to 0.4.0 do not record this. */
   readonly isLossless?: true;
 };
 

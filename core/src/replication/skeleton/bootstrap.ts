@@ -4,9 +4,9 @@
  * the role.
  *
  * Invariants
- *   R14  The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
- *   R18  An attempt continues with what earlier ones have staged. After a crash the sync starts again from the stored role.
- *   R37  Before the swap, the root key has decrypted the staged data, and is stored there under this cluster's seal.
+ *   -    The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
+ *   -    An attempt continues with what earlier ones have staged. After a crash the sync starts again from the stored role.
+ *   -    Before the swap, the root key has decrypted the staged data, and is stored there under this cluster's seal.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
@@ -42,7 +42,10 @@ export type Swap = {
   reopen(): Promise<void>;
 };
 
-/** No seal of this cluster could open the primary's data. */
+/**
+ * Thrown if the primary's recovery keys are strict (they cannot decrypt the data) and this cluster has no auto seal, so that it
+ * could never unseal.
+ */
 export class Unopenable extends Refusal {
   constructor() {
     super(400, REPLICATION_TEXT.strictNeedsAutoSeal);

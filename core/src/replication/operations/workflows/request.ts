@@ -9,8 +9,9 @@ import type { Claim } from '../../dr/witness/view.ts';
 import type { ConnectOptions } from '../../link/enroll/unwrap.ts';
 
 /**
- * What authorizes an automatic run in place of an operator's tokens. For a failover it is the claim of the primary role at the
- * witness. For the rejoin afterwards it is the address and credentials that the clusters agreed beforehand.
+ * What authorizes an automatic run in place of an operator's tokens. For a failover it is `claim`: this cluster has claimed the
+ * primary role at the witness. For the rejoin afterwards it is `link`: the new primary's address and TLS credentials, which the
+ * clusters exchanged before the failover.
  */
 type Automatic = { readonly claim?: Claim; readonly link?: Link | undefined };
 
@@ -22,11 +23,15 @@ export type WorkflowRequest = {
   readonly withoutWitness: boolean;
   readonly automatic?: Automatic;
   readonly primaryClusterAddr: string;
-  /** A token of the cluster to follow. An activation token in `connect` replaces it. */
+  /**
+   * An operator's token for the cluster to follow, used to request an activation token. It is not needed if `connect` already has
+   * one.
+   */
   readonly primaryToken: string;
   readonly connect: ConnectOptions;
   /** The secondary ID to register; '' keeps the last one, or uses the name of this cluster. */
   readonly id: string;
+  /** Who started the run, for the report. `holder` is the display name of the caller's token. */
   readonly orderedBy: string;
   readonly holder?: string | undefined;
   /** Checks the operator's token again, because the role may have changed while the request was queued. */

@@ -1,7 +1,7 @@
 /**
  * Handles the requests that other clusters send to the primary during a failover, switchover or rejoin. Any known secondary may
  * request a switchover, since it could fence the primary by a promotion anyway. To get an activation token, the caller needs an
- * operator's token of this cluster, so a revoked secondary cannot enroll itself again (R23).
+ * operator's token of this cluster, so a revoked secondary cannot enroll itself again.
  */
 
 import { toBase64 } from '../../../base/bytes.ts';
@@ -53,6 +53,11 @@ export function createRpcHandler(parts: Parts): RpcHandler {
     );
 }
 
+/**
+ * Handles one request. `hand-over` starts a switchover to the caller (the heir). `agree-failover` stores the credentials with
+ * which this cluster would follow the caller after an automatic failover. `lost-rekey` reports a rekey that this primary never
+ * received, and `carry-rekey` delivers it.
+ */
 async function dispatch(
   parts: Parts,
   request: PeerRequest,
@@ -175,7 +180,10 @@ async function handOver(
   return null;
 }
 
-/** The secondary that offers to take over, and the link by which this cluster would follow it. */
+/**
+ * Identifies the secondary that offers to take over, and returns the address and credentials (`link`) with which this cluster
+ * would follow it.
+ */
 async function successorIn(
   dr: DrContext,
   request: PeerRequestOf<'hand-over' | 'agree-failover'>,
@@ -193,6 +201,10 @@ async function successorIn(
   return { target, known, link };
 }
 
+/**
+ * Tells a former primary whether it may rejoin automatically, which requires that this cluster was promoted by an automatic
+ * failover.
+ */
 async function rejoin(dr: DrContext, from: Connection): Promise<PeerResponse> {
   const failover = await currentFailover(dr);
   if (failover === undefined) return { refused: 'was promoted by an operator' };

@@ -1,6 +1,8 @@
 /**
  * The steps of the DR workflows: failover, switchover, failback and follow. Every step checks the state of the cluster first, so
- * it can safely run again. "The source" is the Vault or OpenBao cluster that a warm standby copies.
+ * it can safely run again. "The source" is the Vault or OpenBao cluster that a warm standby copies. A `Link` is the address and
+ * credentials for following a primary. The switchover *agreement* holds the certificates with which the demoted primary will
+ * follow this cluster, and is stored just before the primary stops.
  */
 
 import { counted } from '@holdfast/api/counted';
@@ -70,6 +72,7 @@ type StepDefinition = {
 
 const SWITCHOVER = ['catch-up', 'check', 'prepare', 'hand-over', 'promote'] as const;
 
+/** The steps of each workflow, in order. */
 export const STEPS_OF: { readonly [workflow in Workflow]: readonly StepName[] } = {
   failover: ['check', 'promote'],
   switchover: SWITCHOVER,
@@ -77,7 +80,7 @@ export const STEPS_OF: { readonly [workflow in Workflow]: readonly StepName[] } 
   follow: ['enroll', 'join', 'catch-up'],
 };
 
-/** The steps of a warm standby's switchover, which cannot demote its source. */
+/** The steps of a warm standby's switchover (a cutover). It cannot demote its source, so it waits for an operator to stop it. */
 const CUT_OVER = ['check', 'last-snapshot', 'source-stop', 'promote'] as const;
 
 export const STEPS: { readonly [name in StepName]: StepDefinition } = {
@@ -119,7 +122,10 @@ export function isFollowingPrimary(dr: DrContext): boolean {
   return ['secondary', 'syncing'].includes(dr.state.role()) && isPrimaryReachable(servingFacts(dr));
 }
 
-/** Whether the primary may already have been demoted for this cluster. Then there is no link, and none is needed. */
+/**
+ * Whether the primary may already have been demoted in a switchover to this cluster. There is then no connection to it, and none
+ * is needed.
+ */
 export async function isMidSwitchover(dr: DrContext, workflow: Workflow): Promise<boolean> {
   if (!STEPS_OF[workflow].includes('hand-over') || dr.state.role() !== 'secondary') return false;
   return !isFollowingPrimary(dr) && (await loadAgreement(dr)) !== undefined;

@@ -1,5 +1,5 @@
 /**
- * The target's side of a switchover. `rpc-handler.ts` has the primary's side.
+ * Runs a switchover on the target, which is the secondary that takes over. `rpc-handler.ts` has the primary's side.
  *
  *   target                                             primary
  *   generates its CA, opens its cluster port
@@ -43,8 +43,9 @@ import { clusterNameOf, secondaryIdFor } from '../facts/words.ts';
 const HELLO_MS_MAX: number = CONNECT_MS_MAX + 3000;
 
 /**
- * Prepares the switchover agreement: the new CA and certificates with which the current primary will follow this cluster. This
- * slow work happens before the outage begins, and stores nothing.
+ * Prepares the switchover agreement: the new CA and certificates with which the current primary will follow this cluster. An
+ * agreement stored by an earlier attempt, or for automatic failover, is reused. This slow work happens before the outage begins,
+ * and stores nothing.
  */
 export async function prepareAgreement(
   dr: DrContext,
@@ -123,8 +124,8 @@ export async function demotePrimary(dr: Dr, prepared: SwitchoverAgreement, paren
 }
 
 /**
- * Requests the handover. Rejects when no hello can be expected any more. A primary that hands over closes its port without a
- * response.
+ * Asks the primary to hand over its role. A primary that does so closes its port without a response, and then dials this cluster.
+ * Rejects once its hello can no longer be expected.
  */
 async function requestHandOver(
   dr: DrContext,
@@ -189,6 +190,7 @@ async function acceptPrimary(
   }
 }
 
+/** Returns the replication set ID, and the address and credentials (`link`) with which this secondary follows its primary. */
 function requireLink(dr: DrContext): { readonly setId: string; readonly link: Link } {
   const row = dr.state.row();
   if (row.mode !== 'secondary' || row.link === undefined) throw badRequest(TEXT.noKnownPrimary);

@@ -1,6 +1,6 @@
 /**
- * Runs failover, switchover, failback and follow. A workflow runs on the cluster that takes over or rejoins, one at a time,
- * and only on the request of an operator or of `auto-failover/`: a restart resumes no promotion (R12).
+ * Runs failover, switchover, failback and follow. A workflow runs on the cluster that takes over or rejoins, one at a time, and
+ * only on the request of an operator or of `auto-failover/`: a restart resumes no promotion.
  *
  *   request ─▶ admit (plan.ts) ─▶ each step (steps.ts), journalled when it ends ─▶ report (reports.ts)
  *
@@ -81,7 +81,10 @@ export class Workflows {
     return this.#parts.roleChanges.isRunning() || this.#parts.dr.forwarding.overlaps();
   }
 
-  /** Returns the reports, newest first. The check of the public address may take seconds, so no workflow waits for it. */
+  /**
+   * Returns the reports, newest first. `namesHolders` adds the display name of the token that started each run. The check of the
+   * public address may take seconds, so no workflow waits for it.
+   */
   reports(check?: 'with the public address', namesHolders = false): Promise<readonly Report[]> {
     return readReports(this.#parts, this.#runningId, check !== undefined, namesHolders);
   }
@@ -114,7 +117,7 @@ export class Workflows {
   /**
    * Admits an automatic run. It needs no plan, which would probe this host and wait for the lost cluster: the steps check the
    * role and the readiness. Like an operator's request, it is written to the local log of DR operations before it changes
-   * anything (R25).
+   * anything.
    */
   async #admitAutomatic(request: WorkflowRequest): Promise<WorkflowRun> {
     const { dr } = this.#parts;

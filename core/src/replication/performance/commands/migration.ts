@@ -30,7 +30,7 @@ export async function awaitMigration({ env, barrier }: PerformanceDeps): Promise
   }
 }
 
-/** Refusal 503 while `shared/` may hold entries that must not leave this cluster, and that only it can move. */
+/** Throws Refusal 503 during the migration, while `shared/` may still hold cluster-local entries that only this cluster can move. */
 export async function refuseWhileMigrating(tx: ReadTx): Promise<void> {
   if ((await loadMigration(tx)) !== undefined) throw new Refusal(503, PERFORMANCE_TEXT.migrating);
 }

@@ -1,4 +1,8 @@
-/** The commands of a performance primary. */
+/**
+ * The commands of a performance primary: enable, demote, issue an activation token, and revoke a secondary. Each runs under the
+ * command lock or in the caller's transaction. The *role row* is the stored role. `change` stops the running role, commits a new
+ * one, and starts it.
+ */
 
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -32,6 +36,10 @@ import {
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { awaitMigration, refuseWhileMigrating } from './migration.ts';
 
+/**
+ * Creates a replication set with this cluster as its primary. It then waits briefly for the migration that moves cluster-local
+ * entries out of the replicated data.
+ */
 export async function enablePrimary(
   roles: PerformanceRoleMachine,
   primaryClusterAddr: string,
@@ -118,6 +126,10 @@ async function unusedFilters(tx: Tx): Promise<readonly string[]> {
   return (await allFilters(tx)).map(({ id }) => id).filter((id) => !enrolled.has(id));
 }
 
+/**
+ * Revokes the secondary `id` and closes its session. The ID may also be that of a secondary from this cluster's earlier time as
+ * primary.
+ */
 export async function revokeSecondary(roles: PerformanceRoleMachine, tx: Tx, id: string): Promise<Response> {
   const primary = requirePrimary(roles);
   checkSecondaryId(id);

@@ -26,6 +26,11 @@ import { requireSecondary } from './secondary.ts';
 
 export type PromoteOptions = { readonly primaryClusterAddr: string; readonly force: boolean };
 
+/**
+ * Promotes this secondary. Without `force` it refuses if a newer primary is known, if a sync has left the data incomplete
+ * (`partial`), or if a paths filter has withheld mounts. `siblings` are the IDs of the other secondaries, and `formerly` is the
+ * address at which the promotion is announced to the former primary.
+ */
 export function promote(
   roles: PerformanceRoleMachine,
   { primaryClusterAddr, force }: PromoteOptions,
@@ -66,8 +71,9 @@ export function promote(
         await openGap(tx, row.memberId, {
           cause: 'promotion',
           known: [...(progress.siblings ?? []), ...(link ? [link.secondaryId] : [])],
-          // The secondaries whose own paths filter can be trusted; undefined means all. A filter change was acknowledged without
-          // its secondary only once this cluster had it, or by a primary that this cluster never followed.
+          // `witnesses` are the clusters whose report of their own paths filter can be trusted; undefined means all. The former
+          // primary acknowledged a filter change only once its secondary or this cluster had it. That does not hold for a primary
+          // that this cluster never followed.
           witnesses:
             staging !== undefined || mayLackFilter(roles.deps, progress)
               ? []

@@ -1,4 +1,7 @@
-/** The commands that make a cluster a performance secondary, and that point it at a primary. */
+/**
+ * The commands that make a cluster a performance secondary, and that point it at a primary. A `link` is the stored address and
+ * credentials for following a primary.
+ */
 
 import { wipe } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -37,6 +40,7 @@ const POLL_MS = 20;
 
 export type UpdatePrimaryOptions = ConnectOptions & { readonly addresses: readonly string[] | undefined };
 
+/** Generates a key pair, and returns the public key to which the primary can encrypt an activation token. */
 export async function generatePublicKey(roles: PerformanceRoleMachine): Promise<Response> {
   if (roles.row().mode === 'primary') throw badRequest(REPLICATION_TEXT.publicKeyOnPrimary);
   return publicKeyResponse(roles.deps, ENROLMENT.keyPairKey);
@@ -79,6 +83,10 @@ export async function enableSecondary(
   );
 }
 
+/**
+ * Points this secondary at a new primary (by activation token) or at new addresses of its current one. With neither, it stops
+ * following its primary.
+ */
 export function updatePrimary(
   roles: PerformanceRoleMachine,
   options: UpdatePrimaryOptions,

@@ -1,7 +1,8 @@
 /**
  * Cleans up after departures. A departure is a stored record that replication has disabled, moved or filtered out a shared mount.
  * This cluster then revokes its own leases and tokens of that mount, and deletes the mount's local data. If a promotion or a
- * restore has only lost the mount, it retains them.
+ * restore has only lost the mount, it retains them. A mount is *held* if this cluster has its data, and the data is *partial*
+ * during a Merkle sync.
  *
  * Invariants
  *   -    A departure is stored before the replicated commit that causes it, so the cleanup continues after a crash, a DR failover or a promotion.
@@ -50,7 +51,10 @@ export class Departures {
   /** Whether a stored departure may await its revocation. */
   #mayRevoke = true;
   #mayHaveRows = true;
-  /** The mount table is known to be as new as the filter. */
+  /**
+   * Whether the Merkle roots have matched since the paths filter last dropped a mount. Only then is the mount table known to be
+   * as new as the paths filter.
+   */
   #isVerified = false;
 
   private constructor(deps: PerformanceDeps, hooks: PerformanceHooks, scope: Scope) {
@@ -121,7 +125,7 @@ export class Departures {
     await this.#pass(step, (work) => barrier.transact(work));
   }
 
-  /** The caller holds the mutex, or nothing else runs yet. */
+  /** Revokes the leases and tokens of all departures that await it. The caller holds the mutex, or nothing else runs yet. */
   async #revoke(): Promise<void> {
     const { barrier } = this.#deps;
     if (!this.#mayRevoke || (await barrier.read(loadProgress)).partial) return;

@@ -82,8 +82,9 @@ export async function departuresBy(deps: Deps, tx: ReadTx, commit: ReplicatedCom
 }
 
 /**
- * Returns the mounts that the filter drops although no operator has narrowed it: a failover or a restore has lost their creation,
- * their move, or a wider filter. An operator's write has a revision that this cluster's data lacks so far.
+ * Returns the mounts that the paths filter drops although no operator has narrowed it. That happens when a failover or a restore
+ * has lost their creation, their move, or a wider filter. An operator's change is recognized by its revision, which this
+ * cluster's data does not have yet.
  */
 export async function droppedUnintentionally(
   tx: ReadTx,
@@ -113,7 +114,10 @@ function writtenUnheld({ writes, held }: ReplicatedCommit): Departure[] {
   return [...found.values()];
 }
 
-/** Compares the entries of the mount tables that `writes` replace with every version of them in `writes`. */
+/**
+ * Returns the mounts that `writes` remove from the mount tables or move to another path. It compares the stored entries with
+ * every version of them in `writes`.
+ */
 async function leavingTable(deps: Deps, writes: readonly StoredWrite[]): Promise<readonly Leaving[]> {
   const tableWrites = writes.filter(({ key }) => partOfKey(key) !== undefined);
   if (tableWrites.length === 0) return [];

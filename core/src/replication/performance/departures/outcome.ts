@@ -1,6 +1,8 @@
 /**
  * Determines what became of a shared mount that replication may have removed from this cluster (a departure). Its local data is
- * deleted only after a disable, a paths filter or an operator's command, never because a failover lost the mount.
+ * deleted only after a disable, a paths filter or an operator's command, never because a failover lost the mount. `heldMounts`
+ * are those whose data this cluster has. A departure `isUnordered` if the paths filter dropped the mount without an operator's
+ * change, and `wasAbsent` if the mount was once missing from the mount table.
  */
 
 import { parseBuiltinUuid } from '../../../base/namespace.ts';
@@ -40,7 +42,8 @@ export async function departureOutcomeOf(
   if (mount === undefined) return { kind: (await isDeleted(tx, departure)) ? 'ended' : 'absent' };
   if (wasAbsent) return { kind: 'absent' };
   if (departure.isUnordered) return { kind: isVerified ? 'absent' : 'undecided' };
-  // An allow list also lacks the mounts that the primary has lost, and arrives before the table that shows this.
+  // An allow list also omits the mounts that the primary has lost, and it arrives before the mount table that would show the
+  // loss. So wait for the Merkle roots to match.
   return { kind: held.kind === 'except' || isVerified ? 'ended' : 'undecided' };
 }
 

@@ -14,7 +14,10 @@ import { isRevoking } from './steps.ts';
 /** The most mounts in one ping. The others follow once these are deleted. */
 const MOUNTS_MAX = 100;
 
-/** On a secondary: the UUIDs of the disabled mounts of which it has no lease left. */
+/**
+ * On a secondary, returns the UUIDs of the disabled plugin mounts that have no lease left here. A departure is the stored record
+ * of this cluster's cleanup of such a mount.
+ */
 export async function releasedMounts({ barrier }: PerformanceDeps): Promise<readonly string[]> {
   if (!barrier.ledger.features().includes('plugins')) return [];
   return barrier.read(async (tx) => {

@@ -34,7 +34,7 @@ export type Departure = Pick<MountId, 'table' | 'uuid'> & {
    * deleted.
    */
   readonly wasAbsent?: true;
-  /** The filter has dropped it without a new write by an operator. */
+  /** The paths filter dropped the mount although no operator changed the filter, as after a failover that lost writes. */
   readonly isUnordered?: true;
   /** A purge of its shared data was requested while leases still needed the local data. */
   readonly isPurged?: true;
@@ -44,6 +44,7 @@ export function awaitsRevocation({ stage }: Departure): boolean {
   return stage === 'suspected' || stage === 'moved';
 }
 
+/** Returns the identity under which the mount's leases and tokens are recorded. */
 export function ownerOf({ uuid, namespaceIds }: Departure): MountOwner {
   return { kind: 'mount', uuid, namespaceIds };
 }

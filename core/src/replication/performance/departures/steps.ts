@@ -1,6 +1,8 @@
 /**
  * The cleanup of one departure (a shared mount that replication has disabled, moved or filtered out): revoking its leases and
- * deleting its data, in steps that each fit in a transaction.
+ * deleting its data, in steps that each fit in a transaction. A mount is *held* if this cluster has its data. It is *absent* if a
+ * failover or restore lost it, so that it may return: its local data is then retained, and its tokens are only suspended. A
+ * *purge* also removes deleted data from the WAL.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -40,7 +42,10 @@ export type StepDeps = { readonly env: Env; readonly hooks: PerformanceHooks; re
 
 const DELETED_KEYS_MAX = 500;
 
-/** Revokes the leases and tokens, as a disable or a remount does on the primary. A mount that is only absent keeps them. */
+/**
+ * Revokes the mount's leases and tokens, as a disable or a remount does on the primary. Nothing is revoked if the mount is
+ * unchanged, or is only absent.
+ */
 export async function revokeStep(tx: Tx, deps: StepDeps, departure: Departure): Promise<StepResult> {
   if (!awaitsRevocation(departure)) return 'next';
   const { hooks } = deps;
@@ -121,7 +126,7 @@ export async function clearStep(tx: Tx, ledger: Reading, departure: Departure): 
     if (await isFiltered(tx, departure)) requestPurge(tx, ledger.head().index);
     return 'next';
   }
-  // On a secondary the changes and repairs from the primary delete them.
+  // A secondary cannot delete shared entries. The primary's changes or a Merkle sync will do so.
   if (await isSetReadOnly(tx)) return 'next';
   for (const key of shared) tx.delete(key);
   return 'again';
@@ -160,7 +165,10 @@ async function heldMount(tx: ReadTx, departure: Departure): Promise<MountEntry |
     : undefined;
 }
 
-/** A namespace's built-in mounts hold the aliases and quotas of its local mounts. Their departure may be the only record of its deletion. */
+/**
+ * Whether this is a built-in mount of a namespace that still has local mounts. It holds their aliases and quotas, and its
+ * departure may be the only record that the namespace was deleted.
+ */
 async function awaitsLocalMounts(tx: ReadTx, { uuid }: Departure): Promise<boolean> {
   const builtin = parseBuiltinUuid(uuid);
   if (builtin === undefined) return false;

@@ -26,6 +26,10 @@ type Parts = {
   readonly answered?: (fencingState: FencingState) => void;
 };
 
+/**
+ * Keeps dialling the former primary, with the address and credentials in `link`, until `scope` ends. Each side sends a `claim`:
+ * the newest epoch that it knows, with a MAC.
+ */
 export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, answered }: Parts): void {
   const hello = async (): Promise<Frame> => {
     const { claim } = (await fencer.fencingState()).report;
@@ -41,7 +45,7 @@ export function announceEpoch(scope: Scope, { deps, fencer, link, isFollowing, a
         dial(deps.env, deps.network, one, protocol, signal, [address]),
       );
       channel.close();
-      // A former primary cannot be revoked. Its claims stop counting with the next root key rotation.
+      // A former primary cannot be revoked, so ignore its claim unless it proves that it has the current root key.
       const { claim, keyProofs } = welcome;
       if (!provesKey(deps.barrier, rotationOf(deps.barrier), claim.proof, keyProofs))
         return { isConfirmed: true, intervalMs: RECONNECT_MS_MAX };

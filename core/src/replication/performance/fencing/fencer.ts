@@ -1,5 +1,6 @@
 /**
- * Fences the shared data when a peer reports a newer epoch.
+ * Fences the shared data when a peer reports a newer epoch. The report is a *claim*: an epoch with a MAC that only a cluster of
+ * the replication set can compute.
  *
  * Invariant: the commit that stores a newer epoch on a primary also makes its shared data read-only, and comes before any
  * response. The cluster is then stored as a secondary without a primary, so all its local work continues.
@@ -117,7 +118,10 @@ export class SharedDataFencer {
   }
 }
 
-/** Turns a stored primary into a former primary, within `tx`. Any other role stays. */
+/**
+ * Demotes the stored primary role within `tx`: the shared data becomes read-only, and its secondaries become former secondaries.
+ * It does nothing in any other role.
+ */
 export async function stopWriting(barrier: BarrierControl, tx: Tx): Promise<void> {
   const role = await loadRole(tx);
   if (role.mode !== 'primary') return;

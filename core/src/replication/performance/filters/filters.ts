@@ -42,7 +42,10 @@ export async function mountsFor(tx: ReadTx, id: string): Promise<MountSet> {
   return (await findFilter(tx, id))?.mounts ?? ALL_MOUNTS;
 }
 
-/** Replaces the filter of the secondary `id`; without a rule it is deleted. */
+/**
+ * Replaces the paths filter of the secondary `id`, or deletes it if there is no rule. That also counts as the operator's decision
+ * if a failover may have lost the filter. A dry run only lists the mounts that would be added and removed.
+ */
 export async function changeFilter(
   deps: FilterDeps,
   tx: Tx,

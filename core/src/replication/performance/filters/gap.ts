@@ -73,6 +73,7 @@ export async function settleId(tx: Tx, id: string): Promise<void> {
     putJson(tx, GAP_KEY, { ...gap, settled: [...gap.settled, id].slice(-LISTED_MAX) } satisfies FilterGap);
 }
 
+/** Records that a cluster has been sent data since the gap was opened. */
 export async function addMember(tx: Tx, member: FilterGap['members'][number]): Promise<void> {
   const gap = await loadGap(tx);
   if (gap !== undefined && memberOf(gap, member.memberId) === undefined)
@@ -90,7 +91,10 @@ export function timelineOf({ barrier, raft }: Pick<PerformanceDeps, 'barrier' | 
   return `${barrier.ledger.head().epoch.id}/${raft?.lastForcedRecovery() ?? 0}`;
 }
 
-/** Whether this secondary may lack a filter that it has confirmed, or that was written while it was revoked. */
+/**
+ * Whether this secondary may lack its latest paths filter. It may have lost a filter that it had confirmed, or missed one while
+ * it was revoked.
+ */
 export function mayLackFilter(
   deps: Pick<PerformanceDeps, 'barrier' | 'raft'>,
   { timeline }: SecondaryProgress,

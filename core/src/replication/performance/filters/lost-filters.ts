@@ -35,7 +35,10 @@ type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
 /** The limit on the JSON of other secondaries' filters in one frame. */
 const REPORTED_LENGTH_MAX: number = 4 * 1024 * 1024;
 
-/** Returns the filter state that the secondary `id` reports to its primary when it connects. */
+/**
+ * Returns the filter state that the secondary `id` reports to its primary when it connects. `applied` is the filter that it last
+ * received for itself, and `filters` are those of all secondaries in its shared data.
+ */
 export async function reportedFilters(tx: ReadTx, id: string): Promise<Pick<Follow, 'applied' | 'filters'>> {
   const filters: PathsFilter[] = [];
   let length = 0;
@@ -61,8 +64,8 @@ export async function keepReportedFilters(deps: Deps, hello: Hello, follow: Foll
     await (isOwn ? keepAppliedFilter : keepLostFilter)(deps, filter);
   }
   if (applied === undefined || applied.id === hello.secondaryId) return;
-  // The secondary has an activation token with another ID, and its filter moves with it. For an initial sync, only an undecided
-  // filter does.
+  // The secondary now has an activation token with another ID, so its filter moves to that ID. For an initial sync, only an
+  // undecided filter moves.
   const former = await barrier.read((tx) => findFilter(tx, applied.id));
   const revision = revisionFrom([applied.id, revisionOf(applied)]);
   if (former !== undefined && (hello.epoch.counter > 0 || former.undecided))
@@ -102,7 +105,10 @@ function keepAppliedFilter(deps: Deps, applied: PathsFilter): Promise<void> {
   });
 }
 
-/** The marker of a lost filter. It differs from the revision, because the report of the filter's own secondary may withhold more. */
+/**
+ * Returns the value that marks a lost filter as merged. It differs from the revision itself, so that a later report by the
+ * filter's own secondary, which may withhold more, is still merged.
+ */
 function lostFilterMarker(lost: PathsFilter): string {
   return revisionFrom(revisionOf(lost));
 }

@@ -2,7 +2,8 @@
  * Pauses replication to a performance secondary whose paths filter may have been lost, so that it cannot receive data that it
  * must not have (docs/decisions/0093-lost-filters.md). The "gap" (`gap.ts`) records the last event that may have lost filters,
  * and a secondary ID is "settled" once it has been checked since. The pause is stored in the filter's `undecided` field, so any
- * write or deletion of the filter ends it.
+ * write or deletion of the filter ends it. A "link" is the replication to one secondary. A "witness" here is a cluster whose
+ * report of its own filter can be trusted. `pause.fork` is the WAL position at which a DR failover branched off.
  */
 
 import { addRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
@@ -85,7 +86,10 @@ export async function detectRollback(
   });
 }
 
-/** Reviews the pause when a secondary connects, after its reported filters are merged. */
+/**
+ * Decides whether to pause or resume a secondary that has just connected, after its reported filters are merged. It is paused
+ * unless its filter is known to be the latest.
+ */
 export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Follow): Promise<void> {
   const { position, applied, mayLackFilter } = follow;
   const id = hello.secondaryId;
@@ -117,8 +121,9 @@ export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Foll
 }
 
 /**
- * A promoted cluster never reports under its former secondary ID, so a failback would pause that link. The former primary reports
- * that filter instead, unless it may have lost writes itself.
+ * Marks `id`, the secondary ID that this cluster had before its promotion, as settled. This cluster never reports a filter under
+ * that ID again, so a failback would otherwise pause it. The rejoining former primary reports the filter instead, unless it may
+ * have lost writes itself.
  */
 export async function settleFormerId(tx: Tx, id: string, hello: Hello, follow: Follow): Promise<void> {
   const epochs = await loadEpochs(tx);
@@ -130,7 +135,7 @@ export async function settleFormerId(tx: Tx, id: string, hello: Hello, follow: F
   if (hasReported && gap?.cause === 'promotion' && isWitness(gap, hello.memberId)) await settleId(tx, id);
 }
 
-/** Call it before a session sends data. Returns false while its link is paused. */
+/** Records that the secondary is about to be sent data, and returns true. Returns false while its link is paused. */
 export async function openLink(deps: Deps, hello: Hello, { position }: Follow): Promise<boolean> {
   return deps.barrier.transact(async (tx) => {
     if (await isPaused(tx, hello.secondaryId)) return false;
@@ -141,7 +146,7 @@ export async function openLink(deps: Deps, hello: Hello, { position }: Follow): 
   });
 }
 
-/** The warnings for the response that carries an activation token. */
+/** Returns the warnings for a new activation token of `id`: that its link is paused or may be, or that its filter may be lost. */
 export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly string[]> {
   if (await isPaused(tx, id)) return [PERFORMANCE_TEXT.linkPaused(id), PERFORMANCE_TEXT.decideFilter];
   const gap = await loadGap(tx);

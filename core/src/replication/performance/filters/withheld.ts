@@ -39,7 +39,10 @@ export async function withheldMounts(tx: ReadTx): Promise<MountSet> {
   return filter ? complement(union(filter.mounts, await heldMounts(tx))) : mountSet('only', []);
 }
 
-/** Returns the progress of purging the data of filtered mounts, or undefined if no filter has removed a mount. */
+/**
+ * Returns the progress of removing the data of filtered mounts from the storage and the WAL, or undefined if no filter has
+ * removed a mount. It is pending while the cleanup record (departure) of such a mount has not requested the purge.
+ */
 export async function filterPurge(tx: ReadTx): Promise<FilterPurge | undefined> {
   const withheld = await withheldMounts(tx);
   for (const key of await tx.scan(DEPARTURES_PREFIX, DEPARTURES_READ_MAX)) {

@@ -19,7 +19,10 @@ import { openGap, timelineOf } from '../filters/gap.ts';
 import { pauseAll, pauseLink } from '../filters/paused-links.ts';
 import { currentEpoch, SECONDARIES, SECONDARIES_PREFIX } from '../rows.ts';
 
-/** The absent IDs, with the set epoch, the WAL epoch and the last forced Raft recovery at the time of writing. */
+/**
+ * The stored IDs of the absent secondaries. The other fields detect lost writes: `setEpochId` changes with a performance
+ * promotion, `epochId` (of the WAL) with a DR failover or lost storage, and `recovery` with a forced Raft recovery.
+ */
 type Row = {
   readonly setEpochId: string;
   readonly epochId: string;
@@ -81,7 +84,10 @@ export class Absences {
     return JSON.stringify([timelineOf(this.#deps), this.#registryChanges, links]);
   }
 
-  /** An absence begins only while a DR secondary would learn of it. */
+  /**
+   * Whether the secondary is disconnected, after it has had time to connect. An absence begins only while a DR secondary follows
+   * this cluster, and so would learn of it.
+   */
   #isAbsent(id: string): boolean {
     const { dr, env } = this.#deps;
     const hadTime = env.clock.monotonic() - this.#started > LINK_SILENCE_MS_MAX;

@@ -1,6 +1,8 @@
 /**
  * Decides whether a performance primary accepts a secondary's handshake (`Hello`). The first accepted handshake binds the
- * activation token to that secondary.
+ * activation token to that secondary. A secondary and its own DR secondaries share one `memberId`. `epoch` counts the promotions
+ * of the performance replication set, and `walEpoch` the DR failovers of that secondary. The package key is the public key to
+ * which the root key is encrypted.
  */
 
 import { toBase64 } from '../../../base/bytes.ts';

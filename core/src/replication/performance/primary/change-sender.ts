@@ -1,7 +1,8 @@
 /**
- * A performance primary's work on the connection of one secondary: its heartbeats, its calls, and its requests for data.
+ * Serves the connection of one secondary on a performance primary: its heartbeats, its forwarded calls, and its requests for
+ * data. The link to a secondary is *paused* while a failover may have lost its paths filter, until an operator decides.
  *
- * Invariant: a paused link carries no data. Requests queue behind the opening of the link, and calls are refused.
+ * Invariant: a paused link carries no data. Requests queue until the pause ends, and calls are refused.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -269,7 +270,7 @@ export function rootKeyFor(
   });
 }
 
-/** The secondary's last reported lag, plus the time since a lost connection's last ping. */
+/** Returns the secondary's last reported lag. If it is disconnected, the time since its last ping is added. */
 export function lagMsOf({ connected, heartbeat }: SessionView, now: number): number | undefined {
   if (heartbeat?.lagMs === undefined) return undefined;
   return heartbeat.lagMs + (connected ? 0 : Math.max(0, now - heartbeat.time));

@@ -1,10 +1,10 @@
 /**
- * What a performance primary waits for when it is a DR primary too. A secondary serves whatever it receives, so nothing is
- * sent before this cluster would rely on it:
+ * Delays what a performance primary sends to its performance secondaries when it is a DR primary too. A secondary serves whatever
+ * it receives, so nothing is sent before this cluster would rely on it itself:
  *
- *   key material         until this cluster may use it (R34); in synchronous mode that may take as long as the DR outage
- *   a synchronous write  until the DR secondaries have it, or its writer was told that they do not
- *   everything           until the startup check has ended (R8), and never while `stop_reads` is in effect
+ *   key material         waits until DR replication lets this cluster use it; in synchronous mode that may last as long as the DR outage
+ *   a synchronous write  waits until the DR secondaries have it, or its writer was told that they do not
+ *   everything           waits until the startup check for a newer primary has ended, and is not sent while `stop_reads` is in effect
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -50,7 +50,10 @@ export async function isReplicatedToDr({ dr, barrier }: PerformanceDeps): Promis
   return allHaveIndex();
 }
 
-/** The warning for a restriction that is written while every DR secondary is disconnected. */
+/**
+ * Returns a warning if this cluster has DR secondaries but none is connected, because a failover could then lose a revocation or
+ * a paths filter.
+ */
 export async function unreplicatedWarning({ dr }: PerformanceDeps): Promise<string | undefined> {
   const hasSecondary = (await dr.members()).some(({ isSecondary }) => isSecondary);
   return hasSecondary && !dr.isFollowed() ? PERFORMANCE_TEXT.notOnDrSecondary : undefined;

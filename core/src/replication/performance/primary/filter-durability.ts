@@ -1,6 +1,7 @@
 /**
- * Delays the response to a change of a paths filter until no failover or promotion can undo it. The change takes effect with its
- * commit, and is acknowledged when either:
+ * Delays the response to a change of a paths filter until no failover or promotion can undo it. To *pause* a secondary is to send
+ * it no data until an operator has confirmed its filter. The change takes effect with its commit, and is acknowledged when
+ * either:
  *
  *   -  the filter's own secondary has it, and will report it to the next primary (`../filters/lost-filters.ts`) or be paused, or
  *   -  every other performance secondary has it, and every DR secondary has it or will pause the link (`absences.ts`).

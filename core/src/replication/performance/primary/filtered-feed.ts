@@ -1,5 +1,8 @@
 /**
- * All data frames that a performance primary sends to one secondary, in the order of its `Shipper`.
+ * All data frames that a performance primary sends to one secondary, in the order of its `Shipper`. *Changes* are the writes that
+ * pass the secondary's paths filter. A *check* carries the Merkle root under that filter. A *restart* says that the WAL does not
+ * continue the secondary's position, so it needs a Merkle sync. The *offer* is the set of mounts that the secondary is sent:
+ * those that pass the filter and that this primary holds.
  *
  * Invariants
  *   -    Nothing outside the secondary's filter is sent. The filter is read after the data, and a mount's entry in a filter is
@@ -132,7 +135,10 @@ export class FilteredFeed implements Feed<Frame> {
     return this.#session.send(frame);
   }
 
-  /** Sends the Merkle root under the filter, unless the filter changes meanwhile. `restartAt` replaces the changes before it. */
+  /**
+   * Sends a check, unless the filter changes meanwhile. It first sends all earlier changes, or calls `restartAt` instead if that
+   * is given.
+   */
   async check(restartAt?: (head: Position) => Promise<void>): Promise<void> {
     await awaitService(this.#deps, this.#session.signal);
     // Deriving a Merkle index may take long, and must not hold up the changes.
@@ -148,6 +154,7 @@ export class FilteredFeed implements Feed<Frame> {
     });
   }
 
+  /** Responds to a secondary's request for Merkle index nodes or entries, during a sync. */
   async serve(request: TrieRequest | ScanRequest): Promise<void> {
     if (this.#ledger.integrity.isDamaged) return this.#refuseDamaged();
     const offer = () => this.shipper.inOrder(() => this.#currentOffer());
@@ -189,7 +196,10 @@ export class FilteredFeed implements Feed<Frame> {
     throw new Fault(REPLICATION_TEXT.primaryDamaged);
   }
 
-  /** `ids` are those of the two root keys, from before `head` was read. */
+  /**
+   * Sends a restart, and continues the stream after `head`. `ids` are the root key IDs of both clusters, from before `head` was
+   * read.
+   */
   async #restartAt(
     head: Position,
     lastCommon: number,

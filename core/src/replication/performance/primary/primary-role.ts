@@ -2,7 +2,7 @@
  * A performance primary, from its start to its stop. It serves its secondaries until it is demoted or fenced.
  *
  * Invariants
- *   R8  After an outage it serves no client and sends no secondary anything until the startup check has ended.
+ *   -   After an outage it serves no client and sends no secondary anything until the startup check has ended. That check waits briefly for the secondaries, in case one reports a newer epoch.
  *   -   Secondaries learn of its last shared write only after it is stored as a former primary.
  */
 
@@ -49,6 +49,7 @@ type State =
 export class PerformancePrimaryRole {
   readonly kind = 'primary';
   readonly row: PrimaryRow;
+  /** Records which secondaries are disconnected, and so may miss a change of their paths filter. */
   readonly absences: Absences;
   readonly server: PerformanceServer;
   readonly #deps: PerformanceDeps;
@@ -128,7 +129,10 @@ export class PerformancePrimaryRole {
     await this.server.port.close();
   }
 
-  /** After a process pause: what requests wait for until this cluster knows that it was not replaced. */
+  /**
+   * After a process pause, returns a promise that resolves once this cluster has checked that it was not replaced. Undefined if
+   * requests need not wait.
+   */
   settled(): Promise<void> | undefined {
     return this.#check.settled();
   }
@@ -137,6 +141,7 @@ export class PerformancePrimaryRole {
     this.#source.reset();
   }
 
+  /** Returns the WAL index of the last write to the shared data. */
   lastShared(): number {
     return this.#source.lastShared.value;
   }
@@ -159,7 +164,10 @@ export class PerformancePrimaryRole {
     return [...new Set(all)].slice(0, ADDRESSES_MAX);
   }
 
-  /** Once this cluster is stored as a former primary: tells the secondaries, and returns the commit of the role change. */
+  /**
+   * Tells the secondaries that this primary has stopped, and returns the write that completes the role change. Call it after this
+   * cluster is stored as a former primary.
+   */
   async retire(): Promise<(tx: Tx) => Promise<void>> {
     const stoppedAt = { epoch: this.#deps.barrier.ledger.head().epoch, index: this.lastShared() };
     const { isPrimary, report } = await this.#parts.fencer.fencingState();
@@ -170,7 +178,7 @@ export class PerformancePrimaryRole {
     return async (tx) => storeProgress(tx, { ...NO_PROGRESS, stoppedAt });
   }
 
-  /** The role change waits for this role's tasks, so it must not be one of them. */
+  /** Ends this role if the cluster was fenced. The role change waits for this role's tasks, so it must not run as one of them. */
   #endIfFenced({ isPrimary }: FencingState): void {
     if (isPrimary || this.#state.kind === 'retiring') return;
     this.#state = { kind: 'retiring' };

@@ -1,4 +1,8 @@
-/** A performance primary on the cluster port: a handshake and a `ChangeSender` for each connection. Ends with the role. */
+/**
+ * Accepts the connections of performance secondaries on the primary's cluster port. It runs the handshake, and then a
+ * `ChangeSender` for each connection. A peer that announces a promotion, or that reaches a fenced primary, gets only the newest
+ * epoch that this cluster knows (its fencing state). The server ends with the role.
+ */
 
 import { EMPTY, wipe } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -76,7 +80,10 @@ export class PerformanceServer {
     this.port = performancePort(deps, this.issuer, scope, (...peer) => this.#greet(...peer));
   }
 
-  /** The IDs of the activated secondaries that lack a shared write, after up to `waitMs` for the connected ones. */
+  /**
+   * Waits up to `waitMs` for the connected secondaries to catch up. Returns the IDs of all activated secondaries that still lack
+   * a shared write.
+   */
   async drain(waitMs: number = DEMOTE_DRAIN_MS_MAX): Promise<readonly string[]> {
     const ids = (await this.#activated()).map(({ id }) => id);
     const index = this.#parts.source.lastShared.value;
@@ -89,7 +96,7 @@ export class PerformanceServer {
     return this.sessions.followers(await this.#activated());
   }
 
-  /** This cluster first, then each secondary that has connected since the start. */
+  /** Lists this cluster, then each secondary that has connected since the role started. */
   members(): readonly SetMember[] {
     const now = this.#deps.env.clock.now();
     const secondaries = this.sessions.views().map((view): SetMember => {

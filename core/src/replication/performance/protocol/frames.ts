@@ -1,6 +1,8 @@
 /**
- * The protocol between a performance secondary and its primary (docs/formats/performance-replication.md). It has no frame
- * for the WAL or for `local/`, so a secondary cannot ask for them.
+ * The protocol between a performance secondary and its primary (docs/formats/performance-replication.md). It has no frame for the
+ * WAL or for `local/`, so a secondary cannot ask for them. ¶  ¶ A *set epoch* is the period of one performance primary, and a
+ * *WAL epoch* lasts until the next DR failover of a cluster. The *set keyring* encrypts the shared data. The *bulk lane* splits
+ * large frames so that heartbeats can overtake them. `defaulted` and `appended` fields were added in later releases.
  */
 
 import { RECORD_OPS_MAX } from '../../../base/limits.ts';
@@ -124,7 +126,7 @@ const HELLO = frame(1, 'hello', {
   instanceId: text,
   /** The proof of `epoch`, as in an `EpochClaim`. */
   proof: bytes,
-  /** The `isRevoked` flag of its link. */
+  /** Whether this secondary has recorded that a primary revoked it. */
   isRevoked: defaulted(flag, false),
   /** Whether the sender offers the bulk lane. */
   interleaves: appended(flag, false),
@@ -137,7 +139,7 @@ const WELCOME = frame(2, 'welcome', {
   addresses: ADDRESSES,
   /** The root key in a sealed box; empty unless it was requested. */
   rootKey: bytes,
-  /** The recovery keys cannot open the data. */
+  /** Whether the primary's recovery keys are strict, which means that they cannot decrypt the data. */
   strict: flag,
   /** Whether the sender supports scan-request frames. Version 0.2.0 does not. */
   scans: defaulted(flag, false),
@@ -181,7 +183,10 @@ const FOLLOW = frame(4, 'follow', {
   filters: defaulted(list(FILTERS_MAX, FILTER), []),
   /** The secondary may have missed a change of its paths filter. See `mayLackFilter` in `gap.ts`. */
   mayLackFilter: defaulted(flag, false),
-  /** The set epoch that it last followed, whereas its hello may name one that it has only learned of. '' if it is not sent. */
+  /**
+   * The ID of the set epoch that the secondary last followed. Its hello may name a newer one that it has only learned of. '' if
+   * it is not sent.
+   */
   epochId: defaulted(text, ''),
   /** Absent during the full copy that begins an initial sync. */
   rootKeyIds: ROOT_KEY_IDS,
@@ -231,10 +236,10 @@ const PING = frame(10, 'ping', {
   lagMs: optional(number),
   /** The Merkle root at the last check, if it matched. */
   root: optional(hash),
-  /** Batch tokens that it has encrypted under the set keyring since its last ping. */
+  /** The number of batch tokens that the secondary has encrypted under the set keyring since its last ping. */
   encryptions: number,
   verifyRequest: appended(number, 0),
-  /** Its initial sync cannot end without the writes up to this index. 0 outside an initial sync. */
+  /** The secondary's initial sync cannot end without the writes up to this index. 0 outside an initial sync. */
   stagedIndex: defaulted(number, 0),
   /** Features that one of its standby nodes or DR secondaries does not support. */
   readersLack: appended(NAMES, [], (names) => names.length === 0),
@@ -251,7 +256,7 @@ const PONG = frame(11, 'pong', {
   /** The addresses among them that belong to its DR secondaries. */
   successors: ADDRESSES,
   verified: appended(VERIFIED, undefined),
-  /** It sends no data until an operator has decided on the paths filter. */
+  /** The primary sends no data until an operator has decided on the paths filter. */
   isPaused: defaulted(flag, false),
   load: appended(optional(LINK_LOAD), undefined),
 });

@@ -1,7 +1,8 @@
 /**
  * Commits the primary's writes on a performance secondary, from the stream or from a Merkle sync, as ordinary transactions that
  * also store the replication position. Raft nodes and DR secondaries replicate them like any other. The "held" mounts are those
- * whose data is complete here.
+ * whose data is complete here. The data is "partial" while it is a mixture that the primary never had. A "mark" is the position
+ * in the primary's WAL that a frame carries.
  *
  * Writes that do not continue the stored position, or do not fit one commit, are staged (stored aside) until the Merkle roots
  * match:
@@ -10,9 +11,9 @@
  *                           └────── reset ──▶ at the old position; the staged writes stay for the next attempt
  *
  * Invariants
- *   R43  Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
+ *   -    Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
  *        stored position.
- *   R57  Consistent data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
+ *   -    Consistent data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
  */
 
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';
@@ -167,6 +168,7 @@ export class Applier {
     return dropStaged(this.#barrier, this.staged);
   }
 
+  /** Sets the held mounts that the next commit stores. */
   hold(mounts: MountSet): void {
     if (!sameMounts(mounts, this.#next.held)) this.#next.held = mounts;
   }
@@ -187,6 +189,7 @@ export class Applier {
     this.#bytes += bytes;
   }
 
+  /** Sets the position that the next commit stores. */
   advance({ position, lastShared }: Mark, epoch: SetEpoch): void {
     this.#update({ position, lastShared, epoch });
   }
@@ -198,7 +201,7 @@ export class Applier {
     this.#update({ partial: false, timeline, staging: undefined, applying: undefined });
   }
 
-  /** The staged writes that must change in one commit with the root key. */
+  /** Returns the staged writes to keyrings and seal entries, which must be committed together with a new root key. */
   stagedKeyEntries(): Promise<readonly StoredWrite[]> {
     this.#keyEntries ??= this.staged.latest(isKeyEntry);
     return this.#keyEntries;
@@ -235,6 +238,7 @@ export class Applier {
     });
   }
 
+  /** Records the IDs of the primary's other secondaries, which a promotion needs. */
   addSiblings(ids: readonly string[]): void {
     const { siblings = [] } = this.#next.progress;
     if (ids.every((id) => siblings.includes(id))) return;
@@ -242,6 +246,7 @@ export class Applier {
     this.#update({ siblings: [...former, ...ids] });
   }
 
+  /** Records that this cluster has every write that the primary made before `time`. */
   completeAt(time: number): void {
     this.#update({ completeAt: time });
   }
@@ -268,7 +273,7 @@ export class Applier {
     return this.#commit(this.#next.progress, { writes: this.#writes, next });
   }
 
-  /** Returns the progress to store, which still describes the data. */
+  /** Stages the waiting writes. Returns the progress to store, whose position is unchanged because the data is. */
   async #stageWaiting(): Promise<SecondaryProgress> {
     const [writes, stored] = [this.#writes, this.#stored.progress];
     this.#writes = [];

@@ -1,9 +1,10 @@
 /**
- * The initial sync of a performance secondary, which builds a new cluster in the staged ledger:
+ * The initial sync of a performance secondary. It builds the new data in a staged ledger, beside this cluster's own, and swaps
+ * the two at the end:
  *
- *   1  copy the entries of the replication set by rows, under the filter (`row-receiver.ts`)
+ *   1  copy the shared entries in key order, under the paths filter (`row-receiver.ts`)
  *   2  add this cluster's own keyring under the primary's root key, and begin its WAL
- *   3  follow the primary like any partially synced secondary, which copies the differences, until the Merkle roots match
+ *   3  follow the primary with a Merkle sync, which copies what has changed since, until the Merkle roots match
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -62,7 +63,7 @@ export async function fetchRootKey(
 export class PerformanceBootstrap extends Bootstrap {
   readonly #deps: PerformanceDeps;
   readonly #change: ChangeRole;
-  /** The role row with the latest link, which is stored only with the new role. */
+  /** The stored role with the primary's latest address and credentials. Changes are stored only with the new role. */
   #row: BootstrapRow;
   #copied: RowCopyState | undefined;
   #follower: PerformanceFollower | undefined;

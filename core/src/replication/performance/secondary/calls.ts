@@ -52,6 +52,7 @@ export class Calls {
       .catch(() => Promise.reject(new OutcomeUnknown()));
   }
 
+  /** Handles a reply from the primary, or a part of its body. */
   async take(frame: Reply | BodyPart): Promise<void> {
     if (frame.kind === 'body-part') return this.#bodies.takePart(frame);
     return this.#replies.deliver({ ...frame, body: await this.#bodies.decode(frame) });

@@ -2,7 +2,9 @@
  * A performance secondary's work on one connection. The session's reader is the only writer of shared data, except for a root key
  * rotation, during which the primary sends no data, and for staged writes, whose commit runs between two frames.
  *
- * A Merkle root that differs starts a Merkle sync. If it matches with the staged writes, they are applied. If the data itself
+ * The primary first announces the mounts that it will send (the *offer*). It then streams changes, each with its WAL position (a
+ * *mark*), and its Merkle root (a *check*). Writes that cannot be applied consistently yet are *staged*: stored aside. A Merkle
+ * root that differs starts a Merkle sync. If it matches once the staged writes are included, they are applied. If the data itself
  * matches, the mounts that the primary sends are added to those that this cluster holds. So a mount appears only when all its
  * data is here.
  */
@@ -115,13 +117,16 @@ const DATA_FRAMES: readonly Frame['kind'][] = [
 const WRITTEN_FACTOR = 2;
 
 export class ChangeReceiver extends PerformanceReceiver {
-  /** The applied index in the WAL of this connection's primary. It rises only while the data is in step. */
+  /**
+   * The applied index in the WAL of this connection's primary. It rises only while the data is consistent and nothing is being
+   * staged.
+   */
   readonly applied: RisingIndex = new RisingIndex(-1);
   readonly #stranded: StrandedWriteSaver;
   readonly #parts: Contact & Target;
   readonly #session: Session<Frame>;
   readonly #calls: Calls;
-  /** By Unix time in ms. */
+  /** The last shared WAL indexes that the primary has announced, each with the Unix time in ms of the ping that asked for it. */
   readonly #announced = new AnnouncedHeads<number>();
   readonly #mutex = new Mutex();
   #stage: Stage = { kind: 'waiting' };
@@ -467,7 +472,10 @@ export class ChangeReceiver extends PerformanceReceiver {
     return writes.map(({ key }) => key);
   }
 
-  /** `snapshot` gives the state here at the mark of `check`. If that is the primary's, the staged writes are complete. */
+  /**
+   * Starts a Merkle sync in the background. `snapshot` returns this cluster's Merkle index at the mark of `check`. If its root is
+   * already the primary's, the staged writes are complete and are applied.
+   */
   #beginMerkleSync(offer: AnnouncedMounts, check: Check, snapshot: () => Promise<IndexSnapshot>): void {
     const { deps, barrier, applier } = this.#parts;
     let mine: IndexSnapshot | undefined;

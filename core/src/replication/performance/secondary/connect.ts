@@ -1,4 +1,8 @@
-/** Connects a performance secondary to its primary, and runs the handshake. */
+/**
+ * Connects a performance secondary to its primary, and runs the handshake. The secondary refuses a primary that is older than one
+ * it already knows. It compares the epoch of the performance replication set first, and then the WAL epoch, which a DR failover
+ * of the primary increases.
+ */
 
 import type { Signal } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -25,6 +29,7 @@ import { greetingOf } from '../protocol/greeting.ts';
 import { compareEpochs, loadProgress, NO_EPOCH, type SecondaryProgress, type SetEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
+/** This cluster's IDs in the replication set, and the address and credentials (`link`) for dialling its primary. */
 export type Member = { readonly setId: string; readonly memberId: string; readonly link: PrimaryLink };
 export type Connected = Welcomed<Frame, Welcome>;
 
@@ -118,9 +123,9 @@ export function connect(
 }
 
 /**
- * Whether this cluster may follow a primary with strict recovery keys, which cannot decrypt the data. They return with a primary
- * that lacks the seal migration that ended them. Nothing could then unseal this cluster, or one of its DR secondaries, if it has
- * a Shamir seal.
+ * Whether this cluster may follow a primary with strict recovery keys, which cannot decrypt the data. Such keys can come back
+ * when a failover loses the seal migration that replaced them. If this cluster or one of its DR secondaries has a Shamir seal,
+ * nothing could then unseal it.
  */
 async function mayTakeStrictShares({ barrier, seal, dr }: PerformanceDeps): Promise<boolean> {
   if ((await readSealConfig(barrier.ledger))?.strict) return true;

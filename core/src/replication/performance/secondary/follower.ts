@@ -1,4 +1,8 @@
-/** How a performance secondary connects to its primary, and what each failure means for it. */
+/**
+ * Keeps a performance secondary connected to its primary: dials it, creates a receiver for each connection, and decides when to
+ * retry after a failure. `link` is the stored address and credentials for the primary, and is updated with the addresses that it
+ * advertises.
+ */
 
 import type { Log, Signal } from '../../../base/env.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
@@ -32,7 +36,7 @@ export type FollowerParts<R = PerformanceReceiver> = {
   storeLink(link: PrimaryLink): Promise<void>;
   /** Called when the primary reports that it is no longer the primary. */
   primaryStopped?(report: EpochReport): Promise<void>;
-  /** Whether to stop after a failure that would repeat. */
+  /** Whether to give up, instead of retrying slowly, after a final refusal or a Merkle sync that does not converge. */
   readonly givesUp: boolean;
 };
 
@@ -126,7 +130,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     }
   }
 
-  /** The address that responded is dialled first from now on. */
+  /** Stores the primary's addresses and names. The address that responded is dialled first from now on. */
   #remember({ address, welcome }: Connected, addresses: readonly string[]): Promise<void> {
     return this.#store({
       ...this.link,

@@ -46,13 +46,13 @@ export abstract class PerformanceReceiver implements Receiver {
   readonly connected: Connected;
   readonly signal: Signal;
   readonly members: MemberExchange = new MemberExchange();
-  /** Entry requests, for a copy and for intact copies of damaged entries. */
+  /** Sends requests for Merkle index nodes and entries, during a sync or to repair damaged entries. */
   readonly entries: SyncRequests<Request>;
   /** The progress of the copy that is under way. */
   abstract readonly sync: SyncProgress | undefined;
-  /** Whether the link is paused, as the primary last reported. */
+  /** Whether the primary last reported that it sends no data until an operator has decided on the paths filter. */
   abstract readonly isPaused: boolean;
-  /** Whether the last check matched. */
+  /** Whether the Merkle roots matched at the last comparison. */
   abstract readonly isVerified: boolean;
   /** The ID of the primary's root key, while this cluster's seal cannot wrap it. */
   awaitedRootKey: string | undefined;

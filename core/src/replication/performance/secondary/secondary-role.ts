@@ -1,6 +1,7 @@
 /**
- * A performance secondary: it follows its primary, if it has one, and sends calls to it. A former primary is a secondary without
- * a primary.
+ * Runs a performance secondary: it follows its primary, if it has one, and forwards calls to it. A former primary is a secondary
+ * without a primary. It keeps its certificates (`row.former`) to tell callers of the newest epoch. If this cluster once replaced
+ * a primary that has not rejoined (`row.formerly`), it keeps announcing the epoch there.
  */
 
 import { Jobs } from '../../../base/jobs.ts';
@@ -129,7 +130,10 @@ export class PerformanceSecondaryRole {
       : undefined;
   }
 
-  /** Why this cluster cannot write or forward, if that is a newer primary that it does not follow yet. */
+  /**
+   * Returns the message for refused shared writes if there is a newer primary that this cluster does not follow yet, and
+   * otherwise undefined.
+   */
   replacedText(): string | undefined {
     const newer = this.newerPrimary();
     return newer && replacedText(newer, this.row.former !== undefined);
@@ -163,7 +167,8 @@ export class PerformanceSecondaryRole {
 
   /**
    * Sends a call to the primary, once, then waits up to `waitMs` for its effects to arrive. Rejects with the primary's Refusal,
-   * NoPrimary or OutcomeUnknown. `completeAt` is that of the role that runs when it is called.
+   * NoPrimary or OutcomeUnknown. `completeAt` returns the time up to which this cluster has every write, even after this role has
+   * been restarted.
    */
   async call(name: string, body: Json, waitMs: number, completeAt: () => number): Promise<CallResult> {
     const { clock, timers } = this.#deps.env;

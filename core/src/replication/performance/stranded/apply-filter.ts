@@ -20,16 +20,22 @@ import type { PerformanceDeps } from '../deps.ts';
 import { selectionOf } from '../filters/selection.ts';
 import { ownFilter, withheldMounts } from '../filters/withheld.ts';
 
-/** Applies `filter` to the sets that the primary reads, as soon as the primary has sent it. */
+/**
+ * Applies `filter` to the stranded sets of performance replication, as soon as the primary has sent it. An allow list is left to
+ * `purgeStrandedSets`.
+ */
 export async function filterStrandedSets(store: Store, filter: MountSet, pace: Pace): Promise<void> {
-  // An allow list cannot name the mounts that the primary has lost. The purge removes those that it withholds.
+  // An allow list also omits the mounts that the primary has lost, whose stranded writes must be kept.
   if (filter.kind === 'only' || sameMounts(filter, ALL_MOUNTS)) return;
   for (const set of await store.read(allSets))
     if (strandedKindOf(set) === 'performance' && !sameMounts(set.filter ?? ALL_MOUNTS, filter))
       await filterSet(store, { ...set, filter }, selectionOf(filter).includes, pace);
 }
 
-/** For a purge: deletes the shared and local entries of withheld mounts from every set. Returns whether there were any. */
+/**
+ * Deletes the shared and local entries of the mounts that the paths filter excludes from every set, as part of purging their data
+ * from this cluster. Returns whether there were any.
+ */
 export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Promise<boolean> {
   const sets = await barrier.read(allSets);
   if (sets.length === 0) return false;
@@ -52,8 +58,8 @@ export async function purgeStrandedSets({ barrier, env }: PerformanceDeps): Prom
 }
 
 /**
- * Lists the filtered mounts. Until its outcome is known, a mount may be one that the primary has lost, and it gets a purge of its
- * own.
+ * Lists the mounts that the paths filter excludes. A mount whose cleanup record (departure) is still undecided is skipped,
+ * because the primary may only have lost it. It is purged separately later.
  */
 async function filteredMounts(tx: ReadTx, pace: Pace): Promise<readonly string[]> {
   const uuids: string[] = [];

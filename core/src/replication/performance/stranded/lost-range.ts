@@ -1,8 +1,10 @@
 /**
- * Finds the part of this cluster's WAL whose shared writes a primary lacks, by walking back from the head.
+ * Finds the part of this cluster's WAL whose shared writes a primary lacks, by walking back from the head. The *origin* of a
+ * write is the epoch and WAL position at which a primary first committed it. `history` describes the origins that the new primary
+ * has.
  *
- * An entry that this cluster wrote as the primary is its own origin. One that it committed as a secondary holds the progress
- * row, which names the origin of its last write.
+ * An entry that this cluster wrote as the primary is its own origin. An entry that it committed as a secondary includes its
+ * replication progress, which names the origin of the entry's last write.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -33,7 +35,7 @@ export type LostRange = {
   readonly from: number;
   /** The last entry with a write to keep. */
   readonly last: Position | undefined;
-  /** False when the WAL does not reach back to a write that the primary has, or is damaged behind it. */
+  /** False if the WAL does not reach back to a write that the primary has, or if later entries are damaged. */
   readonly isComplete: boolean;
   /** The origin of this cluster's last shared write. */
   readonly origin: WriteOrigin;
@@ -74,7 +76,10 @@ export async function findLostRange(search: LostRangeSearch): Promise<LostRange 
   return { from, last, isComplete: false, origin };
 }
 
-/** Undefined during the initial sync, and on a secondary that was restored from a snapshot. */
+/**
+ * Returns the origin of this cluster's last shared write. Undefined during the initial sync, and on a secondary that was restored
+ * from a snapshot.
+ */
 function lastOrigin({ ledger, progress, ownEpochs }: LostRangeSearch): WriteOrigin | undefined {
   const { position, epoch, lastShared, stoppedAt } = progress;
   if (position !== undefined || epoch !== undefined)

@@ -1,8 +1,10 @@
 /**
- * Saves the shared writes that a new primary lacks as a stranded set, before the first of its entries replaces them.
+ * Saves the shared writes that a new primary lacks as a stranded set, before the first of its entries replaces them. The stranded
+ * set is *incomplete* if the WAL does not reach back far enough. It then also receives the old value of each entry that the
+ * primary replaces.
  *
- * The set has only entries of the replication set that pass the filter, and only the set keyring. So every cluster of the
- * replication set can open it, and reading it over the link moves nothing local.
+ * It has only shared entries that pass the paths filter, and only the keyring of the shared data (the set keyring). So every
+ * cluster of the replication set can decrypt it, and no local data leaves this cluster with it.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -52,7 +54,10 @@ export class StrandedWriteSaver {
     this.#barrier = barrier;
   }
 
-  /** `primary` is its cluster ID, and `index` this cluster's position in its WAL. */
+  /**
+   * Loads the state for a new connection. `primary` is the primary's cluster ID, and `index` is this cluster's position in the
+   * primary's WAL.
+   */
   async load(primary: string, index: number): Promise<void> {
     const barrier = this.#barrier;
     const { env, recordEvent } = this.#deps;
@@ -77,10 +82,7 @@ export class StrandedWriteSaver {
     this.#unfinished = set && open && { id: set.id, open };
   }
 
-  /**
-   * Saves the lost writes when the primary's WAL does not continue this cluster's position. `mounts` are held here, and sent by
-   * the primary.
-   */
+  /** Saves the lost writes when the primary's WAL does not continue this cluster's position. Only the data of `mounts` is saved. */
   async saveLost(history: History, mounts: MountSet, signal: Signal): Promise<void> {
     const barrier = this.#barrier;
     const { env, recordEvent } = this.#deps;
