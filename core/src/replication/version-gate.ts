@@ -1,6 +1,7 @@
 /**
  * A cluster starts to use a feature (`ledger/features.ts`) only when all its nodes and secondaries support it. Afterwards the
- * storage refuses older nodes, and the handshakes refuse older secondaries (docs/decisions/0069-version-gate.md).
+ * storage refuses older nodes, and the handshakes refuse older secondaries (docs/decisions/0069-version-gate.md). Those nodes and
+ * secondaries are called *readers* here.
  */
 
 import { badRequest } from '../base/refusal.ts';
@@ -50,7 +51,7 @@ const OR_UNSEEN = ', or is away and was never seen with it';
 
 export class VersionGate {
   readonly #deps: VersionGateDeps;
-  /** As of the last `remember`. */
+  /** The readers that supported root key rotation, as of the last `remember`. */
   #seen: readonly string[] = [];
 
   constructor(deps: VersionGateDeps) {
@@ -65,7 +66,8 @@ export class VersionGate {
   /** One sentence for each node or secondary that keeps this cluster from using `feature`. */
   async blockers(tx: ReadTx, feature: string): Promise<readonly string[]> {
     const row = this.#deps.dr.state.row();
-    // Clients delete lost items while the former primary is absent. Its handshake checks its version.
+    // The marks of deleted items are needed while a former primary is still away, because clients delete lost items then. So it
+    // does not block that feature, and its handshake checks its version.
     const former = feature === MARKS_FEATURE && row.mode === 'primary' && row.formerly?.primaryClusterId;
     return this.#blockers(
       tx,
@@ -106,7 +108,10 @@ export class VersionGate {
     await storeFirstUse(this.#deps.dr.deps, tx, feature);
   }
 
-  /** For a request that older versions accept too: it is never refused, and locks out no known reader. */
+  /**
+   * Starts using `feature` only if every reader supports it, and otherwise does nothing. It is for requests that older versions
+   * accept too, and that must not be refused.
+   */
   async useIfSupported(tx: Tx, feature: Feature): Promise<void> {
     if ((await this.#blockers(tx, feature, [])).length === 0)
       await storeFirstUse(this.#deps.dr.deps, tx, feature);

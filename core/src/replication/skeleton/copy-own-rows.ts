@@ -40,8 +40,9 @@ export async function copyOwnRows(from: Store, to: Store): Promise<void> {
 }
 
 /**
- * Copies the former root keys, because a former member's stranded sets may be under keys that its primary lacks. `rootKey` is
- * that of `to`.
+ * Copies this cluster's current and former root keys into `to`, encrypted under its `rootKey`. A former member of the replication
+ * set needs them, because its stranded sets may be under keys that its primary lacks. It also records if the primary has lost a
+ * root key rotation.
  */
 export async function copyRootKeys(from: BarrierControl, to: BarrierControl, rootKey: Bytes): Promise<void> {
   const [mine, theirs] = [rootKeyIdsOf(from), rootKeyIdsOf(to)];

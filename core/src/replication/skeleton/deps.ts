@@ -18,7 +18,7 @@ export type ReplicationConfig = {
   readonly syncBytesPerSecond?: number;
   /** The limit on the WAL that is retained for secondaries, in bytes. */
   readonly logRetainedBytesMax?: number;
-  /** Bounds the grace of tokens. */
+  /** The server's maximum lease TTL. It limits the grace period that tokens get after a failover. */
   readonly maxLeaseTtlMs?: number;
 };
 

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    A secondary has at most one connected session, and a revoked one has none.
- *   R8   Two clones of one secondary cannot take turns connecting under the same identity.
+ *   -    Two clones of one secondary cannot take turns connecting under the same identity.
  */
 import { AssertionError } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
@@ -93,7 +93,10 @@ export class SessionTable<S extends Sender<View>, View extends SessionProgress> 
     return [...this.#entries.values()].map(viewOf);
   }
 
-  /** The sender that serves another process of this secondary, unless that process has gone silent. */
+  /**
+   * Returns the sender that is connected to another process with this secondary's ID, which may be a clone. Undefined if there is
+   * none, or if that process has gone silent.
+   */
   elsewhere({ secondaryId, instanceId }: Sender<View>['hello']): S | undefined {
     const other = this.connected(secondaryId);
     if (!other?.view().connected || other.hello.instanceId === instanceId) return undefined;

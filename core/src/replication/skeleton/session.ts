@@ -1,9 +1,9 @@
 /**
- * One connection between a primary and a secondary after the handshake, on either side. What its frames mean is up to the
- * sender or receiver that runs it.
+ * One connection between a primary and a secondary after the handshake, on either side. What its frames mean is up to the sender
+ * or receiver that runs it.
  *
  * Invariants
- *   R20  One reader handles each frame before it reads the next, so TCP slows a faster peer down.
+ *   -    One reader handles each frame before it reads the next, so TCP slows a faster peer down.
  *   -    A peer that sends no byte or reads none for `LINK_SILENCE_MS_MAX` is disconnected. A frame may take any time.
  *   -    No heartbeat waits for a response that `respond` runs, nor, after `interleave`, behind a bulk frame.
  *   -    A task that fails ends the session. No task and no request outlives `run`.
@@ -170,6 +170,7 @@ export class Session<F extends AnyFrame> {
     if (isFull) await done;
   }
 
+  /** Passes a received response to the `request` that waits for it. */
   deliver(response: F): Promise<void> {
     return this.#requests.deliver(response);
   }

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    acknowledged ≤ sent ≤ the durable head, and neither index decreases.
- *   R20  One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
+ *   -    One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
  *   -    A root key rotation is shipped alone, and nothing follows until the secondary has committed it. That may need a key service,
  *        so the secondary does it concurrently with its reader, and heartbeats continue.
  */
@@ -83,6 +83,7 @@ export class Shipper<F> {
     return work().finally(unwatch);
   }
 
+  /** Returns the connection's throughput together with the rate of the writes that it must carry. */
   load(throughput: Throughput | undefined): LinkLoad | undefined {
     return throughput && { ...throughput, writeRate: this.#written.perSecond() };
   }
@@ -134,6 +135,7 @@ export class Shipper<F> {
     await this.#committedRotations.reached(this.#rotations, this.#signal);
   }
 
+  /** Records the secondary's report that it has committed the last root key rotation. */
   rotationTaken(): void {
     if (this.#committedRotations.value === this.#rotations)
       throw new MalformedFrame('took a rotation that was not sent');

@@ -15,12 +15,14 @@ export class StagedLedger {
     return this.#ledger;
   }
 
+  /** Takes ownership of a newly staged ledger, and returns it. */
   hold(ledger: Ledger): Ledger {
     assert(this.#ledger === undefined, 'an initial sync stages one ledger at a time');
     this.#ledger = ledger;
     return ledger;
   }
 
+  /** Replaces the live data with the staged ledger. */
   async adopt(): Promise<void> {
     assert(this.#ledger !== undefined, 'only a staged ledger is adopted');
     await this.#live.adopt(this.#ledger);

@@ -1,8 +1,8 @@
 /**
- * The check that a primary runs before it serves, after a start or a process pause (R8). A secondary may have been promoted
- * meanwhile, so the primary acknowledges nothing until each one has reported the epochs that it knows.
- * Secondaries dial and do not listen, so the primary opens its port and waits for them. A secondary that is down costs only
- * the bounded wait: the primary cannot tell an outage from a network partition.
+ * The check that a primary runs before it serves, after a start or a process pause. A secondary may have been promoted meanwhile,
+ * so the primary acknowledges nothing until each one has reported the epochs that it knows. Secondaries dial and do not listen,
+ * so the primary opens its port and waits for them. A secondary that is down costs only the bounded wait: the primary cannot tell
+ * an outage from a network partition.
  */
 
 import type { Env, Signal } from '../../base/env.ts';
@@ -30,7 +30,7 @@ export class StartupCheck {
   /** Monotonic time at which the last pause was detected. */
   #resumed = Number.NEGATIVE_INFINITY;
 
-  /** Every wait ends with `scope`. After a pause, requests wait for `askAgain`. */
+  /** Every wait ends with `scope`. After a process pause, requests wait for `askAgain`, which repeats the check. */
   constructor(env: Env, scope: Scope, pauses: PauseDetector, askAgain: () => Promise<void>) {
     this.#env = env;
     this.#scope = scope;
@@ -90,7 +90,10 @@ export class StartupCheck {
     this.#round?.answered(id);
   }
 
-  /** As `answered`, for a primary that keeps its connections through a pause. */
+  /**
+   * Like `answered`, for a primary that keeps its connections through a process pause. It ignores a frame that may have been
+   * buffered during the pause.
+   */
   frameReceived(id: string): void {
     // This frame may be the first event after the pause.
     void this.settled();

@@ -1,7 +1,8 @@
 /**
  * The transfer step of a Merkle sync: walks a Merkle index against the primary's, fetches the entries that differ, and deletes
- * those that the primary lacks. It needs no snapshot there, so the caller supplies the writes that happen meanwhile: it replays
- * the WAL afterwards (`merkle-sync.ts`), or it keeps streaming and reports each write to `streamed`.
+ * those that the primary lacks. The index is a trie over key hashes, and "nodes" are its trie nodes. The copy needs no snapshot
+ * on the primary, so the caller supplies the writes that happen meanwhile: it replays the WAL afterwards (`merkle-sync.ts`), or
+ * it keeps streaming and reports each write to `streamed`.
  *
  * Invariants
  *   -    Every write happens in the connection's reader, so in the order of the frames.
@@ -31,7 +32,7 @@ export type DifferenceTarget = {
   readonly keysOf?: (keyHashes: ReadonlySet<string>) => Promise<readonly Key[]>;
   readonly keyClass: SyncClass;
   readonly node: (path: string) => TrieNode | undefined;
-  /** Whether the primary would send this key if it had it. */
+  /** Whether the primary would send this key if it had it. False for a key that a paths filter excludes. */
   readonly isOffered: (key: Key) => boolean;
   readonly write: (writes: readonly StoredWrite[]) => Promise<void>;
   /** Receives intact entries before they are overwritten or deleted. */
@@ -110,6 +111,7 @@ export class DifferenceCopy {
     }
   }
 
+  /** Compares the indexes, and copies every difference. */
   async run(): Promise<void> {
     while (this.#work.length > 0 || this.#frontier.length > 0) {
       const batch = this.#work.splice(0, SYNC_REQUESTS_MAX);
@@ -118,6 +120,7 @@ export class DifferenceCopy {
     }
   }
 
+  /** Reports writes that arrived by the stream, so that an older response does not overwrite them. */
   streamed(writes: readonly StoredWrite[]): void {
     for (const keys of this.#streamed) for (const { key } of writes) keys.add(key);
   }

@@ -20,7 +20,7 @@ import type { SyncProgress } from './progress.ts';
 /** 16 MiB in flight fill 1 Gbit/s at a round trip of 130 ms. */
 const PIECES_IN_FLIGHT_MAX = 16;
 const PIECE_BYTES_MIN = 64 * 1024;
-/** A copy starts again when the primary no longer has its checkpoint. Three are still faster than one copy by rows. */
+/** A copy starts again if the primary no longer has its checkpoint. Three starts are still faster than one copy by rows. */
 const STARTS_MAX = 3;
 
 export type FileCopyOptions = {

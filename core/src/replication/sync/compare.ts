@@ -1,6 +1,7 @@
 /**
- * Compares one subtrie with the primary's. Pure: the caller requests the remote nodes
- * and acts on the findings. The trie's shape follows from its contents alone, so equal hashes mean equal data.
+ * Compares one subtree of this cluster's Merkle index with the primary's. The index is a trie over the hashes of the keys, and a
+ * `path` is a hex prefix of such a hash. Its shape follows from its contents alone, so equal hashes mean equal data. This file
+ * does no I/O: the caller requests the primary's trie nodes and acts on the findings.
  */
 import { FETCH_RANGE_ENTRIES_MAX } from '../../base/limits.ts';
 import type { TrieNode } from '../../storage/ledger/ledger.ts';
@@ -18,6 +19,7 @@ export type TrieDifferences = {
 
 type LocalNode = (path: string) => TrieNode | undefined;
 
+/** Compares the primary's trie node at `path` with the local one, and returns what to fetch, delete or compare next. */
 export function compareAt(path: string, remote: TrieNode | undefined, local: LocalNode): TrieDifferences {
   const findings: TrieDifferences = { descend: [], ranges: [], fetch: [], drop: [] };
   const mine = local(path);

@@ -1,6 +1,7 @@
 /**
- * The requests and responses of a file copy. The secondary names no file: it can only ask for the next bytes of the
- * checkpoint that the primary has taken for it, and resume that on a new connection.
+ * The requests and responses of an initial sync that copies the primary's storage files. A checkpoint is a consistent set of
+ * those files. The secondary names no file: it can only ask for the next bytes (a piece) of the checkpoint that the primary has
+ * taken for it, and resume that on a new connection.
  */
 import { type Checkpoint, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
 import {
@@ -35,7 +36,7 @@ const CHECKPOINT_REQUEST = frame(28, 'checkpoint-request', {
   resume: appended(optional(struct({ name: text, offset: number })), undefined),
 });
 export type CheckpointRequest = Of<typeof CHECKPOINT_REQUEST>;
-/** No checkpoint: the primary has another storage engine or format, or could not take one. */
+/** `checkpoint` is absent if the primary has another storage engine or format, or could not take one. */
 const CHECKPOINT_RESPONSE = frame(29, 'checkpoint-answer', {
   id: number,
   checkpoint: optional(CHECKPOINT),

@@ -1,6 +1,7 @@
 /**
- * The requests and responses of a Merkle sync. A response repeats the ID of its request, and the primary responds in order,
- * one request at a time.
+ * The requests and responses of a Merkle sync. A response repeats the ID of its request, and the primary responds in order, one
+ * request at a time. The Merkle index is a trie over key hashes: "nodes" are its trie nodes, and a path is a hex prefix of a
+ * hash. Shared and local keys (the `class`) each have their own trie.
  */
 
 import { FETCH_KEYS_MAX, TRIE_LEAF_MAX, TRIE_NODES_MAX, TRIE_PATH_MAX } from '../../base/limits.ts';

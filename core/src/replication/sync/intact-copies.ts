@@ -32,7 +32,7 @@ export async function repairFromPeer(
   return repaired;
 }
 
-/** The view with which a peer serves such requests: an entry that is damaged there too is left out. */
+/** Returns the view of the ledger from which a cluster serves such requests. It leaves out entries that are damaged there too. */
 export function intactEntriesOf(ledger: Reading & Repairing): Pick<Ledger, 'node' | 'fetch'> {
   return {
     node: () => undefined,

@@ -1,5 +1,6 @@
 /**
- * Merkle sync: brings a ledger to the primary's state by comparing tries, while the primary keeps writing.
+ * Merkle sync: brings a ledger to the primary's state by comparing their Merkle indexes (tries over key hashes), while the
+ * primary keeps writing.
  *
  *   1  read the primary's head H0
  *   2  compare, check that the differences fit the disks, fetch them, delete what the primary lacks; an empty ledger copies everything in key order
@@ -9,8 +10,8 @@
  * What step 2 fetches may be newer than H0. The replay leaves every key that changed after H0 with its value at H1, and every
  * other key is as it was at H0. So step 4 holds however the sync and the writes interleave.
  *
- * Live data gets the result only after step 4 has held (R57). An interrupted sync restarts at step 1, and what it has fetched is
- * not sent again (R18). It never locks the primary, and gives up after a bounded number of rounds (R16).
+ * Live data gets the result only after step 4 has held. An interrupted sync restarts at step 1, and what it has fetched is not
+ * sent again. It never locks the primary, and gives up after a bounded number of rounds.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
@@ -34,8 +35,9 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
     /** Whether the primary serves a scan-request. */
     readonly scans?: boolean;
     /**
-     * Present when the sync updates live data, whose differences are staged first. Absent for the new ledger of an initial sync,
-     * which is written in place.
+     * The entries that must be committed together with the root key, such as the keyrings. Present when the sync updates live
+     * data, whose differences are first staged (stored aside). Absent for the new ledger of an initial sync, which is written in
+     * place.
      */
     readonly keyEntries?: KeyEntries;
     /** Where the differences must fit. Absent if the primary serves no size-request. */
@@ -116,7 +118,8 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
     let bytes = to.bytes ?? 0;
     for (const copy of copies) {
       const size = await copy.measure();
-      // What is fetched is staged and then applied. What it replaces goes into quarantine.
+      // Fetched data is stored twice: staged, and then applied. The values that it replaces are kept until the primary has
+      // verified its data.
       bytes += 2 * size.fetched + size.replaced;
     }
     await mustHaveSpace(disks, bytes);

@@ -1,6 +1,7 @@
 /**
- * Removes deleted data from the WAL and from the files of the storage, without waiting for retention. The request is a
- * replicated entry, so the clusters that follow this WAL do the same.
+ * Removes deleted data from the WAL and from the files of the storage, without waiting for retention. The request is a replicated
+ * entry, so the clusters that follow this WAL do the same. A purge follows the removal of a mount by a paths filter. Its result
+ * is `erased` if a compaction has rewritten the files, and `deleted` if the storage cannot do that.
  */
 import type { FilterPurge } from '@holdfast/api/performance-status';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
@@ -25,7 +26,10 @@ export function requestPurge(tx: Tx, index: number): void {
   putJson(tx, PURGE_KEY, { through: index } satisfies Purge);
 }
 
-/** Call it before rows are staged in a storage whose files keep deleted ones. Returns whether earlier rows await `eraseDiscarded`. */
+/**
+ * Records that an initial sync is about to write its rows into a storage whose files keep deleted data. Returns whether the rows
+ * of an earlier attempt still await `eraseDiscarded`.
+ */
 export async function noteStagedRows(tx: Tx): Promise<boolean> {
   const before = (await getJson<number>(tx, STAGED_KEY)) ?? 0;
   putJson(tx, STAGED_KEY, before + 1);
@@ -44,7 +48,10 @@ export async function eraseDiscarded(barrier: BarrierControl): Promise<Purged['r
   return isErased ? 'erased' : 'deleted';
 }
 
-/** The state of the last purge request; undefined when there was none. */
+/**
+ * Returns the state of the last purge request. Undefined if there was none, or if `tx.isOutsideSet` says that this cluster has
+ * never been in a performance replication set.
+ */
 export async function purgeState(tx: ReadTx): Promise<FilterPurge | undefined> {
   const requested = tx.isOutsideSet ? undefined : await getJson<Purge>(tx, PURGE_KEY);
   if (requested === undefined) return undefined;
@@ -72,7 +79,8 @@ export async function purgeWhenDue(
   const needed = Math.min(...live.map(({ needs = 0 }) => needs));
   if (needed <= through) return undefined;
   await ledger.inbox?.drain();
-  // Own entries share the files of later WAL entries. A request that came by a Merkle sync has had its data in quarantine.
+  // Copies under `own/` share their files with later WAL entries, so those must be truncated too. If the request arrived by a
+  // Merkle sync, that sync has made such copies of the values that it replaced.
   const hadCopies = (await deleteCopies()) || (ledger.frozen() && ledger.oldest() > through);
   const kept = hadCopies ? Math.min(needed, ledger.head().index + 1) : through + 1;
   if (ledger.repairing()) return undefined;

@@ -1,4 +1,7 @@
-/** The primary's side of a sync. Every response is bounded, whatever was requested (R20). */
+/**
+ * Serves a secondary's sync requests on the primary: trie nodes of the Merkle index, entries by key hash or in key order, and WAL
+ * entries. Every response has a bounded size, whatever was requested.
+ */
 import { FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger, Reading } from '../../storage/ledger/ledger.ts';

@@ -1,6 +1,6 @@
 /**
- * The background jobs, which only an active node runs. A fenced, demoted or sealed node has left the scope, so none of them
- * can run there (R10).
+ * Starts the background jobs that only an active node runs, such as lease expiry and the deletion of removed mounts. They share
+ * one scope, which ends when the node is fenced, demoted or sealed.
  */
 
 import { isSecretIdExpiryKey } from '../../backends/auth/approle/secret-id.ts';
@@ -77,7 +77,10 @@ const USAGE_SHARE = 1 / 20;
  * 0.
  */
 const GAUGES_OF_JOBS = /^vault\.(token|expire|identity|secrets?|core\.(locked_users|mount_table))(\.|$)/;
-/** Delay before the first daily pass over the tombstones, so that it does not compete with the start of the role. */
+/**
+ * Delay before the first daily expiry of tombstones (the records of deleted mounts and namespaces), so that it does not compete
+ * with the start of the role.
+ */
 const TOMBSTONE_DELAY_MS = 3_600_000;
 /** Pause after a failed step, ms. */
 const RETRY_MS = 5000;
@@ -89,7 +92,8 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   const jobs = new Jobs(env, undefined, scope);
   const job = (name: string, run: (signal: Signal) => Promise<number>, wakeup?: Wakeup) =>
     jobs.loop({ name, run, failure: ['warn', `${name} failed; retrying`], retryMs: () => RETRY_MS }, wakeup);
-  // A promoted cluster may have renewed a lease or rotated a password: a primary that is cut off must not undo that.
+  // A leased job runs only while this primary holds its write lease. A promoted cluster may have renewed a lease or rotated a
+  // password, and a partitioned primary must not undo that.
   const leasedJob: typeof job = (what, step, wakeup) =>
     job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeup);
   const arrivals = new Arrivals(env.timers);

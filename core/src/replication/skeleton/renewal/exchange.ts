@@ -1,9 +1,11 @@
 /**
- * How a secondary gets new credentials after a root key rotation (docs/formats/frames.md). Each call has its own connection.
+ * How a secondary gets new credentials after a root key rotation (docs/formats/frames.md). Each call has its own connection. The
+ * *package key* is the secondary's public key, to which the primary encrypts secrets. A *pin* is the fingerprint of a
+ * certificate's public key. `rotation` is the ID of the root key.
  *
  *   secondary                                         primary
  *   request {new package key}, old certificate ───▶   stores an offer; old and new credentials are valid
- *   stores the link                            ◀───   offer {CA, pin, certificate}, encrypted to the package key
+ *   stores the offer                           ◀───   offer {CA, pin, certificate}, encrypted to the package key
  *   confirm, new certificate                   ───▶   deletes the old credentials
  *
  * Every message has a MAC under the present root key, so neither side stores a new secret under an old key, and the old keys can
@@ -22,8 +24,12 @@ export type RenewalCall =
   | { readonly kind: 'request'; readonly packageKey: string }
   | { readonly kind: 'confirm'; readonly instanceId: string };
 
+/**
+ * The primary's response. In `confirmed`, `awaited` lists the pins of the secondaries that have not renewed yet. `later` asks the
+ * secondary to retry.
+ */
 export type RenewalResponse =
-  /** A box with the `LinkCertificates`, in base64. */
+  /** The new `LinkCertificates`, encrypted to the package key, in base64. */
   | { readonly kind: 'offer'; readonly sealed: string }
   | { readonly kind: 'confirmed'; readonly awaited: readonly string[] }
   | { readonly kind: 'later' };

@@ -43,7 +43,7 @@ const LATER: RenewalResponse = { kind: 'later' };
 
 export type IssuerParts<Row extends EnrolledSecondary> = {
   readonly registry: SecondaryRegistry<Row>;
-  /** Undefined once this cluster is fenced or demoted. */
+  /** Loads the primary's stored certificates. Undefined once this cluster is fenced or demoted. */
   stored(tx: ReadTx): Promise<Certificates | undefined>;
   store(tx: Tx, certificates: Certificates): Promise<unknown>;
   /**
@@ -75,13 +75,17 @@ export class CredentialIssuer<Row extends EnrolledSecondary> {
     return this.#certificates;
   }
 
+  /** Renews this primary's CA and server key after each root key rotation, until `scope` ends. */
   start(scope: Scope): void {
     followRotations(this.#deps, scope, 'the replication CA', (rotation, signal) =>
       this.#renewOwn(rotation, signal),
     );
   }
 
-  /** The response to the caller with the key `pin`. Undefined for one that is not enrolled, or has another root key. */
+  /**
+   * Handles a secondary's request for new credentials, or its confirmation of them. Returns undefined if the caller, whose key is
+   * `pin`, is not enrolled or has another root key.
+   */
   async answer(frame: RenewalFrame, pin: string, signal: Signal): Promise<RenewalFrame | undefined> {
     const { barrier } = this.#deps;
     const rotation = rotationOf(barrier);

@@ -40,7 +40,10 @@ export type RenewerParts = {
   readonly alpn: string;
   readonly instanceId: string;
   link(): PrimaryLink;
-  /** `link` shows the change only once it is stored. */
+  /**
+   * Stores a change of the link, which is the primary's address and this secondary's credentials. `link()` shows the change only
+   * once it is stored.
+   */
   store(change: Partial<PrimaryLink>): Promise<void>;
   /** Where the follower is connected, if it is. A replaced primary may answer at another address. */
   address(): string | undefined;
@@ -131,7 +134,7 @@ export class CredentialRenewer {
     return true;
   }
 
-  /** Undefined when the primary has another root key by now. */
+  /** Sends one renewal call on a new connection. Returns undefined if the primary has another root key by now. */
   async #call(
     link: PrimaryLink,
     rotation: string,

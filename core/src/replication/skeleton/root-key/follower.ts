@@ -1,8 +1,9 @@
 /**
- * Moves a secondary to its primary's root key: a newer one, one of another branch, or an older one after a lost rotation.
+ * Moves a secondary to its primary's root key. That is usually a newer one. After a failover that lost a rotation, it may be an
+ * older or unrelated one. The *key entries* are the keyrings and other entries that change with the root key.
  *
  * Invariants
- *   R37  The key entries change in one commit with the root key under this cluster's seal, and with its copies for the other nodes.
+ *   -    One commit writes the key entries, the root key wrapped by this cluster's seal, and its copies for the other nodes.
  *   -    While the seal cannot wrap the key, the data stays as it is, so the cluster can still restart and be promoted.
  */
 import { type Bytes, wipe } from '../../../base/bytes.ts';
@@ -19,7 +20,7 @@ import { requestRootKey, type SendRootKeyRequest } from './exchange.ts';
 import { type LostRotationDeps, noteRetired, reportLostRotation } from './lost-rotation.ts';
 
 export type RootKeyFollowerDeps = LostRotationDeps & {
-  /** Undefined for staged data, which is sealed before its swap. */
+  /** Undefined for the new data of an initial sync, whose root key is wrapped just before it replaces the old data. */
   readonly seal: OwnSeal | undefined;
   readonly packageKey: StoredKeyPair;
   readonly ask: SendRootKeyRequest;
@@ -51,7 +52,10 @@ export async function withRootKeyOf(
   }
 }
 
-/** The ID of the root key that `writes` need, if that is another one. A promotion before their commit reports the rotation as lost. */
+/**
+ * Returns the ID of the root key that `writes` need, or undefined if that is the current one. It also records that the current
+ * key is retired, so that a promotion before their commit reports the rotation as lost.
+ */
 export async function noteRotation(
   { barrier }: LostRotationDeps,
   writes: readonly StoredWrite[],

@@ -1,4 +1,7 @@
-/** The frames of a root key rotation that both protocols share. Each adds its own `rotation`, number 83, with the data. */
+/**
+ * The frames of a root key rotation that DR and performance replication share. Each protocol also defines its own `rotation`
+ * frame, number 83, which carries the rotation's writes.
+ */
 import { appended, bytes, frame, list, type Of, text } from '../../link/frames/fields.ts';
 
 export const ROOT_KEY_IDS_MAX = 64;

@@ -7,7 +7,7 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { keyringIn, replacedIn, rowsIn, walEntriesFrom } from './rows.ts';
 import { findStranded } from './set.ts';
 
-/** One change in a set; values stay sealed. */
+/** One change in a stranded set, without its value. */
 export type StrandedChange = {
   readonly index: number;
   readonly time: number;
@@ -45,9 +45,9 @@ export async function readStranded(
 }
 
 /**
- * A page of a set with the values of the keys that are `wanted`: its changes from index `from` on, and after them the
- * replaced entries, which are counted on from there. `next` is where the following page begins; undefined at the end
- * and, with `records` undefined, for an unknown set.
+ * Returns one page of a stranded set, with the decrypted values of the keys that are `wanted`. Its WAL changes come first. They
+ * are followed by the entries that a sync replaced, which are numbered on from the set's last WAL index. `next` is the `from` of
+ * the following page, and undefined at the end. `records` is undefined for an unknown set.
  */
 export async function exportStranded(
   barrier: BarrierControl,

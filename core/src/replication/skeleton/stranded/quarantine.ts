@@ -71,7 +71,10 @@ export class Quarantine {
     });
   }
 
-  /** Call it when the data matches the primary's. Sets of earlier connections are settled too. */
+  /**
+   * Call it when the data matches the primary's. It asks the primary to verify its data, on behalf of all sets that wait for that
+   * primary, including those of earlier connections.
+   */
   async synced(): Promise<void> {
     const { barrier, primary } = this.#deps;
     if (this.#filling === undefined && this.#requests > 0) return;
@@ -89,7 +92,8 @@ export class Quarantine {
       const { sets } = this.#awaited;
       this.#awaited = undefined;
       const key = `${SETTLED_PREFIX}${this.#deps.cause}`;
-      // The data may have streamed past an adoption before its effect was noticed, so a new one always counts.
+      // An adoption that this cluster has not seen before always counts, whatever its index: streaming may have passed it before
+      // the loss was noticed.
       const isNew = adoptedAt !== ((await barrier.read((tx) => getJson<number>(tx, key))) ?? 0);
       for (const { id, to } of sets) {
         if (adoptedAt > 0 && (isNew || adoptedAt >= to)) await this.#release(id);

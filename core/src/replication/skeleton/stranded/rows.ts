@@ -39,8 +39,8 @@ export function ownStrandedRows(store: Store, only?: ReplicationKind): StrandedR
 }
 
 /**
- * Like `ownStrandedRows`, for a primary, which lacks the root keys of a lost rotation: each keyring is sent under the current
- * one.
+ * Like `ownStrandedRows`, for sending to a primary. Each keyring is encrypted again under the current root key, because the
+ * primary lacks the keys of a rotation that a failover lost.
  */
 export function strandedRowsToSend(barrier: BarrierControl, only?: ReplicationKind): StrandedRows {
   return async (prefix, after) =>
@@ -70,7 +70,10 @@ export function rowsIn(tx: ReadTx, only?: ReplicationKind): StrandedRows {
   };
 }
 
-/** Lists the descriptions of all stranded sets, and of the quarantined set `quarantinedId` if there is one. */
+/**
+ * Lists the metadata of all stranded sets. A quarantined set (old values that a Merkle sync replaced, kept until the primary has
+ * verified its data) is included only if `quarantinedId` names it.
+ */
 export async function setsIn(rows: StrandedRows, quarantinedId = ''): Promise<readonly StrandedSet[]> {
   const sets: StrandedSet[] = [];
   for await (const { value } of eachRow(rows, '')) sets.push(JSON.parse(text(value)));
@@ -97,7 +100,10 @@ export async function* walEntriesIn(rows: StrandedRows, set: StrandedSet): Async
   if (count < set.records) throw new Fault(`only ${count} of its ${set.records} records are there`);
 }
 
-/** The WAL entries from index `from` on. A set that was narrowed still has the rows of its earlier range, which are skipped. */
+/**
+ * Yields the WAL entries from index `from` on. Rows before the set's own first index are left over from a wider range, and are
+ * skipped.
+ */
 export async function* walEntriesFrom(
   rows: StrandedRows,
   set: StrandedSet,
@@ -109,7 +115,10 @@ export async function* walEntriesFrom(
     yield decodeRecord(value);
 }
 
-/** The entries that a sync or a repair replaced, of a set that is not complete. */
+/**
+ * Yields the old values of the entries that a sync or a repair replaced. A set has them only if its WAL entries do not cover all
+ * lost writes.
+ */
 export async function* replacedIn(rows: StrandedRows, set: StrandedSet): AsyncGenerator<Entry> {
   for await (const { key, value } of joined(rows, `${set.id}/entry/`)) {
     yield { key, value: value.subarray(utf8(`${key}\n`).length) };

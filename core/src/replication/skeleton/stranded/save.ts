@@ -1,10 +1,12 @@
 /**
- * Writes stranded sets. Each kind of replication describes its `LostWrites`, and saves them before a sync replaces any entry.
+ * Writes stranded sets. Each kind of replication describes its `LostWrites`, and saves them before a sync replaces any entry. The
+ * *fork* is the last WAL entry that this cluster and the primary share. A set's *description* is its metadata (`StrandedSet`).
  *
  * Invariants:
  * - One history has one set. It is widened or narrowed for a primary that lacks more of that history, or less.
  * - What was saved first stays: a WAL entry, the replaced value of a key, and the keyring. A sync may have changed each since.
- * - A set is complete only if it begins right after the fork and has no hole. Otherwise the caller adds each entry that it replaces.
+ * - A set is complete only if it begins right after the fork and has no hole. Otherwise the caller adds each entry that it
+ *   replaces.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -59,6 +61,7 @@ type Contents = Pick<StrandedSet, 'records' | 'operations' | 'firstTime' | 'last
 const NO_CONTENTS: Contents = { records: 0, operations: 0, firstTime: 0, lastTime: 0 };
 const WAL_ENTRIES_PER_COMMIT = 512;
 
+/** Copies the lost WAL entries into a stranded set, or adjusts the range of the set that already holds this history. */
 export async function saveLostWrites(
   barrier: BarrierControl,
   lost: LostWrites,
@@ -137,7 +140,10 @@ export async function filterSet(
   });
 }
 
-/** The description of a set without WAL entries. Its ID is the same for one head and one `source`. */
+/**
+ * Builds the description of a set that holds only replaced entries, and no WAL entries. The same WAL head and `source` give the
+ * same ID.
+ */
 export function setOfEntries(
   {
     env,

@@ -1,10 +1,10 @@
 /**
  * A stranded set holds the writes of this cluster that its primary lacks, in DR or performance replication, so that a sync never
- * destroys them (R14). It is stored under `own/`, with the keyring that opens it, so it is as secret as the data was. Its rows,
- * below `STRANDED_PREFIX`:
+ * destroys them. It is stored under `own/`, with the keyring that opens it, so it is as secret as the data was. Its rows, below
+ * `STRANDED_PREFIX`:
  *
- *   <id>/set                 its description
- *   <id>/quarantine          in its place, while the set is quarantined
+ *   <id>/set                 its description: the `StrandedSet` metadata
+ *   <id>/quarantine          in its place, while the set is quarantined: it waits for the primary to verify its data
  *   <id>/keyring             the keyring at the time of the writes
  *   <id>/record/<index>/<n>  chunk n of a WAL entry
  *   <id>/entry/<key>/<n>     chunk n of a replaced entry, for which there is no WAL entry
@@ -37,7 +37,10 @@ export type StrandedSet = {
   /** Commit times of the first and the last WAL entry, ms since 1970. */
   readonly firstTime: number;
   readonly lastTime: number;
-  /** False when the WAL did not reach back to the fork: then replaced entries were kept as well. */
+  /**
+   * False if the WAL did not reach back to the last entry shared with the primary. The old values of replaced entries are then
+   * kept as well.
+   */
   readonly complete: boolean;
   /** Damaged WAL entries between `from` and `to` are left out. */
   readonly hasHoles?: true;

@@ -32,7 +32,10 @@ export function accessQuestion(
   return { operation, body, parameters, wrapTtlMs, patchesPolicy, ...accessPath(endpoint, inPath, request) };
 }
 
-/** Builds the path part of the policy check input. */
+/**
+ * Builds the path part of the policy check input: the canonical path, and the equivalent paths whose denial also applies.
+ * `spelling` normalizes a segment of a policy's path in the same way, for example by lowercasing a case-insensitive name.
+ */
 export function accessPath(
   endpoint: Endpoint,
   inPath: PathParameters,
@@ -97,6 +100,10 @@ function comparable(field: Field, text: string): string {
   return caseFold(field)?.(text) ?? text;
 }
 
+/**
+ * Lists the request's parameters for the policy's parameter constraints. `field.sameAs` names the field of which this one is an
+ * alias. An indirect parameter comes from the path or from a nested object.
+ */
 function parametersOf(
   endpoint: Endpoint,
   inPath: PathParameters,

@@ -80,7 +80,11 @@ export const IMPLIED_OPERATIONS: ReadonlyMap<string, readonly string[]> = new Ma
 
 const NONE: readonly EquivalentPath[] = [];
 
-/** Returns the paths whose denial also denies this request. `nameIn` returns the name in a field of the body, or ''. */
+/**
+ * Returns the paths whose denial also denies this request. `nameIn` returns the name in a field of the body, or ''. A result's
+ * `literalMin` is how many characters of it a deny rule must match literally, before any wildcard. `spelling` normalizes the case
+ * of a rule's segments.
+ */
 export function equivalentPaths(
   endpoint: Endpoint,
   own: Pick<AccessPath, 'path' | 'spelling'>,

@@ -1,4 +1,8 @@
-/** Runs work that calls an external service. The work has a deadline, and is aborted when this node leaves its role. */
+/**
+ * Runs work that calls an external service. The work has a deadline, and is aborted when this node leaves its role. `Outside`
+ * holds the clients for such services: HTTP, databases, AWS and LDAP. A tenant is a namespace other than the root, whose mounts
+ * must not use the server's own credentials.
+ */
 
 import { type Aws, isReadOnlyAction } from '../../../base/aws.ts';
 import type { ConnectionOwner } from '../../../base/connection-owner.ts';
@@ -54,7 +58,10 @@ export type ExternalRunnerDeps = OutsideDeps & {
 /** Performs an external change if the write lease allows it. The work is tracked as an external call from its first change on. */
 type Admit = <T>(noLease: string, change: () => Promise<T>) => Promise<T>;
 
-/** Creates the `RunExternal` of one mount. Its work is aborted by `owner`, the signal of the role or of a job. */
+/**
+ * Creates the function that runs the external work of one mount. `owner`, the signal of the role or of a job, aborts the work.
+ * `isReadOnly` skips the write lease check, and `asServer` overrides whether the work may use the server's credentials.
+ */
 export function createExternalRunner(
   deps: ExternalRunnerDeps & { readonly store: Store; readonly role: Signal },
   instance: MountInstance,

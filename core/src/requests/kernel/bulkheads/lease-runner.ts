@@ -19,8 +19,8 @@ type Deps = { readonly backends: readonly Backend[]; readonly mounts: Mounts; re
 const REVOCATIONS: Slot<SingleFlight<void>> = { create: () => new SingleFlight() };
 
 /**
- * Returns the mount instance of a lease, and its runner for external calls. `isConfined` means that the root namespace issued the
- * lease, but the mount now has only a tenant's rights.
+ * Returns the mount instance of a lease, and its runner for external calls (`reach`). `isConfined` means that the root namespace
+ * issued the lease, but the mount now has only a tenant's rights.
  */
 export async function externalRunnerForLease(
   { mounts, store }: Deps,

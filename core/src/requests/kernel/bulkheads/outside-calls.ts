@@ -2,8 +2,8 @@
  * Tracks an active node's calls that may have changed an external system, and have yet to store the result. A stored marker says
  * whether plugins are running, so that the next active node can detect a crash.
  *
- * Invariants
- *   R59  A planned stop waits for these calls. The mount of a call that ends without its result stored is recorded as interrupted.
+ * Invariant: a planned stop waits for these calls. The mount of a call that ends without its result stored is recorded as
+ * interrupted.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -122,8 +122,8 @@ export class ExternalCallTracker {
   }
 
   /**
-   * After `close`: waits for all calls until the monotonic time `end`, records the others, and removes the marker. Stops that
-   * overlap share this. Never rejects.
+   * Call it after `close`. Waits for all calls until the monotonic time `end`, records the mounts of the unfinished ones as
+   * interrupted, and clears the marker. Concurrent stops share one run. Never rejects.
    */
   settle(end: number, closeSessions: () => Promise<void>): Promise<void> {
     const finished = async () => {
@@ -154,7 +154,7 @@ export class ExternalCallTracker {
         Math.min(leftMs, waited > 0 ? PROGRESS_MS : FIRST_PROGRESS_MS),
       );
     }
-    // The requests of these calls return to the gate, to commit their leases.
+    // Yield once, so that the requests of these calls can resume and commit their leases.
     if (awaited.length > 0) await timers.sleep(0);
   }
 

@@ -12,7 +12,10 @@ import { replicatedIndex } from './index-header.ts';
 
 const KEY = `${ROWS_PREFIX}late-write`;
 
-/** `index` is a replicated index in decimal, and `time` the Unix time of the response in ms. */
+/**
+ * `index` is the write's position in the primary's WAL, encoded with its epochs as in X-Vault-Index, in decimal. `time` is the
+ * Unix time of the response in ms.
+ */
 type LateWrite = { readonly index: string; readonly time: number };
 
 /**
