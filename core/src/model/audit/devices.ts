@@ -207,7 +207,10 @@ class Broker implements AuditBroker {
     return Promise.all(devices);
   }
 
-  /** A device in use is tested itself: a new connection would not show that the collector has stopped reading. */
+  /**
+   * Tests a device: `open` only opens it, `write` writes a test line, and `retry` writes one unless the device is known to work.
+   * A device in use is tested itself: a new connection would not show that the collector has stopped reading.
+   */
   async #testDevice(opened: OpenedDevice, how: AuditTest): Promise<void> {
     if (opened.watch.isHung) throw new Hung();
     if (how === 'open') return this.#probe(opened.entry);

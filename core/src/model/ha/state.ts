@@ -35,8 +35,8 @@ export interface HaState {
   /** How long ago this node last knew of an active node, ms. Undefined if it never did. */
   activeSeenAgoMs?(): number | undefined;
   /**
-   * Undefined while no other node can be active. Otherwise it resolves once the leader lease is renewed, and rejects with
-   * NotActive if the lease is lost.
+   * Confirms that this node is still the leader. Returns undefined while no other node can be active. Otherwise the promise
+   * resolves once the leader lease is renewed, and rejects with NotActive if the lease is lost.
    */
   confirmLease(): Promise<void> | undefined;
   /** Returns the time left on the leader lease, ms. Absent where there is no such lease. */

@@ -46,7 +46,10 @@ const RECENT_MS = 5000;
 type Cursor = {
   /** The last key scanned. Undefined begins at the start of the index; after a scan it means that nothing more is due. */
   after: string | undefined;
-  /** This cursor leaves tokens beyond a step's batches to the oldest cursor, so that no secret waits for their throttled deletion. */
+  /**
+   * Set for the scan of recently expired leases. It skips the tokens that exceed one step's batches, so that no secret waits for
+   * their throttled deletion. The main scan ends those tokens later.
+   */
   readonly passesTokens?: true;
 };
 

@@ -133,8 +133,8 @@ export type Backend = Plugin & {
     /** A move of the mount drops the leases, and leaves their secrets valid. The engine can still revoke those at its new path. */
     readonly outlivesMove?: true;
     /**
-     * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work with
-     * `asServer` uses no address or statement that the tenant could have chosen.
+     * In place of `revoke` when the mount has moved from the root into a namespace, whose rights may not suffice. Work that runs
+     * with the server's own credentials (`asServer`) uses no address or statement that the tenant could have chosen.
      */
     readonly revokeMoved?: (internal: Json, runExternal: RunExternal) => Promise<void>;
     /** Extends a secret in the external system until `expireTime`, ms since 1970. Throws if that is not allowed. */
