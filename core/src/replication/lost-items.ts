@@ -34,8 +34,9 @@ export async function mayLackWrites(cluster: Cluster, area: StorageArea): Promis
 }
 
 /**
- * Whether the deletion of an unknown item may succeed. If a failover or restore may have lost the item, that needs a feature
- * flag: older versions refuse such a deletion, and their put-back would ignore its marker.
+ * Whether the deletion of an unknown item may succeed. If a failover or restore may have lost the item, the deletion leaves a
+ * marker, so that a later put-back does not bring the item back. That needs a feature flag, because older versions refuse such a
+ * deletion and would ignore the marker.
  */
 export async function mayDeleteUnknown(call: Deletion): Promise<boolean> {
   if (!(await mayHaveLost(call, call.mount))) return mayLackWrites(call, call.mount);
@@ -59,8 +60,8 @@ export function lostWarning(kind: string): string {
 }
 
 /**
- * All other mounts of the same type that a request may have meant, nearest first. Only a root token gets those of other
- * namespaces, because a refusal reveals that an item exists there.
+ * Yields the other mounts of the same type, in which the item may exist instead. Those of the request's namespace come first.
+ * Only a root token gets those of other namespaces, because a refusal reveals that an item exists there.
  */
 export async function* siblingMounts({
   tx,

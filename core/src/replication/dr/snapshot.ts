@@ -2,7 +2,8 @@
  * The state that a snapshot includes besides the data: the cluster's identity and its DR role, and the MAC of its checksums.
  * Entries below `own/` are in no WAL entry, and so not in the data. Without them a server that is rebuilt from a snapshot would
  * know no secondaries, and would not learn from them that another cluster was promoted meanwhile. A lineage is the clusters that
- * share their oldest data key.
+ * share their oldest data key. A copy is a cluster that is restored from this snapshot on another server, and this cluster is its
+ * original.
  */
 import { type Bytes, concat, equalConstantTime, utf8, wipe } from '../../base/bytes.ts';
 import { SECONDARIES_MAX } from '../../base/limits.ts';
@@ -33,8 +34,8 @@ export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
 }
 
 /**
- * Returns these entries, encrypted again. As stored, an entry may be under the root key of a lost rotation, which only this
- * cluster has.
+ * Returns these entries, encrypted again under the current key. As stored, an entry may be under a root key that only this
+ * cluster has, because a failover lost its rotation.
  */
 function reencrypted(barrier: BarrierControl, keys: readonly string[]): Promise<readonly Entry[]> {
   return barrier.read(async (tx) => {
@@ -50,7 +51,7 @@ function reencrypted(barrier: BarrierControl, keys: readonly string[]): Promise<
 async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
   const { barrier } = dr.deps;
   const row = dr.state.row();
-  // A drill has no witness. A restored copy that has one finds the settings of automatic failover there.
+  // The settings of automatic failover are left out: a drill has no witness, and a restored copy that has one reads them from it.
   const role = (kept: PrimaryRow | SecondaryRow): Entry => ({
     key: ROLE_KEY,
     value: barrier.ownEntry(ROLE_KEY, storedForm({ ...kept, autoFailover: undefined })),
@@ -69,7 +70,8 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
     case 'secondary': {
       // A certificate belongs to one cluster: a copy that followed the primary would displace the original.
       const unnotifiedPrimary = primaryToNotify(row, dr.state.view().contact?.sealed === true);
-      // With the package key, a snapshot would yield the root keys of later rotations.
+      // The private key with which this secondary receives root keys is left out, or a snapshot would yield the keys of later
+      // rotations.
       const announceTo = unnotifiedPrimary && {
         ...unnotifiedPrimary,
         packageKey: { publicKey: '', privateKey: '' },
@@ -157,7 +159,10 @@ export async function snapshotOriginOf(
   }
 }
 
-/** Refusal 400 unless the snapshot's checksums were authenticated with the keys in `beside`. */
+/**
+ * Refusal 400 unless the snapshot's checksums were authenticated with the keys in `beside`, the unsealed barrier over the
+ * snapshot's data.
+ */
 export function mustBeSealedBy(beside: BarrierControl, file: Checksums): void {
   if (!isSealedBy(beside, file, rotationOf(beside)))
     throw badRequest('the snapshot was changed: its checksums do not match those that its cluster sealed');

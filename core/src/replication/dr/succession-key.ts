@@ -13,11 +13,17 @@ export type SuccessionKey = {
   readonly publicKey: string;
   /** Cluster ID of the designated secondary. */
   readonly holder: string;
-  /** By package key of the holder: this key pair and the earlier ones, which an absent secondary still expects. */
+  /**
+   * The private halves, encrypted to each package key of the holder. They include the earlier key pairs, which a secondary that
+   * was offline still expects.
+   */
   readonly sealed: Readonly<Record<string, string>>;
 };
 
-/** One for each failover that a secondary may miss, and as many for changes of the designated secondary. */
+/**
+ * The most key pairs that are kept: one for each failover that a secondary may miss, and as many again for changes of the
+ * designated secondary.
+ */
 const KEYS_MAX = 2 * RETIRED_MAX;
 const LABEL = utf8('holdfast replication successor proof v1');
 const PROOF_BYTES = 32;

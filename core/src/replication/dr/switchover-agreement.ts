@@ -5,7 +5,8 @@
  *   switchover  Every promotion honours it, so the old primary can follow however the switchover ends.
  *   failover    Made before automatic failover is armed. Only an automatic promotion enrols the old primary.
  *
- * Where both exist, they have the same certificates.
+ * Where both exist, they have the same certificates. The primary stores its half as an agreed link: the addresses and credentials
+ * with which it will connect to that secondary.
  */
 import { sameJson } from '../../base/json.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -24,7 +25,10 @@ export const AGREEMENT_KEYS = {
 } as const;
 /** The primary's half of its failover agreements. */
 const LINKS_KEY = 'own/replication/dr/agreed-links';
-/** The designated secondary, and those before it, which may not have noticed the change. */
+/**
+ * The most agreed links that a primary keeps: for the secondary that is designated to take over, and for those designated before
+ * it, which may not have noticed the change.
+ */
 const LINKS_MAX = 4;
 
 type Purpose = keyof typeof AGREEMENT_KEYS;
@@ -84,7 +88,8 @@ export async function agreementAtPromotion(
 export function saveAgreedLink(dr: DrContext, link: Link): Promise<void> {
   return dr.deps.barrier.transact(async (tx) => {
     const { certificate, links } = await loadLinks(dr, tx);
-    // The successor binds the first package key that it sees, and this cluster may come back from an older disk.
+    // The successor accepts only the first X25519 key (`packageKey`) that it sees for this cluster. So the key is kept, in case
+    // this cluster comes back from an older disk.
     const { packageKey } = links.find(({ primaryPin }) => primaryPin === link.primaryPin) ?? link;
     const others = links.filter(({ primaryClusterId }) => primaryClusterId !== link.primaryClusterId);
     const next = { certificate, links: [{ ...link, packageKey }, ...others].slice(0, LINKS_MAX) };

@@ -1,4 +1,8 @@
-/** How a secondary connects to its primary: address by address, pinned by public key, then the protocol's handshake. */
+/**
+ * Connects a secondary to its primary. The `link` holds the primary's addresses, the hash of its public key (the pin), and the
+ * secondary's certificate. Each address is tried in turn: the peer must present the pinned key, and then answer the protocol's
+ * hello with a welcome. A link's retired credentials are those from before a root key rotation.
+ */
 
 import { toHex } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -27,7 +31,7 @@ export class RefusedByPrimary extends Error {
   }
 }
 
-/** The peer lacks the certificates that the primary of a link created after a root key rotation. */
+/** The peer does not know the certificates that the primary issued after its last root key rotation. */
 export class OlderPrimary extends Fault {
   constructor(address: string, cause: unknown) {
     super(ENROLL_TEXT.olderPrimary(address), cause);
@@ -50,7 +54,10 @@ export type Welcomed<F extends AnyFrame, Welcome> = {
   readonly address: string;
 };
 
-/** SHA-256 of the public key info in the peer's certificate, hex (R23). */
+/**
+ * Returns the peer's pin: the SHA-256 of the public key info in its certificate, in hex. Peers are identified by it, not by a
+ * name (R23).
+ */
 export function peerPin(env: Env, connection: Connection): string {
   return toHex(env.crypto.spkiFingerprint(connection.peerCertificate));
 }
@@ -152,6 +159,7 @@ export async function withAnyCredentials<L extends PrimaryLink, T>(
   return attempt(latest);
 }
 
+/** Whether `error` means that the peer has no certificate from the CA that the caller trusts. */
 export function isUnknownAuthority(error: unknown): boolean {
   return error instanceof UnknownAuthority || error instanceof OlderPrimary;
 }

@@ -1,4 +1,7 @@
-/** A secondary's stored link to its primary: the addresses, the expected identity, and its own credentials. */
+/**
+ * A secondary's stored link to its primary: the addresses, the expected identity, and its own credentials. A pin is the hash of a
+ * public key. The primary renews the credentials after each root key rotation, and the earlier ones are kept as `retired`.
+ */
 import {
   loadBytes,
   loadCertificate,
@@ -21,7 +24,7 @@ export type PrimaryLink = {
   readonly primaryClusterName?: string | undefined;
   /** The replication set's CA certificate, base64 DER. */
   readonly authority: string;
-  /** SHA-256 of the primary's public key info, hex. The primary is pinned by it (R23). */
+  /** SHA-256 of the primary's public key info, hex. The secondary accepts only a peer with this key as its primary (R23). */
   readonly primaryPin: string;
   /** The client certificate of this secondary. */
   readonly identity: StoredCertificate;
@@ -59,8 +62,8 @@ export function linkWithPin<L extends PrimaryLink>(
 }
 
 /**
- * Returns `link` with the credentials of `other`, if a renewal has replaced its own with those. A stale copy must not restore the
- * old ones.
+ * Returns `link` with the credentials of `other`, if those are a renewal of the credentials in `link`. This keeps a stale copy of
+ * the link from restoring the old ones.
  */
 export function withRenewalOf<L extends PrimaryLink>(link: L, other: PrimaryLink | undefined): L {
   if (!other?.retired?.some(({ identity }) => identity.certificate === link.identity.certificate))

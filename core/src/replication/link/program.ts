@@ -55,7 +55,7 @@ export function tooOldText(who: string, lacking: Features): string {
   return `this cluster uses features that the version of ${who} lacks (${lacking.join(', ')}): upgrade it`;
 }
 
-/** The build of the sender of a hello or welcome, for display. */
+/** Returns the build that a peer names in its handshake frame, for display. */
 export function softwareOf({ version, software, abilities }: Greeting): string {
   const shown = software.replace(/\p{C}/gu, '');
   return abilities === undefined ? `${shown} (link version ${version})` : shown;

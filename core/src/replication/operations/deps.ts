@@ -37,7 +37,7 @@ export type NodeFacts = {
   readonly files?: NodeFiles;
 };
 
-/** The names of changed settings, by what applies them. */
+/** The names of changed settings, grouped by whether a reload or a restart applies them. */
 export type ConfigChanges = { readonly reload: readonly string[]; readonly restart: readonly string[] };
 
 /** The state of the configuration files. No `cause` quotes the value of a setting. */
@@ -51,7 +51,9 @@ export type ConfigFacts = {
 
 export type OperationsDeps = {
   readonly nodeFacts?: (() => NodeFacts) | undefined;
+  /** The doctor's network probes. */
   readonly prober?: Prober | undefined;
+  /** The configured hooks, and the public address of the deployment. */
   readonly hookEdge?: HookEdge | undefined;
   readonly outside?: Pick<Outside, 'http'>;
   /** One check for each backup that this cluster runs. */
@@ -66,7 +68,7 @@ export type OperationsDeps = {
   readonly auditProbeFailed?: () => void;
   /** Writes a test line, in bounded time. Resolves with false if no device that would log an ordinary request accepts it. */
   readonly takesAuditLine?: () => Promise<boolean>;
-  /** Absent outside of a Raft cluster. */
+  /** Returns the readiness checks of the Raft cluster. Absent outside of one. */
   readonly raftChecks?: () => readonly Check[];
   /** A secondary uses these two to probe what it will need once it is promoted. Absent where there is nothing to probe. */
   readonly openAuditDevice?: OpenDevice;

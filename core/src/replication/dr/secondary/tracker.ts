@@ -1,6 +1,6 @@
 /**
- * The phase of a secondary and what it has learned about its primary. It outlives connections, and is the only writer of
- * both: everything else reads `snapshot()`.
+ * Tracks the phase of a secondary's connection, and what it has learned about its primary (the view). It outlives connections,
+ * and is the only writer of both: everything else reads `snapshot()`.
  *
  *   idle ─▶ connecting ─▶ connected ─────────────────────▶ streaming
  *               ▲             └─▶ syncing ◀─▶ synced ─────────┘
@@ -115,7 +115,7 @@ export class SecondaryTracker {
     });
   }
 
-  /** Disconnected, and will not reconnect until an operator runs `recover` or names another primary. */
+  /** Records that replication has stopped. It does not reconnect until an operator runs `recover` or names another primary. */
   halted(error: unknown): void {
     this.disconnected(`${TEXT.syncStopped} (${messageOf(error)})`);
   }
@@ -124,7 +124,7 @@ export class SecondaryTracker {
     this.#enter({ kind: 'shutdown' });
   }
 
-  /** The stream is durable up to `index`. */
+  /** Records that the streamed WAL entries are durable up to `index`. */
   streamed(index: number): void {
     const streaming = this.#phase.kind === 'streaming';
     assert(
@@ -138,7 +138,7 @@ export class SecondaryTracker {
     this.#observe({ bytesReceived });
   }
 
-  /** A pong has arrived. */
+  /** Records the round trip, the link load and the clock skew from a heartbeat reply (a pong). */
   measured(roundTripMs: number, { time: primaryTime, load }: Pick<Pong, 'time' | 'load'>): void {
     // The primary read its clock about half a round trip ago.
     this.#observe({
@@ -148,6 +148,7 @@ export class SecondaryTracker {
     });
   }
 
+  /** Records the ID of a new root key that this cluster's seal cannot wrap yet, or undefined once it can. */
   waitsForRootKey(awaitedRootKey: string | undefined): void {
     this.#observe({ awaitedRootKey });
   }

@@ -1,6 +1,7 @@
 /**
- * Tracks whether this cluster's data came by a file copy, and has not yet been compared with its Merkle index. A marker row is
- * committed with the data, and survives restarts and role changes until a check of every entry has passed.
+ * Tracks whether this cluster's data came from an initial sync that copied the primary's storage files, and has not yet been
+ * compared with its Merkle index. A marker row is committed with the data, and survives restarts and role changes until a check
+ * of every entry has passed.
  */
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Store, Tx } from '../../../storage/barrier/store.ts';
@@ -37,6 +38,7 @@ export class UnverifiedCopy {
     this.#progress &&= progress;
   }
 
+  /** Deletes the marker in `tx`, once every entry is verified. */
   clear(tx: Tx): void {
     if (this.#progress === undefined) return;
     tx.delete(UNVERIFIED_KEY);

@@ -1,4 +1,8 @@
-/** A snapshot of what a secondary knows about its connection and its primary, for status, health and the next promotion. */
+/**
+ * A snapshot of what a secondary knows about its connection and its primary, for status, health and the next promotion. The head
+ * is the position of the newest WAL entry, and the contact is the last known state of the primary, which is also stored. The role
+ * row is this cluster's stored role.
+ */
 
 import type { Clock } from '../../../base/env.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
@@ -25,7 +29,10 @@ export type SecondaryView = {
   readonly progress: Readonly<SyncProgress> | undefined;
   /** Why it is not streaming. Contains no secrets. */
   readonly error: string | undefined;
-  /** The last connection attempt reached a running primary, which refused this cluster: for now, until it has a new token, or because it is fenced. */
+  /**
+   * Set if the last connection attempt reached a running primary that refused this cluster. `busy` is temporary, `rejected` and
+   * `revoked` last until it has a new token, and `replaced` means that the primary is fenced.
+   */
   readonly refused: 'busy' | 'rejected' | 'revoked' | 'replaced' | undefined;
   /** The last connection ended because the differences do not fit the disks. */
   readonly lacksSpace?: boolean;
@@ -109,8 +116,8 @@ export function retainedView(last: LastView | undefined, row: RoleRow): Secondar
 }
 
 /**
- * Whether the contact must replace the `saved` one. While the primary is idle only the times change, and saving them may wait for
- * `idleMs`. After a crash the data then looks up to that much older than it is, and never newer.
+ * Whether the current contact must be stored in place of the `saved` one. While the primary is idle only the times change, and
+ * saving them may wait for `idleMs`. After a crash the data then looks up to that much older than it is, and never newer.
  */
 export function isSaveDue(
   { contact, state }: SecondaryView,

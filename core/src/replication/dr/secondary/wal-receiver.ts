@@ -1,4 +1,9 @@
-/** A DR secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. */
+/**
+ * A DR secondary's work on one connection: catches up, applies the stream, and checks its Merkle root against the primary's. The
+ * welcome is the primary's handshake response, and a pong is its reply to a heartbeat (a ping). Both announce its head, the
+ * position of its newest WAL entry. The inbox stores WAL entries that are acknowledged but not yet applied. The quarantine keeps
+ * the entries that a Merkle sync has replaced, until the primary has verified its own data.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -164,6 +169,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     if (head !== undefined) this.#reached(head);
   }
 
+  /** Handles a heartbeat reply, and resolves with whether this secondary grants the write lease. */
   async onPong(pong: Pong, roundTripMs: number): Promise<GrantResult> {
     const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
     this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
@@ -187,6 +193,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     return (pong.leaseMs !== undefined || pong.failover?.isAsking === true) && granted;
   }
 
+  /** Stores that the primary was demoted, and that `head` is its last WAL entry. */
   async onSealed(head: Head): Promise<void> {
     const { log, saveContact, grantor, witness } = this.#context;
     await this.#ledger.inbox?.drain();

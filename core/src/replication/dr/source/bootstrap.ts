@@ -1,6 +1,7 @@
 /**
  * The initial sync of a warm standby. It pulls snapshots from its source (a Vault or OpenBao cluster) until one converts, and
- * stores that data under a new root key.
+ * stores that data under a new root key. The follower does the pulling and converting. The result is staged beside this cluster's
+ * own data, and `finish` swaps the two.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Bytes } from '../../../base/bytes.ts';

@@ -16,6 +16,10 @@ const UNSEEN_MS_MAX = 2000;
 /** Clients that were writing a moment ago count as stopped after this long without a write. */
 const QUIET_MS_MIN = 1000;
 
+/**
+ * Returns what the promotion records about the source: the last applied snapshot, whether later writes exist, and a summary for
+ * the operator.
+ */
 export function sourceEndOf(source: SourceView, now: number): SourceEnd {
   const { applied, unapplied, nodes } = source;
   assert(applied !== undefined, 'a warm standby has a snapshot');
@@ -27,6 +31,10 @@ export function sourceEndOf(source: SourceView, now: number): SourceEnd {
   return { requested, raftIndex, lockedNamespaces, ...(closed && { closed }), writtenAfter, summary };
 }
 
+/**
+ * Only a planned switchover (`cutOver`) watches the source's Raft index, so without one the result is `unknown`. `isBusy` means
+ * that its last two snapshots had different data.
+ */
 function assessLaterWrites(
   { requested, raftIndex }: AppliedSnapshot,
   { cutOver, nodes }: SourceView,

@@ -53,7 +53,7 @@ export type FollowerView = {
   /** The full error, which only an operator may read. */
   readonly cause?: string | undefined;
   readonly activity: SourceStatus['activity'];
-  /** Undefined before the first heartbeat. */
+  /** Whether the source is unsealed and serving. Undefined before the first heartbeat. */
   readonly serves?: boolean | undefined;
   readonly heard?:
     | { readonly node: SourceNode; readonly time: number; readonly monotonic: number }
@@ -66,7 +66,7 @@ export type FollowerView = {
   readonly cutOver?: CutOver | undefined;
   readonly nodes?: {
     readonly watched: readonly string[];
-    /** Whether the voters at none of those addresses could form a quorum by themselves. */
+    /** Whether the source's Raft voters that are at none of the `watched` addresses could form a quorum by themselves. */
     readonly mayHideQuorum: boolean;
     /** The source counts as stopped when no node was found unsealed for this long. */
     readonly stoppedAfterMs: number;
@@ -85,7 +85,7 @@ export type SourceView = FollowerView & {
 export interface FollowerHost {
   access(): SourceAccess;
   applied(): AppliedSnapshot | undefined;
-  /** Finishes or discards an interrupted update (journal.ts), and brings `applied` up to date. */
+  /** Finishes or discards a snapshot that was only partly applied (journal.ts), and brings `applied` up to date. */
   settle(signal: Signal): Promise<void>;
   event(kind: string, level: 'info' | 'warn', text: string): void;
 }
@@ -115,7 +115,7 @@ export interface SourceFollower {
 }
 
 export interface SourceReader {
-  /** `problem` says why `access` cannot fetch a snapshot. */
+  /** Checks the source with `access`. `problem` says why no snapshot can be fetched with it. */
   probe(
     access: SourceAccess,
     signal: Signal,

@@ -1,6 +1,6 @@
 /**
  * Takes the data of a warm standby from one snapshot to the next. An update that fits is one commit. A larger one is first stored
- * as pages, then marked as complete, and only then applied.
+ * as a journal of pages, then marked as complete, and only then applied.
  *
  * Invariant: after `settleJournal` the data is that of one whole snapshot, whenever an update was interrupted. The journal is
  * replicated data, so this also holds for a snapshot or a drill's copy of this cluster.
@@ -31,7 +31,7 @@ const PAGE_WRITES_MAX = 1000;
 const PAGE_BYTES = 2 * 1024 * 1024;
 const PARTS_MAX = RECORD_BYTES_MAX / ENTRY_BYTES_MAX;
 
-/** Applies an update, and returns the number of differences. The journal must be settled. */
+/** Applies an update, and returns the number of differences. Call `settleJournal` first, so that no earlier update is pending. */
 export async function applyUpdate(barrier: BarrierControl, update: Update, signal: Signal): Promise<number> {
   let page: PlainWrite[] = [];
   let bytes = 0;

@@ -36,7 +36,7 @@ export class SourceLink implements FollowerHost {
     };
   }
 
-  /** Undefined in other roles, and in an isolated copy. */
+  /** The running follower. Undefined unless this cluster is a warm standby, and in an isolated copy such as a drill. */
   get follower(): SourceFollower | undefined {
     return this.#follower;
   }
@@ -57,6 +57,7 @@ export class SourceLink implements FollowerHost {
     await follower?.close();
   }
 
+  /** Returns the source's settings and the credential for it. */
   access(): SourceAccess {
     const source = sourceIn(this.#store.row());
     assert(source !== undefined, 'only a warm standby has a source');
@@ -68,10 +69,12 @@ export class SourceLink implements FollowerHost {
     this.#credential = credential;
   }
 
+  /** Returns the snapshot whose data this cluster holds. */
   applied(): AppliedSnapshot | undefined {
     return this.#applied;
   }
 
+  /** Finishes or discards a snapshot that was only partly applied, so that the data is that of one whole snapshot. */
   async settle(signal: Signal): Promise<void> {
     await settleJournal(this.#deps.barrier, signal);
     await this.#loadApplied();
@@ -84,7 +87,10 @@ export class SourceLink implements FollowerHost {
     return follower?.[how](signal) ?? { kind: 'unreachable', reason: SOURCE_TEXT.isolated };
   }
 
-  /** Probes the source for callers without a token, who share one round of calls. */
+  /**
+   * Probes the source for callers without a token. Concurrent callers get the result of one probe, so that they cannot flood the
+   * source.
+   */
   sharedProbe(signal: Signal): Promise<ObservedNode> {
     this.#sharedProbe ??= this.ask('sight', signal).finally(() => {
       this.#sharedProbe = undefined;
@@ -92,6 +98,7 @@ export class SourceLink implements FollowerHost {
     return this.#sharedProbe;
   }
 
+  /** Returns the follower's state in the form of a DR secondary's, which the status and readiness read. */
   view(): SecondaryView & { readonly source: SourceView } {
     const { clock } = this.#deps.env;
     const source: SourceView = {

@@ -6,7 +6,7 @@
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
-/** These two entries survive the swap of the initial sync. */
+/** The source's credential and its keys. Both entries are kept when the initial sync replaces this cluster's data. */
 export const SOURCE_CREDENTIAL_KEY = 'own/core/source/credential';
 export const SOURCE_KEYS_KEY = 'own/core/source/keys';
 
@@ -47,7 +47,7 @@ export type AppliedSnapshot = {
   readonly voters: readonly string[];
   /** The duration of its download and conversion. */
   readonly durationMs: number;
-  /** This field and the next are the same in all snapshots of the source. The next is a fingerprint of its oldest barrier key. */
+  /** `storageId` and `lineage` are the same in all snapshots of the source. `lineage` is a fingerprint of its oldest barrier key. */
   readonly storageId: string;
   readonly lineage: string;
   /** Changes with the source's key shares. */

@@ -32,7 +32,10 @@ export class WarmStandbyRole {
   }
 }
 
-/** Starts watching the source. Both roles that have a source begin with this. */
+/**
+ * Stops this cluster's own writes, and starts the heartbeats to the source. Returns the follower, which pulls and applies
+ * snapshots, or undefined in an isolated copy such as a drill. The initial sync begins with this too.
+ */
 export async function watchSource(
   { deps, keys, source }: DrParts,
   scope: Scope,

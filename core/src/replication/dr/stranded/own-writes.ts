@@ -1,6 +1,7 @@
 /**
  * Saves a DR cluster's unreplicated writes as a stranded set: every WAL entry after the fork (the last entry that it shares with
- * the new primary), with the keyring that decrypts them.
+ * the new primary), with the keyring that decrypts them. If the WAL does not reach back to the fork, the set is incomplete, and
+ * the entries that differ from the new data are saved as well.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
@@ -56,8 +57,8 @@ export function saveStrandedEntries(
 }
 
 /**
- * Drops the stranded set that was saved for a rejoin, when the cluster serves its own history after all. Those writes are then
- * not lost.
+ * Drops the stranded set that was saved for a rejoin which did not finish. The cluster is going to serve its own data after all,
+ * so those writes are not lost.
  */
 export async function dropLiveWrites(barrier: BarrierControl): Promise<void> {
   const set = await barrier.read((tx) => findStranded(tx, idOf(barrier.ledger.head())));
@@ -68,7 +69,10 @@ function idOf({ index, hash }: Head): string {
   return `${index}-${hash.slice(0, 16)}`;
 }
 
-/** The keyring to save; its stored form when a sync has already replaced it with one under another root key. */
+/**
+ * Returns the keyring to save with a stranded set. If a sync has already replaced it with one under another root key, it returns
+ * that entry as stored.
+ */
 export async function keyringOf(barrier: BarrierControl, tx: Tx): Promise<Bytes | undefined> {
   try {
     return await barrier.keyringToKeep(tx);

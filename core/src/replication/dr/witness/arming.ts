@@ -2,7 +2,8 @@
  * The arming state of automatic failover, on the primary (DESIGN.md, rules 2 to 5). Pure. While the pair is `armed`, the
  * designated secondary may take over, and the loss gate delays writes that a takeover could lose. While it is `open` (disarmed),
  * no takeover can happen, and writes do not wait. This class tracks the intent that the primary sends to the witness and to that
- * secondary, and what they are known to have stored.
+ * secondary, and what they are known to have stored. A grant is the secondary's response to a heartbeat. A renewal is the
+ * primary's write to its record at the witness.
  *
  *   unchanged → open ⇄ armed          a new active node leaves everything as it is, and may also arm directly
  */
@@ -54,7 +55,8 @@ export class Arming {
   heartbeat(durable: number, confirmed: number): { readonly intent: ArmingIntent; answered?(): void } {
     if (this.#from !== undefined && durable >= this.#from) this.#become('armed');
     const [intent, changes] = [this.#intent, this.#changes];
-    // A secondary of 0.3.0 takes over on its permit alone, until the next write.
+    // A secondary of release 0.3.0 may take over on this heartbeat alone, until the next write to the witness. So the witness no
+    // longer rules that out.
     if (intent === 'armed') this.#isOpenAtWitness = false;
     if (intent === 'armed' && durable < confirmed) return { intent: 'unchanged' };
     return {

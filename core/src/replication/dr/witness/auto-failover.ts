@@ -1,7 +1,8 @@
 /**
  * Automatic failover as the rest of the node sees it. It outlives the DR roles, which run either the primary's side or the
  * secondary's. The two coordinate through one record at the witness, where a secondary writes a claim before it promotes itself.
- * To disarm is to rule out such a takeover. DESIGN.md has the rules.
+ * "The pair" is the primary and its designated secondary, the one that may promote itself. To disarm it is to rule out such a
+ * takeover, and `isFree` means that this has succeeded. DESIGN.md has the rules.
  */
 import type { Signal } from '../../../base/env.ts';
 import { badRequest, sealedRefusal } from '../../../base/refusal.ts';
@@ -46,7 +47,10 @@ export class AutoFailover {
     return this.#side;
   }
 
-  /** Undefined unless the role of a primary is running. */
+  /**
+   * Returns the primary's side, through which the witness renews the write lease. Undefined unless the role of a primary is
+   * running.
+   */
   forLease(): LeaseWitness | undefined {
     return this.#primary();
   }
@@ -80,7 +84,10 @@ export class AutoFailover {
     };
   }
 
-  /** Whether this primary is unfit, and is deliberately letting its lease lapse. */
+  /**
+   * Whether this primary cannot serve clients, and is deliberately letting its write lease lapse so that the secondary takes
+   * over.
+   */
   awaitsTakeover(): boolean {
     return this.#primary()?.awaitsTakeover() === true;
   }

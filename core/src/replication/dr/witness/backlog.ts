@@ -46,6 +46,7 @@ export class Backlog {
     return this.#confirmed;
   }
 
+  /** Records that the WAL entries up to `index` are about to be acknowledged to a client. */
   add(index: number): void {
     const [last, { clock }] = [this.#spans.at(-1), this.#deps.env];
     if (index <= (last?.lastIndex ?? this.#confirmed)) return;
@@ -54,11 +55,12 @@ export class Backlog {
     else this.#spans.push({ lastIndex: index, since: momentOf(clock) });
   }
 
-  /** Call it for every commit. */
+  /** Notes whether a commit wrote one of the `MARKS`. Call it for every commit. */
   written(keys: readonly string[], index: number): void {
     if (MARKS.some((mark) => keys.includes(mark))) this.#marked = index;
   }
 
+  /** Records that the secondary has the WAL up to `index`. */
   confirm(index: number): void {
     this.#confirmed = Math.max(this.#confirmed, index);
     while (this.#spans[0] !== undefined && this.#spans[0].lastIndex <= index) this.#spans.shift();
@@ -70,6 +72,10 @@ export class Backlog {
     return oldest === undefined ? 0 : ageMs(this.#deps.env.clock, oldest.since);
   }
 
+  /**
+   * Returns the WAL index that the secondary must have before the token or lease renewal at `index` is acknowledged. If a
+   * promotion makes up for lost renewals, that is only the last entry with one of the `MARKS`.
+   */
   requiredForRenewal(index: number): number {
     const isAssumed = this.#deps.barrier.ledger.features().includes(ASSUMED_RENEWALS_FEATURE);
     return isAssumed ? Math.min(index, this.#marked) : index;

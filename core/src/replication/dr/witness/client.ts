@@ -127,8 +127,9 @@ export class WitnessClient {
   }
 
   /**
-   * Call it after each poll. An idle, armed pair only reads, and would not notice a full witness or a withdrawn permission. So each
-   * cluster writes a record of its own in the background.
+   * Starts a test write if one is due. Call it after each poll. Idle clusters with automatic failover armed only read the
+   * witness, and would not notice a full witness or a withdrawn permission. So each cluster writes a record of its own in the
+   * background.
    */
   checkWritesIfDue(scope: Scope): void {
     const { deps, log, settings } = this.#parts;
@@ -166,8 +167,8 @@ export class WitnessClient {
 
   /**
    * Whether `record` can be trusted, given that a revoked cluster has the MAC key. Once every secondary has the current root key,
-   * a record needs that key too if it would fence this primary, add a grantor or replace its settings. Any other record may be
-   * its own from before the rotation.
+   * a record needs that key too if it would fence this primary, make its write lease depend on another cluster, or replace its
+   * settings. Any other record may be its own from before the rotation.
    */
   async #isCredible(record: WitnessRecord): Promise<boolean> {
     const { deps, store, clusterId } = this.#parts;

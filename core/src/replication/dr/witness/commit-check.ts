@@ -1,7 +1,7 @@
 /**
  * Checks with a periodic write that this node can commit. A commit carries the HA fencing token, so it also proves, without a
- * clock, that the node is still active. The row also passes the end of the write lease and the replication backlog on to the next
- * active node.
+ * clock, that the node is still active. The row that it writes also tells the next active node when the write lease ends, and how
+ * old the oldest write is that the secondary has not confirmed (the backlog).
  */
 import type { Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
@@ -15,16 +15,17 @@ import type { WitnessParts } from './parts.ts';
 const CHECK_KEY = 'own/replication/dr/commit-check';
 const INTERVAL_MS = 2000;
 /**
- * A commit that takes longer counts as stalled. Together with the 3 s that `Fitness` waits, this exceeds the delay that a slow
- * disk or a storage election causes.
+ * A commit that takes longer counts as stalled. Together with the 3 s that the node's self-tests wait before they declare it
+ * unfit, this exceeds the delay that a slow disk or a storage election causes.
  */
 const STALL_MS = 2000;
 
 type Row = { readonly leaseEnd?: number; readonly backlog?: BacklogSummary | undefined };
 
 /**
- * Rejects unless this is the active node of a cluster whose stored mode is `mode`. It stores when the write lease ends, for the next
- * active node, and resolves with the last such Unix time in ms. For `assuredMs` no other cluster can serve, even without a lease.
+ * Proves with a commit that this is the active node of a cluster whose stored mode is `mode`, and rejects otherwise. The commit
+ * stores when the write lease ends, and the promise resolves with that Unix time in ms. `assuredMs` extends it: for that long no
+ * other cluster can serve, even without a lease.
  */
 export function proveActive(
   { deps, guard }: WitnessParts,

@@ -30,7 +30,11 @@ export class Continuity {
     this.#inheritedEnd = leaseEnd;
   }
 
-  /** Begins a write over the record that `stamp` identifies. Returns whether it counts as a renewal; call `landed` if it succeeds. */
+  /**
+   * Begins a write to the witness over the earlier write that `stamp` identifies. Returns whether it counts as a renewal. It does
+   * if the lease was held within RESTORE_MS_MIN, the least time that restoring a witness takes, or after one `ttl` of consecutive
+   * writes. Call `landed` if it succeeds.
+   */
   begin(stamp: string | undefined, ttlMs: number): { readonly counts: boolean; landed(stamp: string): void } {
     const { clock } = this.#parts.deps.env;
     this.watchLease();

@@ -1,11 +1,14 @@
 /**
  * Decides whether the record at the witness allows the designated secondary to claim the primary role (../DESIGN.md, rule 6). The
- * record names the WAL position that the secondary must have, or is `open`, which allows no takeover. Pure.
+ * record names the WAL position that the secondary must have, or is `open`, which allows no takeover. The designated secondary is
+ * the one that may fail over automatically. The record's `holder` is the primary that wrote it last, and its `claims` are the
+ * clusters that are about to be promoted. Pure.
  */
 import { requiredPositionOf, type WitnessRecord } from './record.ts';
 import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 
+/** The state of the secondary that wants to take over. `durable` is the last WAL index on its disk. */
 export type Claimant = {
   readonly clusterId: string;
   readonly primaryClusterId: string | undefined;

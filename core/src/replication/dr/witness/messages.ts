@@ -1,7 +1,7 @@
 /**
  * The fields that automatic failover adds to the heartbeats: terms in the primary's pong, and a report in the secondary's ping. A
- * stamp identifies one write to the record at the witness. A grant is the secondary's renewal of the primary's write lease. An
- * empty string means none.
+ * stamp identifies one write to the record at the witness. A grant is the secondary's renewal of the primary's write lease. "The
+ * pair" is the primary and the secondary that may take over. An empty string means none.
  */
 import { SECONDARIES_MAX } from '../../../base/limits.ts';
 import {
@@ -46,7 +46,10 @@ const SENT_TERMS = struct({
     isTtlChosen: flag,
     rivals: list(RIVALS_MAX, text),
   }),
-  /** Whether the primary requests a grant. Otherwise the secondary's delay runs, and `permit` can only arm. */
+  /**
+   * Whether the primary requests a grant. If it does not, the secondary counts the time towards its failover delay, and `permit`
+   * can arm it but not disarm it.
+   */
   isAsking: flag,
   /** One of `PERMITS`. The stamp of the primary's last write to the record also means `armed`. */
   permit: text,

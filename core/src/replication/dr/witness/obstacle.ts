@@ -1,6 +1,8 @@
 /**
  * The reasons for which a primary disarms automatic failover, or does not arm it (../DESIGN.md, rules 4 and 5). "The pair" is the
- * primary and its designated secondary, which may take over only while it is armed. Pure.
+ * primary and its designated secondary, which may take over only while it is armed. Before a takeover that secondary writes a
+ * claim into the record at the witness. With each heartbeat it reports its own `obstacle` to a takeover, and the last write that
+ * it saw in the record (`stamp`). Pure.
  */
 import type { SessionView } from '../primary/session-view.ts';
 import { type FailoverSettings, whyUnsafe } from './settings.ts';
@@ -35,7 +37,7 @@ export function whyNotArm(facts: ArmingFacts): string | undefined {
   if (session.durable === undefined) return REASON.behind;
   if (facts.lagMs >= lagMsMax(settings)) return REASON.lagging;
   const report = session.failover;
-  // Its report is older than the settings.
+  // The secondary has not received the new settings yet.
   if (report?.obstacle === REASON.notDesignated) return REASON.arming;
   if (report?.obstacle) return REASON.unready(report.obstacle);
   if (facts.isArmed) return undefined;

@@ -17,6 +17,7 @@ export type WitnessParts = Pick<DrContext, 'deps' | 'log' | 'observer'> & {
   readonly command: <T>(work: () => Promise<T>) => Promise<T>;
 };
 
+/** Whether this cluster is an unfenced primary whose automatic failover is on or observing. */
 export function mayBeArmed({ settings, store }: WitnessParts): boolean {
   return settings().mode !== 'off' && store.role() === 'primary';
 }

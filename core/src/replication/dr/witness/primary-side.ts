@@ -4,7 +4,9 @@
  * heartbeat waits for the witness. On a cluster without settings it runs no task.
  *
  * Grantors are the secondaries whose grants hold the lease without the witness. The primary is "free" while no takeover is
- * possible. Otherwise the loss gate delays responses while a takeover could lose more than `max_loss`.
+ * possible. Otherwise the loss gate delays responses while a takeover could lose more than `max_loss`. A grant is a secondary's
+ * promise, in response to a heartbeat, not to take over before the lease ends. The position is the WAL index that the record
+ * requires for a takeover, and a stamp identifies one write to the record. A primary is unfit while it cannot serve clients.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -163,6 +165,7 @@ export class PrimarySide implements LeaseWitness {
     };
   }
 
+  /** The remaining time of the last lease renewal at the witness. */
   renewalMs(): number {
     return this.renewer.remainingMs();
   }
@@ -174,19 +177,26 @@ export class PrimarySide implements LeaseWitness {
     return backlog.confirmed >= index || backlog.oldestMs() < lossMsMax;
   }
 
+  /** Records that the write at `index` has reached the loss gate. */
   arrive(index: number, lossMsMax: number): void {
     if (this.#isRunning) this.#currentBacklog().add(index);
     if (!this.isWithinLoss(index, lossMsMax)) this.#awaited = Math.max(this.#awaited, index);
   }
 
+  /** The WAL index that the secondary must have before the token or lease renewal at `index` is acknowledged. */
   requiredForRenewal(index: number): number {
     return this.#currentBacklog().requiredForRenewal(index);
   }
 
+  /** False once the write lease has lapsed for so long that requests should fail rather than wait. */
   isWorthWaiting(): boolean {
     return this.#lapsedSince === undefined || this.#now() - this.#lapsedSince < REGAIN_MS_MAX;
   }
 
+  /**
+   * Whether a lapsed lease is about to return: writes to the witness succeed but count only after one `ttl`, or the first poll is
+   * still running.
+   */
   isOnProbation(): boolean {
     return this.renewer.error === REASON.probation || !this.#hasPolled;
   }
@@ -271,7 +281,7 @@ export class PrimarySide implements LeaseWitness {
     return this.#designated()?.connected === true && this.#allowsTakeover();
   }
 
-  /** Undefined when the designated secondary is known to be eligible. */
+  /** Returns why automatic failover is not armed, or undefined when the designated secondary is known to be eligible. */
   whyNotArmed(): string | undefined {
     const { armedStamps, error } = this.renewer;
     const facts = this.#facts();
@@ -417,7 +427,8 @@ export class PrimarySide implements LeaseWitness {
     const session = this.#designated();
     if (!session?.connected) return !this.#usesPermit();
     const { obstacle, witnessError } = session.failover ?? {};
-    // A grant of its new active node would have to be waited out.
+    // A secondary that has not checked its readiness yet counts as ready. Its active node is new, and a grant from it would delay
+    // the takeover by a whole lease.
     const isReady = (obstacle === '' || obstacle === REASON.unchecked) && witnessError === '';
     const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
     return isReady && (isArmed || this.#commits.isStalled());
@@ -444,8 +455,9 @@ export class PrimarySide implements LeaseWitness {
   }
 
   /**
-   * Whether the lease may stop depending on the rivals. Once the record has this epoch and these secondaries, any other cluster
-   * is promoted only by force. It must not be armed.
+   * Whether the lease may stop depending on the rivals: clusters that are not enrolled here but could still be promoted. Once the
+   * record has this epoch and these secondaries, any other cluster is promoted only by force. A designated secondary that is not
+   * enrolled must be disarmed first.
    */
   readonly #mayDropRivals = (): boolean =>
     this.renewer.stamp !== undefined && this.#holds.size === 0 && (this.#arming.isFree || this.#isEnrolled());

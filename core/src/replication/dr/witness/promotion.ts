@@ -3,7 +3,9 @@
  * until the former primary's write lease has ended.
  *
  * A claim only stops the former primary from renewing that lease. The promoted cluster serves once it has renewed the lease at
- * the witness itself, or every other cluster grants it. So of two clusters that are promoted at once, only one serves.
+ * the witness itself, or every other cluster grants it. So of two clusters that are promoted at once, only one serves. The
+ * record's `holder` is the primary that renewed last. The steps are `check`, then `secure`, then `settings` in the commit of the
+ * promotion.
  */
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -55,7 +57,7 @@ export class WitnessedPromotion {
     this.#wasArmed = side?.isArmed() === true;
   }
 
-  /** Whether the new primary must begin with a suspended write lease. */
+  /** Whether the operator promoted without the witness, so that the new primary must begin with a suspended write lease. */
   get isOverridden(): boolean {
     return this.#isOverridden;
   }
@@ -70,7 +72,10 @@ export class WitnessedPromotion {
     return this.#record?.epoch.counter ?? 0;
   }
 
-  /** Checks the witness while the secondary still runs, so that a refusal does not restart its delay. */
+  /**
+   * Reads the witness, and throws Refusal 400 if this cluster may not be promoted. Call it while the secondary still runs, so
+   * that a refusal does not restart its failover delay.
+   */
   async check(): Promise<void> {
     const { claim, primary, signal } = this.#request;
     if (claim !== undefined) return this.#mustHold(claim);
@@ -105,7 +110,10 @@ export class WitnessedPromotion {
     return this.#awaitRenewal(result.record);
   }
 
-  /** Returns the settings of the new primary, which may have `enrolled` the former one. */
+  /**
+   * Returns the automatic failover settings of the new primary. `enrolled` is the former primary, if it was enrolled as a
+   * secondary.
+   */
   settings(enrolled: KnownSecondary | undefined): FailoverSettings | undefined {
     const { deps, clusterId } = this.#parts;
     const before = this.#latestSettings();

@@ -1,7 +1,7 @@
 /**
  * The record of a replication set in the witness (docs/formats/witness.md), and who may write over it. The primary (the holder)
- * renews its write lease by rewriting the record, and a secondary adds a claim to it before a promotion. The numbered rules are
- * in ../DESIGN.md. Pure.
+ * renews its write lease by rewriting the record, and a secondary adds a claim to it before a promotion. The designated secondary
+ * is the one that may promote itself automatically. The numbered rules are in ../DESIGN.md. Pure.
  *
  * The record has a MAC under a key that only the replication set has. So whoever controls the witness can stop renewals and
  * replay old records, but can neither fence a primary with an epoch of their own nor change its settings.
@@ -22,7 +22,10 @@ export type WitnessRecord = {
   readonly epoch: Epoch;
   /** Cluster ID of the primary that renewed last. */
   readonly holder: string;
-  /** Cluster IDs of its secondaries. Until its next renewal, it serves on grants only if all of these give one. */
+  /**
+   * Cluster IDs of the holder's secondaries. Without a renewal here, the holder keeps its write lease only while all of them
+   * grant it.
+   */
   readonly secondaries: readonly string[];
   /** Grows with each active node that renews. */
   readonly term: number;
@@ -30,9 +33,15 @@ export type WitnessRecord = {
   readonly settings: FailoverSettings;
   /** Absent if a primary of 0.3.0 wrote the record. */
   readonly required?: RequiredPosition;
-  /** The holder renews only to serve what it still can, until the designated secondary claims. */
+  /**
+   * The holder cannot serve clients properly and asks for a takeover. It renews only to serve what it still can, until the
+   * designated secondary claims.
+   */
   readonly unfit?: true | undefined;
-  /** This renewal gave the holder no lease (rule 9), so it does not restart the delay of the designated secondary. */
+  /**
+   * This write gave the holder no lease, because its lease had lapsed (rule 9). So it does not restart the failover delay of the
+   * designated secondary.
+   */
   readonly probation?: true | undefined;
   /**
    * The clusters that are about to be promoted, at most one claim for each. The last one counts, and withdrawing it uncovers the
@@ -100,6 +109,7 @@ export function renewalStatusOf(
   return typeof required === 'number' && required > (headIndex ?? required) ? 'rolledBack' : 'renewable';
 }
 
+/** Returns the WAL index that a takeover requires, or `open` if the record allows none. */
 export function requiredPositionOf({ required = 'open', sealing }: WitnessRecord): RequiredPosition {
   return sealing ? 'open' : required;
 }

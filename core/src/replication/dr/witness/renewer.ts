@@ -1,7 +1,9 @@
 /**
  * Renews a primary's write lease by rewriting the record at the witness with compare-and-swap, one call at a time (../DESIGN.md,
  * rule 1). Each write also stores the position: the WAL index that the secondary needs for a takeover, or `open` for none. A
- * stamp identifies one write, and the term counts the active nodes that have renewed.
+ * stamp identifies one write, and the term counts the active nodes that have renewed. The record's `holder` is the primary that
+ * renewed last, and a claim in it announces a promotion. A primary whose lease has lapsed is on probation: its writes count only
+ * after one `ttl`.
  *
  * Invariants
  *   -  A renewal lasts from its request, and no longer than the `ttl` in the record.
@@ -35,7 +37,7 @@ import type { FailoverSettings } from './settings.ts';
 import { REASON } from './texts.ts';
 import { advanceMs } from './timing.ts';
 
-/** The secondary reports a write within a few polls. */
+/** How many stamps are remembered. The secondary reports a write within a few polls. */
 const STAMPS_MAX = 16;
 
 export type RenewerDeps = WitnessParts & {
@@ -116,6 +118,7 @@ export class Renewer {
     return this.#deps.deps.env.clock.monotonic() < this.#sealingUntil;
   }
 
+  /** Disarms automatic failover for the duration of an election, because a node of this cluster is being sealed. */
   noteSeal(): void {
     const { env, leadership } = this.#deps.deps;
     this.#deps.arming.open();
@@ -127,6 +130,7 @@ export class Renewer {
     return (this.#renewal?.monotonic ?? since) > since;
   }
 
+  /** The remaining time of the last renewal. */
   remainingMs(): number {
     const { deps, settings } = this.#deps;
     return remainingLeaseMs(deps.env.clock, this.#renewal, settings().ttlMs);
@@ -140,8 +144,8 @@ export class Renewer {
   }
 
   /**
-   * An operator's write, over anything but a newer primary. `confirm` proves after the read that every secondary still follows,
-   * so that no claim which this erases is in use. Resolves with the new ID of the record.
+   * Writes the record anew on an operator's command, unless it names a newer primary. `confirm` runs after the read, and proves
+   * that every secondary still follows, so that no claim which this erases is in use. Resolves with the new ID of the record.
    */
   recreate(confirm: () => Promise<void>): Promise<string> {
     return this.#mutex.run(async () => {

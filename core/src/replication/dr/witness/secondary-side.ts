@@ -1,7 +1,9 @@
 /**
  * Automatic failover on a secondary, from the start of its role to its stop (../DESIGN.md, rules 6 and 7). While the primary is
  * alive, the secondary answers its heartbeats with grants of the write lease. If it is armed and the primary falls silent, it
- * writes a claim into the record at the witness, and then promotes itself. Until it has settings it runs no task.
+ * writes a claim into the record at the witness, and then promotes itself. Until it has settings it runs no task. Only the
+ * designated secondary does this. Each heartbeat reply (a pong) carries the primary's terms: the settings, and a `permit` that
+ * arms or disarms. A stamp identifies one write to the record. A primary is unfit while it cannot serve clients.
  *
  * Invariants
  *   -  What a heartbeat says of the arming is stored before the grant, or else the grant says that it is not.
@@ -129,6 +131,7 @@ export class SecondarySide {
     return this.#isRunning ? { ...this.#seen, obstacle: this.#obstacle() ?? '' } : undefined;
   }
 
+  /** Returns why this cluster would not take over, with advice during an outage. Undefined if it would. */
   whyNotArmed(): string | undefined {
     if (this.#isClaiming()) return undefined;
     const reason = this.#whyNoClaim();
@@ -168,7 +171,10 @@ export class SecondarySide {
     return settings().mode !== 'off' && settings().secondaryClusterId === clusterId();
   }
 
-  /** The record with `claim`, unless that was abandoned. Final once the role has stopped. */
+  /**
+   * Returns the witness record that contains `claim`, unless the claim was abandoned. The result no longer changes once the role
+   * has stopped.
+   */
   recordOf(claim: Claim): WitnessRecord | undefined {
     return this.#state.kind === 'promoting' && this.#state.claim === claim ? this.#state.record : undefined;
   }
@@ -242,7 +248,10 @@ export class SecondarySide {
     return store.role() === 'secondary' ? observer.failoverObstacle() : REASON.notFollowing;
   }
 
-  /** Resolves with whether `terms` are stored. The arming alone must not cost the primary its lease while the disks here hang or are full. */
+  /**
+   * Stores the settings and the arming from `terms`, and resolves with whether they are stored. If only the arming has changed,
+   * it waits at most STORE_MS_MAX, so that a hung or full disk here does not cost the primary its lease.
+   */
   async #store(terms: FailoverTerms | undefined): Promise<boolean> {
     const { deps, settings } = this.#parts;
     const store = () => this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
@@ -319,7 +328,7 @@ export class SecondarySide {
   async #onSilence(reading: WitnessReadResult): Promise<void> {
     const [settings, silence, now] = [this.#parts.settings(), this.#silence, this.#now()];
     const refusal = this.#whyNoClaim();
-    // The primary must be able to renew again.
+    // Give up the attempt, so that its claim is withdrawn and the primary can renew again.
     if (refusal !== undefined) this.#state = { kind: 'watching' };
     else if (reading.kind === 'ok' && settings.mode === 'on' && now >= silence.claimAt(settings))
       return this.#claim(reading);
@@ -328,7 +337,7 @@ export class SecondarySide {
     if (now >= (obstacle === undefined ? silence.outageAt(settings) : linkLostAt))
       this.#reportOutage(obstacle);
     else if (silence.renewedAt >= linkLostAt) this.#reportOutage(REASON.renewing);
-    // A backup of the witness may bring the position back.
+    // The record now allows no takeover. Store that here, because a witness that is restored from a backup could allow one again.
     const isOpen = this.#reading?.kind === 'ok' && this.#reading.record.required === 'open';
     if (isOpen && this.isArmed() && now - silence.grantedAt >= silenceMsMax(settings))
       await this.#storeDisarmed(REASON.voided);

@@ -1,7 +1,8 @@
 /**
  * The settings of automatic failover. Pure. They are part of the role row, so a snapshot restore leaves them alone. The primary
  * sends them with every heartbeat, and each secondary stores them before it responds. "The pair" is the primary and its
- * designated secondary, the one that may promote itself.
+ * designated secondary, the one that may promote itself. It does so after `delayMs` of silence. `ttlMs` is the length of the
+ * primary's write lease, which the secondaries renew with grants, and `maxLossMs` bounds the writes that a failover may lose.
  */
 import { goDuration } from '../../../base/time.ts';
 import {
@@ -22,7 +23,10 @@ type Chosen = {
   readonly ttlMs: number;
   readonly cooldownMs: number;
   readonly stopReads: boolean;
-  /** Stored only if false, so that the default equals what 0.3.0 stores and sends. */
+  /**
+   * Whether token and lease renewals must survive a failover. Stored only if false, so that the default equals what release 0.3.0
+   * stores and sends.
+   */
   readonly losslessRenewals?: boolean | undefined;
   readonly paused: boolean;
 };

@@ -57,11 +57,12 @@ export class Silence {
     return this.#clock.monotonic() < this.#unfitUntil;
   }
 
+  /** Restarts the silence, as after a grant. */
   restart(): void {
     this.#grantedAt = this.#clock.monotonic();
   }
 
-  /** Call it for each heartbeat. */
+  /** Records whether the primary reports itself as unfit. Call it for each heartbeat. */
   onHeartbeat(terms: FailoverTerms | undefined): void {
     const at = this.#clock.monotonic();
     this.#unfitUntil = terms?.unfitMs ? at + terms.settings.delayMs : 0;
@@ -70,8 +71,9 @@ export class Silence {
   }
 
   /**
-   * Records this node's claim. A node that has never been in contact with the primary may be a copy, to which an idle pair looks
-   * silent. Its original withdraws the claim.
+   * Records this node's claim. A node that has never been in contact with the primary may be a clone of the real secondary, and
+   * would mistake an idle primary for a silent one. So it waits before promoting itself, which lets the real secondary withdraw
+   * the claim.
    */
   claimed(): void {
     if (this.#mayBeCopy) this.#claimedAt = this.#clock.monotonic();

@@ -1,4 +1,4 @@
-/** Messages about automatic failover. */
+/** Messages about automatic failover. "The pair" is the primary and its designated secondary, the one that may promote itself. */
 import { utc } from '../../skeleton/words.ts';
 
 const RECREATE = 'write "mode" again while the secondaries are connected';
@@ -7,7 +7,7 @@ const SUSPEND =
 const FAIL_OVER =
   'If the secondary does not take over, stop the primary and run "holdfast operator dr failover" on the secondary, with -without-witness if the witness is down';
 
-/** Why the pair is not armed. */
+/** The reasons why automatic failover is not armed, or did not take place. */
 export const REASON = {
   off: 'automatic failover is off',
   paused: 'automatic failover is paused',

@@ -1,6 +1,7 @@
 /**
  * The intervals of automatic failover. The primary's write lease is renewed by a secondary's grants, or by writes to the record
- * at the witness (renewals). Only `leaseMsMax` and `RESTORE_MS_MIN` affect who may serve.
+ * at the witness (renewals). "The pair" is the primary and the secondary that may take over, which it does after the primary has
+ * been silent for the delay. Only `leaseMsMax` and `RESTORE_MS_MIN` affect who may serve.
  */
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { CLOCK_RATE_MAX } from '../safety/settings.ts';
@@ -47,12 +48,18 @@ export function advanceMs({ maxLossMs }: FailoverSettings): number {
   return Math.min(maxLossMs / 2, 10_000);
 }
 
-/** Within this time a running secondary withdraws a claim that a copy of it has made. */
+/**
+ * The time within which a running secondary withdraws a claim (a bid for the primary role) that a clone of it has written to the
+ * witness.
+ */
 export function objectionMs(settings: FailoverSettings): number {
   return pollMs(settings) + HEARTBEAT_MS;
 }
 
-/** After this long without a grant the primary renews. Half of the shortest lease would elapse between any two heartbeats. */
+/**
+ * After this long without a grant the primary renews at the witness. It is half of the lease, but always more than the interval
+ * between two heartbeats.
+ */
 export function silenceMsMax({ ttlMs }: FailoverSettings): number {
   return Math.max(ttlMs / 2, 1.4 * HEARTBEAT_MS);
 }

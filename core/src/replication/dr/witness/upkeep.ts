@@ -1,4 +1,7 @@
-/** The changes that a primary makes to its stored automatic failover settings without an operator. */
+/**
+ * The changes that a primary makes to its stored automatic failover settings without an operator. The designated secondary is the
+ * one that may promote itself. After a failover that is the former primary, which `absentPrimary` names until it rejoins.
+ */
 import type { Signal } from '../../../base/env.ts';
 import { sameJson } from '../../../base/json.ts';
 import type { SessionView } from '../primary/session-view.ts';

@@ -1,4 +1,7 @@
-/** The operations layer's view of automatic failover. Times are Unix time in ms, on this node's clock. */
+/**
+ * The operations layer's view of automatic failover. The designated secondary is the one that may promote itself, and the record
+ * is the replication set's entry at the witness. Times are Unix time in ms, on this node's clock.
+ */
 import type { FailoverSettings } from './settings.ts';
 
 export type WitnessView = {
@@ -31,6 +34,7 @@ export type FailoverView = {
 
 /** A secondary's claim to the primary role, which the witness has accepted. `promote` must be given this very object. */
 export type Claim = {
+  /** When this secondary last renewed the primary's write lease, which marks the start of the outage. */
   readonly lastGrant: number;
   readonly claimed: number;
   readonly delayMs: number;

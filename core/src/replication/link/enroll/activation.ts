@@ -70,8 +70,8 @@ export function activationPayload(
 }
 
 /**
- * Returns the replication set and the link that a payload describes; root keys will be sealed to `pair`. Refusal 400 when it is
- * invalid.
+ * Returns the replication set's ID, and the addresses and credentials for connecting to the primary (the link), from a payload.
+ * The primary will encrypt root keys to `pair`. Refusal 400 when the payload is invalid.
  */
 export function linkOfPayload(
   crypto: Crypto,

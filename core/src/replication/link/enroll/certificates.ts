@@ -1,4 +1,7 @@
-/** The certificates of a primary as it stores them, with those that root key rotations have retired. */
+/**
+ * The certificates of a primary as it stores them. It creates new ones after each root key rotation, and keeps the earlier ones
+ * as `retired`.
+ */
 
 import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -12,7 +15,10 @@ export type CertificatePair = { readonly authority: StoredCertificate; readonly 
 export type Certificates = CertificatePair & {
   /** The ID of the root key when they were created. Undefined before the first rotation. */
   readonly rotation?: string | undefined;
-  /** Newest first. They let a peer that still trusts them connect. Its pinned key decides what it may do. */
+  /**
+   * The earlier pairs, newest first. They let a peer that still trusts them connect. What that peer may do depends on its own
+   * public key.
+   */
   readonly retired?: readonly CertificatePair[] | undefined;
 };
 

@@ -23,6 +23,7 @@ export type SecondaryTokenOptions = {
   readonly isRejoin?: true;
 };
 
+/** The primary that issues the token. `authority` is its CA, and `server` the certificate of its cluster port. */
 export type Issuer = {
   readonly kind: TokenKind;
   readonly setId: string;
@@ -38,6 +39,7 @@ export type Issuer = {
   enroll(secondary: EnrolledSecondary): Promise<void>;
 };
 
+/** Creates a certificate for the secondary, enrols it, and returns the response with its activation token. */
 export async function issueActivation(
   keys: SetKeys,
   issuer: Issuer,

@@ -1,6 +1,7 @@
 /**
- * The secondaries that a primary has enrolled, one row each. A row is created with the activation token, so it exists
- * before the secondary first connects, and is deleted when the ID is revoked.
+ * The secondaries that a primary has enrolled, one row each. A row is created with the activation token, so it exists before the
+ * secondary first connects, and is deleted when the ID is revoked. A pin is the hash of a certificate's public key. After a root
+ * key rotation the primary renews each secondary's credentials, and keeps them as offers until the secondary confirms one.
  */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -12,7 +13,7 @@ import { ENROLL_TEXT } from './texts.ts';
 
 export type EnrolledSecondary = {
   readonly id: string;
-  /** SHA-256 of its public key info, hex (R23). */
+  /** The pin of its certificate: the SHA-256 of the public key info, in hex. The primary identifies the secondary by it (R23). */
   readonly pin: string;
   /** Unix time, ms. */
   readonly created: number;

@@ -69,6 +69,10 @@ async function unwrap(deps: Deps, options: Options): Promise<Json> {
   }
 }
 
+/**
+ * Decrypts a rejoin token, which only a former member of the replication set can do. It may contain a token that is encrypted to
+ * this cluster's public key.
+ */
 async function openAsMember(deps: Deps, enrolment: Enrolment, token: string) {
   const payload = openRejoinToken(deps, enrolment, token);
   const inner = payload['token'];

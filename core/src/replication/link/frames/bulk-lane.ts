@@ -1,6 +1,7 @@
 /**
- * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and grants. The network gets only
- * as much of them as it delivers in a round trip and `QUEUE_MS`. The rest waits here, where other frames can overtake it.
+ * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and write lease grants. The
+ * network gets only as many of their bytes (the window) as it delivers in a round trip and `QUEUE_MS`. The rest waits here, where
+ * other frames can overtake it.
  *
  * The receiver reports how many bytes it has read (`credit`). A frame that does not fit the window is sent as `part` frames. Bulk
  * frames keep their order. The reader must never wait for `send`, because it handles the credits.
@@ -30,7 +31,10 @@ export type Throughput = {
   readonly isSaturated: boolean;
 };
 
-/** In a pong: the `Throughput` towards the secondary, and the bytes per second that the primary writes for it. */
+/**
+ * The load of a link, as the primary reports it in each heartbeat reply: the `Throughput` towards the secondary, and the bytes
+ * per second that the primary writes for it.
+ */
 export const LINK_LOAD = struct({ writeRate: number, capacity: optional(number), isSaturated: flag });
 export type LinkLoad = Of<typeof LINK_LOAD>;
 
@@ -63,7 +67,7 @@ export class BulkLane<F extends AnyFrame> {
   #parts: Bytes[] = [];
   #partsBytes = 0;
   #roundTripMs = ROUND_TRIP_MS_MAX;
-  /** Times are monotonic. */
+  /** The send whose credit will measure the round trip. Times are monotonic. */
   #probe: { readonly total: number; readonly sent: number } | undefined;
   #waited: { readonly since: number; readonly until: number } | undefined;
   #capacity: number | undefined;

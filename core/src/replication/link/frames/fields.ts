@@ -70,12 +70,15 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
   };
 }
 
-/** A field that an earlier release does not send. It then reads as `fallback`. */
+/** A trailing field that an earlier release does not send. If it is missing, it reads as `fallback`. */
 export function defaulted<T>(field: Field<T>, fallback: NoInfer<T>): Field<T> {
   return { write: field.write, read: (from) => (from.more ? field.read(from) : fallback) };
 }
 
-/** Like `defaulted`, but the field then reads as undefined. An undefined value is sent as `none`. */
+/**
+ * An optional trailing field. It reads as undefined if an earlier release did not send it, or if it is `none`. An undefined value
+ * is sent as `none`.
+ */
 export function appended<T>(
   field: Field<T>,
   none: NoInfer<T>,

@@ -1,6 +1,8 @@
 /**
- * Keeps the designated secondary eligible for an automatic failover. Everything that is slow or needs the primary happens here,
- * before the failure: the readiness checks, and the agreement on the credentials with which that primary will rejoin.
+ * Keeps the designated secondary, the one that may promote itself, eligible for an automatic failover. Everything that is slow or
+ * needs the primary happens here, before the failure. It runs the readiness checks, and gives the primary the credentials with
+ * which that primary will later follow this cluster (the agreement). It also sends the primary its observations, which say what a
+ * failover would have done in `observe` mode. A primary is unfit while it reports that it cannot serve clients.
  */
 
 import type { Check, CheckName } from '@holdfast/api/failover';
@@ -24,7 +26,10 @@ import { readFailoverRecords } from './records.ts';
 /** Checks that are probed again early, because the routine host probe would show their repair only after a minute. */
 const REPROBED: readonly CheckName[] = ['audit', 'disk', 'storage'];
 const REPROBE_MS = 3000;
-/** The interval between audit test lines. When a shared cause ends, the primary also notices within this time. */
+/**
+ * The interval between test entries to the audit devices. If a cause that affects both sites ends, the primary also notices
+ * within this time.
+ */
 const AUDIT_TEST_MS = 4000;
 
 /** The state that was gathered since this role started. */
@@ -97,6 +102,7 @@ export class FailoverCandidate {
     return `the credentials for a rejoin are not agreed yet${agreementError ? ` (${agreementError})` : ''}`;
   }
 
+  /** Whether the primary is unfit and this cluster's audit test has no result yet. A failover waits for it. */
   isTesting(): boolean {
     return this.#known.auditTest === undefined && this.#dr.witness.isPrimaryUnfit();
   }
@@ -132,7 +138,7 @@ export class FailoverCandidate {
       const isDue =
         now >= (known.reprobeAt ?? now) && known.failed?.some(({ name }) => REPROBED.includes(name));
       if (isDue) known.reprobeAt = now + REPROBE_MS;
-      // A manual promotion probes the host first. Here the delay has time for that.
+      // Probe the host as soon as the primary is lost, as a manual promotion does. The failover delay leaves time for that.
       if (isDue || (wasFollowing && !known.wasFollowing)) await this.#readiness.host.probeNow();
       checks = await this.#readiness.forAutoFailover();
     } finally {

@@ -40,7 +40,7 @@ export class FailoverDriver {
   start(sealed: Signal): void {
     if (this.#dr.deps.witness !== undefined)
       for (const part of [this.#jobs, this.#candidate]) part.start(sealed);
-    // The rejoiner also runs without a witness, which only the pair needs.
+    // The rejoiner also runs without a witness. Only the primary and the secondary that may take over need one.
     this.#rejoiner.start(sealed);
   }
 
@@ -71,19 +71,22 @@ export class FailoverDriver {
     return witness === undefined && settings.mode === 'off' ? {} : { auto_failover: await this.status() };
   }
 
+  /** Why this cluster must not promote itself. Undefined when it is eligible. */
   obstacle(): string | undefined {
     return this.#candidate.obstacle();
   }
 
+  /** Whether a failover must wait for a running test of this cluster's audit devices. */
   isTesting(): boolean {
     return this.#candidate.isTesting();
   }
 
+  /** Runs the failover under `claim`, this cluster's accepted bid at the witness to become primary. */
   async failOver(claim: Claim): Promise<void> {
     await this.#run(automaticRequest('failover', { claim }));
   }
 
-  /** Records what mode `on` would have done. */
+  /** In `observe` mode: records whether this outage would have caused a failover in mode `on`. */
   observe({ lastGrant, obstacle }: Outage): void {
     const snapshot = drSnapshotOf(this.#dr);
     const outcome =

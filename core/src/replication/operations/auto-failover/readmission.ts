@@ -42,7 +42,10 @@ type Refused = { readonly refused: string };
 /** The token is bound to its cluster from the start, and so never expires. This is just the smallest accepted TTL. */
 const TOKEN_TTL_MS = 1000;
 
-/** On the secondary: requests credentials from the new primary. The link `former` leads to the replaced one. */
+/**
+ * On the secondary: requests credentials from the new primary. `former` holds its addresses and credentials for the replaced
+ * primary.
+ */
 export async function requestReadmission(
   dr: DrContext,
   former: Link,

@@ -1,11 +1,14 @@
 /**
- * Runs `follow` on a primary that an automatic failover has replaced, and on its other secondaries. The stored role and the
- * journal say what is left to do, so any node continues after an election or a restart.
+ * Rejoins a cluster after an automatic failover, by running the `follow` workflow. It runs on the replaced primary and on that
+ * primary's other secondaries. The successor is the promoted cluster, and a link holds the addresses and credentials for
+ * connecting to a primary. The replaced primary received credentials for its successor before the failover (the agreed
+ * credentials). The stored role and the workflow journal say what is left to do, so any node continues after an election or a
+ * restart.
  *
  *   fenced primary ─▶ asks its successor, with the agreed credentials ──────────┬▶ follow: stranded set, catch-up
  *   secondary ─▶ finds the successor ─▶ asks it for credentials (readmission.ts) ┘
  *
- * The successor decides. It refuses after a manual promotion, and once an operator has revoked this cluster there (R23).
+ * The successor decides. It refuses after a manual promotion, and once an operator has revoked this cluster there.
  */
 
 import type { RejoinStatus } from '@holdfast/api/auto-failover';
@@ -52,7 +55,10 @@ export class Rejoiner {
   readonly #backoff = new Backoff(HEARTBEAT_MS / 2, RECONNECT_REFUSED_MS);
   /** False once the journal is known to hold no unfinished rejoin. */
   #mayResume = true;
-  /** When to deliver the revocations of this cluster, monotonic. Each role has its own, which a late response cannot change. */
+  /**
+   * When to next send the new primary the secondaries that this cluster had revoked, monotonic. The object is replaced at each
+   * role change, so that a late response from the previous role cannot change it.
+   */
   #delivery = { dueAt: Number.NEGATIVE_INFINITY };
 
   constructor(dr: Dr, peers: PeerRegistry, run: RunWorkflow) {
@@ -83,6 +89,7 @@ export class Rejoiner {
     this.#delivery = { dueAt: Number.NEGATIVE_INFINITY };
   }
 
+  /** Returns the state of the automatic rejoin, or null if this cluster does not need one. */
   status(): RejoinStatus | null {
     if (this.#isReplaced()) return this.#status;
     return this.#isBehindWitness() ? SEEKING : null;
@@ -125,8 +132,8 @@ export class Rejoiner {
   }
 
   /**
-   * Delivers this cluster's revocations. A failure does not delay the rejoin, which the new primary may need for its write lease.
-   * Release 0.3.0 always declines.
+   * Tells the new primary which secondaries this cluster had revoked, because the failover may have lost that. A failure does not
+   * delay the rejoin, which the new primary may need for its write lease. Release 0.3.0 always declines.
    */
   async #deliver(link: Link, signal: Signal): Promise<void> {
     const { clock } = this.#dr.deps.env;
@@ -149,8 +156,9 @@ export class Rejoiner {
   }
 
   /**
-   * Searches the known peers for the successor. The role asks only some nodes of its siblings, and only without a link. But any
-   * node may be active, a second failover leads back to the first site, and a replaced primary may keep its link.
+   * Searches the known peers for the successor. The secondary role itself asks only some nodes of the other secondaries, and only
+   * while it is disconnected. That is not enough: any node may be active, a second failover leads back to the first site, and a
+   * replaced primary may stay connected.
    */
   async #seekSuccessor(): Promise<void> {
     const dr = this.#dr;
@@ -176,7 +184,10 @@ export class Rejoiner {
     return (await this.#lostRekey()) ?? { state: 'retrying', reason };
   }
 
-  /** Returns the status of a rejoin that has stopped at a lost rekey. It continues once an operator has chosen the key shares. */
+  /**
+   * Returns the `stopped` status if this cluster has a rekey that the new primary lacks. The rejoin continues once an operator
+   * has chosen which key shares to keep.
+   */
   async #lostRekey(): Promise<RejoinStatus | undefined> {
     const conflict = await currentConflict(this.#dr);
     if (conflict?.state !== 'open') return undefined;
@@ -184,7 +195,7 @@ export class Rejoiner {
     return stopped(`${reason} ${remedy}`);
   }
 
-  /** A secondary catches up without the workflow. This finishes its report. */
+  /** Resumes an interrupted automatic `follow`. The secondary catches up without it, but the workflow's report must be finished. */
   async #resume(): Promise<void> {
     const dr = this.#dr;
     if (!this.#mayResume || !isFollowingPrimary(dr)) return;

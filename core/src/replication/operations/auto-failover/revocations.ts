@@ -1,7 +1,7 @@
 /**
- * Delivers the revocations of secondaries that an automatic failover has lost to the new primary (decision 125). That primary
- * inherits the secondaries of the former one. Each inherited enrolment has an `origin`: its first certificate pin, and the
- * primaries that it came from.
+ * A primary may revoke a secondary shortly before an automatic failover, which then loses that revocation. This file delivers
+ * such revocations to the new primary (decision 125). That primary inherits the secondaries of the former one. Each inherited
+ * enrolment has an `origin`: the fingerprint (pin) of its first certificate, and the primaries that it came from.
  *
  * Invariants
  *   R23  A caller revokes only enrolments that were inherited from it, and only while it is enrolled itself. An activation token

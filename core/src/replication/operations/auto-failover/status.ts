@@ -1,4 +1,7 @@
-/** The state of automatic failover as the API, the readiness checks and the gauges show it. Pure. */
+/**
+ * The state of automatic failover as the API, the readiness checks and the gauges show it. "The pair" is the primary and its
+ * designated secondary, the one that may promote itself. Pure.
+ */
 
 import type { AutoFailoverStatus, RejoinStatus, WitnessStatus } from '@holdfast/api/auto-failover';
 import type { Check } from '@holdfast/api/failover';
@@ -58,6 +61,7 @@ export function autoFailoverChecks(view: FailoverView, role: Role): readonly Che
   ];
 }
 
+/** The readiness check of whether this node can use the witness. */
 export function witnessCheck(view: FailoverView): Check {
   const { witness } = view;
   if (witness === undefined)

@@ -1,4 +1,7 @@
-/** Checks the connection to the primary's API, and what the primary reports there. */
+/**
+ * The doctor's checks of the connection to the primary's API, and of what the primary reports there. Each step (a hop) gets a
+ * finding: `go` (pass), `warn` or `stop` (fail).
+ */
 
 import { utc } from '@holdfast/api/time';
 import type { Clock } from '../../../base/env.ts';
@@ -33,6 +36,10 @@ export type ApiCheckInput = {
   readonly isConnected?: boolean;
 };
 
+/**
+ * The findings, and what the API revealed: the fingerprint (`pin`) of its certificate, the replication set's ID and the cluster
+ * address.
+ */
 export type ApiResult = {
   readonly findings: Findings;
   readonly pin?: string | undefined;

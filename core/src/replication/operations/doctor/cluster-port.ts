@@ -1,4 +1,8 @@
-/** Checks the connection to the primary's cluster port. No proxy may terminate TLS on it. */
+/**
+ * The doctor's checks of the connection to the primary's cluster port, on which no proxy may terminate TLS. Each step gets a
+ * finding: `go` (pass), `warn` or `stop` (fail). A primary's certificate has the subject `primary-<set ID>` and the issuer
+ * `rep-<set ID>`.
+ */
 
 import { dialAddress } from '../../link/enroll/address.ts';
 import {
@@ -20,7 +24,10 @@ export type ClusterCheckInput = {
   readonly now: number;
   readonly address: string;
   readonly alpn: string;
-  /** What is known of the primary: its replication set, and the keys of its cluster port and its API. */
+  /**
+   * What is known of the primary: its replication set, and the public key fingerprints of its cluster port (`pin`) and its API
+   * (`apiPin`).
+   */
   readonly setId: string | undefined;
   readonly pin: string | undefined;
   readonly apiPin: string | undefined;

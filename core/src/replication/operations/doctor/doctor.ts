@@ -1,6 +1,7 @@
 /**
  * The replication doctor: checks each step (hop) of the connection that enabling a secondary would make, from DNS to the token.
- * It uses up no token and changes nothing on either side.
+ * It uses up no token and changes nothing on either side. A known link is the primary's addresses and credentials, from an
+ * encrypted activation token or from this secondary's stored role. `links` in the report are the connections that are up.
  */
 
 import type { Check } from '@holdfast/api/failover';
@@ -63,6 +64,10 @@ const PORT_NAMES = { api: "primary's API", cluster: "primary's cluster port", wi
 /** Hops that concern the primary itself, however it is reached. */
 const OF_PRIMARY: readonly Row['hop'][] = ['role', 'version', 'clock'];
 
+/**
+ * Checks the connection to the primary that `options` name, or else to this cluster's own primary or warm standby source. Returns
+ * the report.
+ */
 export async function doctor(
   parts: DoctorParts,
   mode: ReplicationKind,
@@ -153,7 +158,7 @@ export async function doctor(
   };
 }
 
-/** Reads the record of this replication set now. A witness that is not in use yet only warns. */
+/** Checks the witness, by reading this replication set's record now. A failure is only a warning while automatic failover is off. */
 export async function witnessRows(dr: Dr, signal: Signal): Promise<readonly Row[]> {
   const witness = await dr.witness.checkWitness(signal);
   const view = { ...dr.witness.view(), witness };

@@ -34,6 +34,7 @@ import { configurationChecks } from './configuration.ts';
 import { witnessRows } from './doctor.ts';
 import { routeChecks } from './routes.ts';
 
+/** Whether this node is the active one, and the nodes of its cluster. */
 export type Membership = { readonly active: boolean; readonly nodes: readonly NodeAddresses[] };
 export type NodeFindings = Omit<NodeReport, 'time' | 'token_is_portable'>;
 
@@ -45,6 +46,10 @@ const FINGERPRINT_LABEL = 'holdfast doctor fingerprint v1\n';
 const FINGERPRINT_DIGITS = 12;
 const PUBLIC_STATES = { reaches: 'go', elsewhere: 'warn', unknown: 'unknown' } as const;
 
+/**
+ * Returns this node's part of the doctor's report: its settings, its peer clusters, and its checks of configuration,
+ * certificates, network, witness, plugins and readiness.
+ */
 export async function examineNode(
   { dr, host, readiness }: Parts,
   membership: Membership,

@@ -10,6 +10,10 @@ import type { Prober } from './prober.ts';
 
 const { alpn } = MODES.dr;
 
+/**
+ * Returns the network checks. `siblings` are the cluster addresses of this cluster's other nodes, and `peers` are the other
+ * clusters. A secondary also checks that it reaches the primary's active node.
+ */
 export async function routeChecks(
   dr: DrContext,
   prober: Prober | undefined,

@@ -1,7 +1,8 @@
 /**
  * Tracks how many writes a promotion finally lost. Only the former primary knows which WAL entries it never sent, and it reports
  * their number once it rejoins. The new primary stores that number with the promotion, so it survives a restart and the removal
- * of the stranded set. Status shows only what is stored.
+ * of the stranded set. Status shows only what is stored. `strandedRecords` is the highest number reported, and `strandedKept` the
+ * latest.
  */
 
 import type { Signal } from '../../../base/env.ts';
@@ -38,6 +39,7 @@ export class FormerPrimaryTracker {
   }
 }
 
+/** Loads the stored record of this cluster's last promotion. */
 export function lastPromotion(tx: ReadTx): Promise<Promotion | undefined> {
   return getJson<Promotion>(tx, PROMOTION_KEY);
 }

@@ -1,4 +1,7 @@
-/** The replication lag of a secondary in time. Pure. */
+/**
+ * The replication lag of a secondary in time. Pure. `view.fresh` is the last moment at which the secondary had every write.
+ * `contact.sealed` means that the primary was demoted, and has sent everything.
+ */
 import { type ServingFacts, successionOf } from '../../dr/facts/serving.ts';
 import type { DrSnapshot } from './snapshot.ts';
 

@@ -5,7 +5,11 @@ import { utc, walEntries } from '../../skeleton/words.ts';
 import { isCountPending, reportedStranded, strandedKept } from './former-primary.ts';
 import type { DrSnapshot } from './snapshot.ts';
 
-/** Returns the known lost writes. Null if none is missing, and on a cluster that is not an active primary. */
+/**
+ * Returns the writes that a failover or restore has lost: the stranded sets here and on the secondaries, or `unknown` until the
+ * former primary has reported its own. `last` is this cluster's last promotion. Null if nothing is missing, and on a cluster that
+ * is not an active primary.
+ */
 export function lostWritesOf(snapshot: DrSnapshot, last: Promotion | undefined): LostWrites | null {
   const { row, ledger, sessions, stranded } = snapshot;
   if (row.mode !== 'primary' || row.fence !== undefined) return null;

@@ -26,7 +26,7 @@ export class PeerRegistry {
   #list: PeerList | undefined;
   /** The JSON in storage; 'saving' while a write is in flight, so that a slow disk queues no more. */
   #stored: { readonly json: string | undefined } | 'saving' = { json: undefined };
-  /** The stream and the sibling addresses for which the primary was last asked. */
+  /** Identifies the WAL stream and the other secondaries' addresses at the last query, so that it is not repeated. */
   #lastQueryKey: string | undefined;
 
   constructor(dr: SnapshotSource) {
@@ -49,6 +49,7 @@ export class PeerRegistry {
     return this.#jobs.stop();
   }
 
+  /** Returns the other clusters, those that the current role knows first. */
   known(): readonly Peer[] {
     return this.#merged()?.peers ?? [];
   }
@@ -100,7 +101,10 @@ export class PeerRegistry {
     }
   }
 
-  /** A secondary asks for the other secondaries once for each stream, and again when their addresses change. */
+  /**
+   * On a secondary: asks the primary for its other secondaries. It asks once for each WAL stream, and again when their addresses
+   * change.
+   */
   async #queryPrimary(signal: Signal): Promise<void> {
     const { deps, state } = this.#dr;
     const row = state.row();

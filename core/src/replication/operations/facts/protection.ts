@@ -18,6 +18,7 @@ export type Protection = {
   readonly unconfirmed: number | undefined;
 };
 
+/** Counts the known, connected and caught-up secondaries. */
 export function protectionOf(
   snapshot: Pick<DrSnapshot, 'sessions' | 'monotonic'> & { readonly ledger: Pick<Ledger, 'head'> },
   knownSecondaries: readonly string[],
@@ -39,6 +40,10 @@ export function protectionOf(
   };
 }
 
+/**
+ * Whether a secondary has every WAL entry, or is streaming with little lag. `held` is its newest entry, and `canaryAgeMs` its own
+ * measure of the lag.
+ */
 function isCaughtUp(session: SessionView, head: Head, monotonic: number): boolean {
   if (session.durable === undefined) return false;
   if (session.durable >= head.index) return true;

@@ -6,6 +6,7 @@ import type { LastCheck } from '../../dr/facts/last-check.ts';
 /** Go's zero time, in Unix seconds. */
 const NEVER_CHECKED = '-62135596800';
 
+/** Builds the fields. Vault's `ssct_generation_counter` is the number of epochs after the first. */
 export function treeStatus(facts: {
   readonly ledger: Pick<Ledger, 'epochs'>;
   readonly isDamaged?: boolean;

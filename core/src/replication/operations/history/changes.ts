@@ -1,6 +1,7 @@
 /**
  * Derives the events of the DR history by comparing two samples (observations) of the cluster's state, so that no command has to
- * report a change of role or link. Pure.
+ * report a change of role or link. Pure. Each event is a kind, a level and a text. The source is the Vault or OpenBao cluster of
+ * a warm standby, and a cut-over is a planned switchover from it.
  */
 import { sourceStatusText } from '../facts/source.ts';
 import type { Change } from './events.ts';

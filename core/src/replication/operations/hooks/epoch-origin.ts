@@ -8,8 +8,9 @@ import type { Epoch } from '../../../storage/ledger/ledger.ts';
 export type EpochOrigin = Required<Pick<HookEvent, 'epoch_time_ms' | 'restored'>>;
 
 /**
- * Returns the origin of the last epoch in `history`, as the cluster `clusterId` reports it. It has restored data in the epochs
- * `restoredIn`.
+ * Returns the fields for the last epoch in `history`. `epoch_time_ms` is when it began, and always increases. `restored` is true
+ * if the cluster `clusterId` opened it after restoring another cluster's data. `restoredIn` lists the IDs of the epochs in which
+ * this cluster has restored.
  */
 export function epochOrigin(
   history: readonly Epoch[],
