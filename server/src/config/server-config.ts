@@ -69,7 +69,7 @@ export type ServerConfig = {
   /** Standby nodes serve reads. */
   readonly performanceStandby: boolean;
   readonly strictParsing: boolean;
-  /** Whether `strict_parsing = false` is set explicitly, which accepts paths with empty segments. */
+  /** Whether `strict_parsing = false` is set explicitly, which lets a path with an empty segment reach a plugin. */
   readonly passesEmptySegments: boolean;
   /** Whether mounts in namespaces may use the server's own credentials (`allow_server_credentials_in_namespaces`). */
   readonly sharesCredentials: boolean;

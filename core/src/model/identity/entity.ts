@@ -50,7 +50,7 @@ export async function getEntity(tx: ReadTx, id: string): Promise<Entity | undefi
 
 /**
  * Returns the entity as it is stored in shared data, without the local aliases that are stored separately. In the layout `joined`
- * it includes the local aliases.
+ * it includes the local aliases. Saving it leaves them unchanged.
  */
 export function sharedEntity(tx: ReadTx, id: string): Promise<Entity | undefined> {
   return getFrozenJson<Entity>(tx, entityKey(id));

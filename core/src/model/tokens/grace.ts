@@ -1,8 +1,8 @@
 /**
  * The grace period after a crash failover. Clients could not renew during the outage, so renewable leases are extended by its
  * length, up to a limit. It is stored as one row, whatever the number of leases. It covers tokens only if the configuration says
- * so, because a token that had expired works again meanwhile. An "assumed renewal" is one that the new primary grants because the
- * failover may have lost it (assumed-renewal.ts).
+ * so, because a token that had expired works again meanwhile (see guarantee R26). An "assumed renewal" is one that the new
+ * primary grants because the failover may have lost it (assumed-renewal.ts).
  */
 
 import { isFarFuture } from '../../base/steady-clock.ts';
