@@ -1,4 +1,7 @@
-/** Builds a snapshot archive of this cluster: the state that `write` produces, with the metadata of its file. */
+/**
+ * Builds a snapshot archive of this cluster: the state that `write` produces, with the metadata of its file. The state is the
+ * stream of storage entries and WAL entries; it also gets the cluster's unreplicated (`own`) entries and its wrapped root key.
+ */
 
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';

@@ -1,4 +1,9 @@
-/** The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. */
+/**
+ * The backups of this cluster: their settings, a schedule for each while it is active, and restores from them. A backup is a
+ * named configuration with a destination (a directory or bucket), and its archiver writes the files. A lineage is all clusters
+ * that descend from one initialization. To load is to open a point in time read-only, beside the live data. `edge` is the
+ * server's I/O for backups, which the isolated copy of a drill or restore test lacks.
+ */
 
 import type { BackupFiles, BackupRestored, BackupStatus, RecoveryWindow } from '@holdfast/api/backup';
 import type { NodeCheck } from '@holdfast/api/doctor/report';
@@ -139,6 +144,7 @@ export class Backups {
     await this.#stopping;
   }
 
+  /** Returns the schedule of the backup `name`. Throws Refusal 404 if none runs here. */
   schedule(name: string): Schedule {
     const schedule = this.#schedules.get(name);
     if (schedule !== undefined) return schedule;
@@ -299,7 +305,10 @@ export class Backups {
     return repaired;
   }
 
-  /** Runs `readWalSince` with the configured backups. */
+  /**
+   * Passes the WAL entries after the position of `reader` to it, from incremental backups and then from this cluster's WAL.
+   * Returns whether they were complete.
+   */
   async walSince(reader: WalReader): Promise<boolean> {
     const incremental = (await this.#stored()).filter(({ settings }) => settings.increment_interval > 0);
     return readWalSince(
@@ -313,10 +322,12 @@ export class Backups {
     );
   }
 
+  /** Lists the files at the destination that `request` names, with the periods that they can restore. */
   async files(request: SourceRequest, caller: Caller | undefined): Promise<BackupFiles> {
     return describeFiles(this.#deps, await this.#open(this.#settingsOf(request, caller)), request);
   }
 
+  /** Replaces the cluster's data with a point in time from a backup. A dry run only plans that. */
   async restore(
     request: RestoreRequest,
     caller: Caller | undefined,

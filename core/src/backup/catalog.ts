@@ -1,7 +1,8 @@
 /**
- * The files of one lineage as a graph. Pure. A full backup is at a point, and an incremental backup is an edge from one point to
- * another. A failover may fork the graph, and a restore begins a new component. Points include the WAL hash, so no path through
- * the graph mixes two histories.
+ * The backup files of one lineage (the clusters that descend from one initialization) as a graph. Pure. A point is a WAL index
+ * with its hash, and a gap is a period that cannot be restored because a file is missing or damaged. A full backup is at a point,
+ * and an incremental backup is an edge from one point to another. A failover may fork the graph, and a restore begins a new
+ * component. Points include the WAL hash, so no path through the graph mixes two histories.
  */
 import type { BackupWindow } from '@holdfast/api/backup';
 import { mapPaced, type Pace } from '../base/pace.ts';
@@ -217,8 +218,8 @@ export class Catalog {
   }
 
   /**
-   * The restorable periods, oldest first. `tip` extends one: it was still the cluster's head at its time, though no file says so
-   * yet.
+   * The restorable periods, oldest first. `tip` is the newest backed-up point, with a time at which the cluster had written
+   * nothing after it. It extends its period to that time.
    */
   spans(tip?: Tip): readonly Span[] {
     const joined: { from: number; to: number }[] = [];

@@ -1,4 +1,7 @@
-/** Chooses the backup for a load that names none, and explains why a time is no longer restorable. */
+/**
+ * Chooses among the configured backups when a request to load a point in time names none, and explains why a time is no longer
+ * restorable.
+ */
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Schedule } from './schedule.ts';
 import { spanIncludes } from './window.ts';

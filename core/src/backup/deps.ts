@@ -1,4 +1,7 @@
-/** The dependencies of backups and drills: on the rest of core, and on the edge (`server/src/backup`). */
+/**
+ * The dependencies of backups and drills: on the rest of core, and on the edge. The edge is the part of the server that performs
+ * the I/O, which core cannot (`server/src/backup`).
+ */
 
 import type { Bytes } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
@@ -54,7 +57,9 @@ export interface ScratchFile {
 export interface BackupEdge {
   readonly suggestedDirectory: string;
   destination(settings: Settings, signal: Signal): Promise<Destination>;
+  /** Writes `archive` to a temporary file in the snapshot format, and returns its content. */
   pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
+  /** Opens the bytes of a backup file for reading. */
   unpack(bytes: AsyncIterable<Bytes>): ArchiveFile;
   /** Creates an empty temporary storage for about `bytes` of data. One for a ledger accepts no other rows. */
   scratch(
@@ -72,6 +77,7 @@ export interface BackupEdge {
 /** A complete, isolated server over a scratch storage. */
 export interface IsolatedCopy {
   readonly core: { readonly barrier: BarrierControl; readonly replication: ReplicationControl };
+  /** Unseals the copy with `rootKey`. */
   reopen(rootKey: Bytes): Promise<void>;
   handle(request: Request): Promise<CopyResponse>;
   handleUnlimited(request: Request): Promise<CopyResponse>;
@@ -99,7 +105,7 @@ export type BackupDeps = {
   readonly createCopy: (ledger: Ledger, isolation: Isolation, audit?: AuditSink) => Promise<IsolatedCopy>;
 };
 
-/** Returns the edge, or throws Refusal 400 in an isolated copy, which has none. */
+/** Returns the server's I/O for backups and drills. Throws Refusal 400 in an isolated copy, which has none. */
 export function edgeOf({ edge }: BackupDeps): BackupEdge {
   if (edge === undefined)
     throw new Refusal(400, 'this server is an isolated copy: it has no backups and no drills');

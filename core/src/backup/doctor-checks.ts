@@ -16,6 +16,7 @@ export const NO_BACKUP: NodeCheck = warn(
   'Schedule a backup to a destination that all nodes share.',
 );
 
+/** Checks a backup on the node that takes it. Warns if it has a problem or is overdue. */
 export function scheduleCheck(
   row: BackupRow,
   schedule: Pick<Schedule, 'settings' | 'problem'>,
@@ -39,7 +40,7 @@ export function scheduleCheck(
       );
 }
 
-/** Checks that a node that takes no backups can read the files. It is the first of the window's nodes. */
+/** Checks that a node that takes no backups can read the files. That node is the first in `recovery_window.nodes`. */
 export function accessCheck({ name, url, recovery_window }: BackupRow): NodeCheck {
   const access = recovery_window?.nodes[0]?.access ?? 'unknown';
   if (access === 'unknown')

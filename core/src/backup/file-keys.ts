@@ -1,7 +1,7 @@
 /**
- * Chooses the file that supplies the keys of a restore. Each file ends with the cluster's `own/` entries and a wrapped root key.
- * The last file may end after a root key rotation that is later than the restored time, so that the keys of that time cannot
- * decrypt them. An earlier file supplies them then.
+ * Chooses the file that supplies the keys of a restore. Each file ends with the cluster's unreplicated entries (below `own/`) and
+ * a wrapped root key. The last file may end after a root key rotation that is later than the restored time, so that the keys of
+ * that time cannot decrypt them. An earlier file supplies them then.
  */
 import { newestFirst, type StateRead } from '../storage/archive/read.ts';
 import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
@@ -24,6 +24,10 @@ export class FileKeys {
     this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);
   }
 
+  /**
+   * Returns the keys of the last file that was written under the root key of `restored`, or else under the newest key that it has
+   * retired. Falls back to the full backup.
+   */
   async of(restored: Ledger): Promise<Keys> {
     const stored = await restored.begin().get(ROOT_KEYS_KEY);
     const info = stored && rootKeyInfoIn(stored);

@@ -12,7 +12,7 @@ export type Point = string;
 
 export type FileNameInfo = {
   readonly lineage: string;
-  /** `to` was the head of the cluster at this time. */
+  /** A time at which `to` was the cluster's newest WAL entry. */
   readonly time: number;
   /** Where an incremental backup begins; undefined for a full backup. */
   readonly from: Point | undefined;
@@ -22,7 +22,7 @@ export type FileNameInfo = {
 /** A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written. */
 export type BackupFile = StoredFile & FileNameInfo & { readonly isDamaged?: boolean };
 
-/** The end of a backed-up history: `to` was the head of a cluster at `time`. */
+/** The end of a backed-up history: `to` was the cluster's newest WAL entry at `time`. */
 export type Tip = Pick<FileNameInfo, 'to' | 'time'>;
 
 const POINT = String.raw`(\d{1,15}\.[0-9a-f]{12})`;

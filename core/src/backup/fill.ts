@@ -1,4 +1,9 @@
-/** Reads the files of a restore plan into an empty ledger. The Merkle root is compared at the end of each. */
+/**
+ * Reads the files of a restore plan into an empty ledger. The plan is a full backup, the incremental backups after it, and the
+ * time or the deletion at which to stop. The Merkle root is compared at the end of each file. A file of this cluster's lineage
+ * (the clusters that descend from the same initialization) is also authenticated. If the plan `bypasses` a gap in the files, its
+ * WAL entries must pass through the given position.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';

@@ -1,4 +1,7 @@
-/** A gap in the files of a backup, and how it is reported. */
+/**
+ * A gap in the files of a backup: a period that cannot be restored, because a file is missing or damaged. The functions here
+ * format it for operators.
+ */
 import type { BackupGap } from '@holdfast/api/backup';
 import { badRequest, type Refusal } from '../base/refusal.ts';
 import { rfc3339 } from '../base/time.ts';

@@ -20,7 +20,10 @@ import type { RestoreRequest } from './source.ts';
 const NOT_OPENED =
   'the given keys do not open the backup: it needs the static seal key, or a quorum of the key shares, of the restored time. The data of this server is unchanged';
 
-/** Parses the keys of such a restore. Returns undefined for an ordinary restore, and throws Refusal 400 for malformed keys. */
+/**
+ * Parses the keys of such a restore. Returns undefined for an ordinary restore, and throws Refusal 400 for malformed keys. In the
+ * result, `rootKeyOf` gets the backup's root key with them, and `prepare` adds the token to the restored data.
+ */
 export function givenKeysOf(deps: BackupDeps, request: RestoreRequest): GivenKeys | undefined {
   const { root_token: token, key_shares: shareTexts = [], static_keys: keyTexts = [] } = request;
   const count = shareTexts.length + keyTexts.length;

@@ -1,6 +1,7 @@
 /**
- * Checks that the nodes that may take over can read the backups. Each standby node and DR secondary probes the files that the
- * stored window names, and reports the result in its heartbeat. It reads only their first bytes, and writes nothing.
+ * Checks that the nodes that may take over can read the backups. Each standby node and DR secondary probes the oldest and the
+ * newest retained full backup, whose names the active node stores as `window.markers`, and reports the result in its heartbeat.
+ * It reads only their first bytes, and writes nothing.
  */
 import type { NodeAccess } from '@holdfast/api/backup';
 import { toHex, utf8 } from '../base/bytes.ts';
@@ -30,6 +31,7 @@ export function destinationId({ crypto }: Env, settings: Settings): string {
   return toHex(crypto.sha256(utf8(JSON.stringify(location)))).slice(0, 16);
 }
 
+/** Returns what each other node of this cluster has last reported about its access to a destination. */
 export function accessOfNodes(deps: BackupDeps, destination: string): readonly NodeAccess[] {
   return deps
     .otherNodes()

@@ -12,7 +12,10 @@ const NEXT = 'An administrator who can log in to the restored data must take the
 export const TOKEN_REPLACED =
   'This restore replaces the keys of the server. Your token, and any on-call token, works afterwards only if the restored cluster has issued it.';
 
-/** The warnings of a dry run on this lineage. It reads no files, so it cannot know the policies of the restore point. */
+/**
+ * The warnings of a dry run that restores this cluster's own backup. It reads no files, so it cannot know the policies of the
+ * restore point.
+ */
 export function tokenForecast(caller: Caller | undefined, restoredTo: number): readonly string[] {
   if (caller === undefined || caller.token.creationTime <= restoredTo) return [];
   const { type, parent, policies } = caller.token;

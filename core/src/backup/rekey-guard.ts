@@ -4,6 +4,10 @@ import type { Backups } from './backups.ts';
 
 const RUN = '"holdfast operator dr backup run"';
 
+/**
+ * Extends the check that follows a rekey or a root key rotation (`confirm`), so that it also backs up the new keys, and warns if
+ * that fails.
+ */
 export function guardBackups(ofReplication: RekeyGuard, backups: Backups): RekeyGuard {
   return {
     ...ofReplication,

@@ -10,7 +10,10 @@ import { type BackupDeps, edgeOf } from './deps.ts';
 import { lineageOf, listFiles } from './file-name.ts';
 import type { Settings } from './settings.ts';
 
-/** Reads from the newest file back to the first full backup that is intact. Returns how many entries were repaired. */
+/**
+ * Reads from the newest file back to the first full backup that is intact. It skips the files of unrelated clusters, which have
+ * another lineage ID. Returns how many entries were repaired.
+ */
 export async function repairFromBackup(
   deps: BackupDeps,
   settings: Settings,

@@ -25,16 +25,19 @@ export type RestoreTestResults = {
   readonly isOwed?: boolean;
 };
 
+/** The stored record of a backup's recovery window: the times that should be restorable, and what is known about its files. */
 export type WindowRecord = ExpectedWindow & {
-  /** The `destinationId` of the files. */
+  /** Identifies the directory or bucket that holds the files. */
   readonly destination: string;
   /** The time of the last restore that this record accounts for. */
   readonly restoredAt: number;
   /** The names of the oldest retained full backup and the newest one, which the other nodes probe. */
   readonly markers: readonly string[];
+  /** The names of files that failed their checks when they were read. */
   readonly corrupt: readonly string[];
   /** Files that have shrunk, with the size that they should have. */
   readonly truncated: readonly StoredFile[];
+  /** The cluster and node that stored this record. A change shows a failover or an election. */
   readonly writer: { readonly cluster: string; readonly node: string };
 };
 

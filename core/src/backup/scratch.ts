@@ -1,4 +1,4 @@
-/** A scratch server: a complete server in isolation, over a temporary storage. */
+/** A scratch server: a complete server in isolation, over a temporary storage. Drills and restore tests use it. */
 
 import { EMPTY, text, utf8, wipe } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
@@ -29,6 +29,7 @@ export type ScratchOptions = {
   readonly signal: Signal;
   /** Throttles the work: it is awaited with the cost of the rows that are written and scanned, until the server starts. */
   readonly pause: (workMs: number) => Promise<void>;
+  /** Called for each outbound call that the scratch server attempts. All of them are refused. */
   readonly blocked?: () => void;
   /** Receives the audit entries of the scratch server. Without it they are discarded. */
   readonly audit?: AuditSink;

@@ -1,4 +1,8 @@
-/** Opens the backup files that a request to list, load or restore refers to. */
+/**
+ * Opens the backup files that a request to list, load or restore refers to. A destination (a directory or bucket) may hold the
+ * files of several lineages; a lineage is all clusters that descend from one initialization. A catalog works out what the files
+ * of one lineage can restore.
+ */
 import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
 import type { sysBackupFiles, sysBackupLoad, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
@@ -52,6 +56,7 @@ export function openSource(deps: BackupDeps, settings: Settings): Promise<Source
   }));
 }
 
+/** Builds the response that lists the files, the restorable periods, and the gaps between them. */
 export async function describeFiles(
   deps: BackupDeps,
   source: Source,

@@ -1,4 +1,7 @@
-/** The restore test of a backup: a real restore of the destination's files into a scratch server. */
+/**
+ * The restore test of a backup: a real restore of the destination's files into a scratch server, which is isolated and temporary.
+ * `proof` is the result of the test. The archiver writes the backup's files, and its `tip` is the newest backed-up WAL position.
+ */
 import type { RestoreTestResult } from '@holdfast/api/backup';
 import { messageOf } from '@holdfast/api/values';
 import { backupThrottle } from '../base/budget.ts';
@@ -84,8 +87,8 @@ export async function runRestoreTest(
 }
 
 /**
- * Checks that the key service can decrypt the backup: with strict recovery keys, nothing else opens it on a new server. Throws
- * Refusal 400 if the service works, but not on these files.
+ * Checks that the key service can decrypt the backup: strict recovery keys cannot decrypt the root key, so nothing else opens it
+ * on a new server. Throws Refusal 400 if the service works, but not on these files.
  */
 async function mustUnwrap(
   { seal }: BackupDeps,

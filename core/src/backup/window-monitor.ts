@@ -1,4 +1,9 @@
-/** Keeps the stored record of one backup's recovery window in sync with its destination, on the active node. */
+/**
+ * Keeps the stored record of one backup's recovery window in sync with its destination, on the active node. The record says which
+ * periods (spans) should be restorable, and a loss is one that no longer is. Its `markers` are the oldest and the newest retained
+ * full backup, which the other nodes try to read. The archiver lists the files, and its `tip` is the newest backed-up WAL
+ * position.
+ */
 import type { RecoveryWindow, WindowLossCause } from '@holdfast/api/backup';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
@@ -128,6 +133,7 @@ export class WindowMonitor {
     return this.#corrupt.length === 0 || this.spans().some((span) => spanIncludes(span, newest.time));
   }
 
+  /** Waits briefly until the other nodes have reported whether they can read the files. */
   async firstReports(): Promise<void> {
     const { clock, timers } = this.#deps.env;
     while (

@@ -1,4 +1,7 @@
-/** How a recovery window is reported. Pure. The warnings name no path and no address, because readiness needs no token. */
+/**
+ * How a recovery window is reported. Pure. A span is a restorable period, and a loss is a period that was restorable and no
+ * longer is. The warnings name no path and no address, because readiness needs no token.
+ */
 import type { NodeAccess, RecoveryWindow, WindowLossCause, WindowWarning } from '@holdfast/api/backup';
 import type { Check } from '@holdfast/api/failover';
 import { rfc3339 } from '../base/time.ts';

@@ -1,6 +1,7 @@
 /**
- * Compares the recovery window that a destination provides with the one that the cluster has recorded. Pure. The files alone
- * cannot show a loss: a destination that was emptied looks healthy again after the next full backup.
+ * Compares the recovery window that a destination provides with the one that the cluster has recorded. Pure. A span is a period
+ * of time, and a loss is a span that was restorable and no longer is. The files alone cannot show a loss: a destination that was
+ * emptied looks healthy again after the next full backup.
  */
 import type { WindowLossCause } from '@holdfast/api/backup';
 import { isFarFuture } from '../base/steady-clock.ts';

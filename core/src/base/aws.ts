@@ -1,4 +1,7 @@
-/** The Query APIs of AWS. Core chooses the calls and which may be repeated; the edge signs, sends and paces the retries. */
+/**
+ * The Query APIs of AWS. Core chooses the calls and which may be repeated; the server's I/O layer signs, sends and paces the
+ * retries.
+ */
 
 import type { ConnectionOwner } from './connection-owner.ts';
 import type { Signal } from './env.ts';

@@ -34,7 +34,10 @@ export type TimeShare = {
   readonly idle?: number;
   /** For work within a client's request, which has a timeout. Its share is never scaled down. */
   readonly isGuaranteed?: true;
-  /** For work with a `WriteLoad`: how much of the load of other requests counts, from 0 to 1 (the default). */
+  /**
+   * For work that is throttled by the write load (`WriteLoad`): how much the load of all client requests counts too, from 0 to 1
+   * (the default).
+   */
   readonly readWeight?: number;
   /** Up to this much time spent waiting is saved up against later pauses. */
   readonly creditMs?: number;
@@ -42,6 +45,7 @@ export type TimeShare = {
   readonly gapMs?: number;
 };
 
+/** The time share of each kind of background work. `backlog` is the deletion of expired entries. */
 export const TIME_SHARES: Readonly<
   Record<
     'backlog' | 'backup' | 'snapshotSave' | 'snapshotLoad' | 'recovery' | 'events' | 'scrub' | 'awaitedScrub',

@@ -1,10 +1,13 @@
-/** Identifies for whom the edge may cache the connection and TLS context of an external call. */
+/** Identifies for whom the server may cache the connection and TLS context of a call to an external service. */
 import type { Signal } from './env.ts';
 import type { Owner } from './shares.ts';
 
 export type ConnectionOwner = {
-  /** They are never shared with another owner, and count towards this owner's share. */
+  /**
+   * The namespace and mount that make the call. Its connections are never shared with another owner, and count towards its share
+   * of the cache.
+   */
   readonly owner: Owner;
-  /** They are closed when this is aborted: at a seal, or earlier. */
+  /** The connections are closed when this is aborted: when the node is sealed, or earlier. */
   readonly until: Signal;
 };

@@ -112,7 +112,7 @@ export interface Crypto {
       curve?: CertificateCurve;
     },
   ): Promise<Certificate>;
-  /** SHA-256 of a certificate's subject public key info, by which peers are pinned (R23). */
+  /** SHA-256 of a certificate's subject public key info. Replication peers recognize each other by this fingerprint (R23). */
   spkiFingerprint(certificate: Bytes): Bytes;
   /** Private key PKCS#8 DER of P-521 <-> JWK, for the activation payload. */
   p521ToPkcs8(key: P521Jwk): Bytes;

@@ -1,4 +1,4 @@
-/** Databases whose users this cluster manages. Core writes the statements; the edge has the drivers. */
+/** Databases whose users this cluster manages. Core writes the statements; the server's I/O layer has the drivers. */
 import type { Signal } from './env.ts';
 
 export type DatabaseKind = 'postgresql' | 'mysql' | 'redis';

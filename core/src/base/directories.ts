@@ -1,4 +1,4 @@
-/** LDAP directories. Core writes the filters and changes; the edge has the sockets and the encoding. */
+/** LDAP directories. Core writes the filters and changes; the server's I/O layer has the sockets and the encoding. */
 import type { Bytes } from './bytes.ts';
 import type { ConnectionOwner } from './connection-owner.ts';
 import type { FailureKind } from './databases.ts';
@@ -105,10 +105,12 @@ export class DirectoryFailure extends Error {
   }
 }
 
+/** Whether `failure` is a DirectoryFailure of one of these kinds. */
 export function failedAs(failure: unknown, ...kinds: readonly FailureKind[]): failure is DirectoryFailure {
   return failure instanceof DirectoryFailure && kinds.includes(failure.kind);
 }
 
+/** Whether `failure` is a DirectoryFailure with one of these LDAP result codes. */
 export function hasResult(failure: unknown, ...codes: readonly number[]): failure is DirectoryFailure {
   return failure instanceof DirectoryFailure && failure.code !== undefined && codes.includes(failure.code);
 }

@@ -15,7 +15,10 @@ export interface Clock {
   now(): number;
   /** Monotonic time in fractional ms. Only differences are meaningful. */
   monotonic(): number;
-  /** The backward steps of a steady clock, if it has made any. Each new step returns a new object. */
+  /**
+   * The backward steps that this clock has made, if any. Only a clock that tracks jumps of the system time (`steadyClock`) has
+   * it. Each new step returns a new object.
+   */
   stepBack?(): StepBack | undefined;
 }
 
@@ -74,12 +77,19 @@ export type Env = {
   readonly metrics: Metrics;
   /** The names of the alert conditions that the metrics show now. Absent where metrics cannot be read. */
   readonly faults?: () => readonly string[];
+  /** Divides the node's time between client requests and background work. */
   readonly budget: BackgroundBudget;
   /** The background jobs of this node. `Jobs` keeps it current. */
   readonly jobs: Set<Readonly<JobStatus>>;
-  /** Runs `sumOfPiece` of archive/scan-check.ts on another thread. Absent if the host has no spare CPU core. */
+  /**
+   * Computes the order-independent checksum of a chunk of snapshot entries on another thread. Absent if the host has no spare CPU
+   * core.
+   */
   readonly sumOnThread?: (piece: Bytes) => Promise<Int32Array>;
-  /** Returns `crypto` and `libraries` with their threaded work charged to `owner`. Absent where there are no threads. */
+  /**
+   * Returns `crypto` and `libraries` with their threaded work charged to `owner`, a namespace or mount. Absent where there are no
+   * threads.
+   */
   readonly threadsOf?: (owner: Owner) => Pick<Env, 'crypto' | 'libraries'>;
   /** `max_entry_size` of the storage, where it is set. */
   readonly entryBytesMax?: number;

@@ -1,6 +1,6 @@
 /**
- * Fair queues: round-robin among tenants, and within a tenant among its namespaces and mounts. An owner with many items delays
- * each of the others by only one item.
+ * Fair queues: round-robin among tenants, and within a tenant among its namespaces and mounts. An owner is such a path of names,
+ * with the tenant first. An owner with many items delays each of the others by only one item.
  */
 import type { Signal } from './env.ts';
 import { type Owner, Shares } from './shares.ts';

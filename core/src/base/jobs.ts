@@ -1,4 +1,7 @@
-/** Named background jobs on a scope. A job outlasts its failures, and its status is in `env.jobs` until the scope ends. */
+/**
+ * Named background jobs. They run in a scope, which aborts them and waits for them when it ends. A failure is logged and does not
+ * end a repeating job, and its status is in `env.jobs` until the scope ends.
+ */
 import { backoffMs } from '@holdfast/api/retry';
 import { assert } from './assert.ts';
 import type { Env, LogLevel, Signal } from './env.ts';
@@ -12,7 +15,7 @@ export type Job<Result = unknown> = {
   readonly name: string;
   /** The log line for a failure. A function may choose it, or handle the failure and return nothing. */
   readonly failure: FailureLine | ((error: unknown) => FailureLine | undefined);
-  /** See `FailureLog`. */
+  /** Failures in the first this many ms are logged only at debug level, and later lines are at least this far apart. */
   readonly quietMs?: number;
   run(signal: Signal): Promise<Result>;
 };

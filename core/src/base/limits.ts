@@ -24,7 +24,7 @@ export const GROUP_COMMIT_TRANSACTIONS_MAX = 256;
 export const TRANSACTION_RETRIES_MAX = 8;
 /** Largest frame on a replication link, bytes. */
 export const FRAME_BYTES_MAX: number = 32 * 1024 * 1024;
-/** Largest frame that a secondary sends: a hello with EPOCHS_MAX epochs, bytes. */
+/** Largest frame that a secondary sends, bytes: its first message, with a history of EPOCHS_MAX epochs. */
 export const REQUEST_FRAME_BYTES_MAX: number = 8 * 1024 * 1024;
 /** Interval of heartbeats on a replication link, ms. */
 export const HEARTBEAT_MS = 1000;
@@ -79,7 +79,7 @@ export const CEREMONY_ADDRESSES_MAX = 1024;
 export const LEASE_REVOKE_ATTEMPTS_MAX = 6;
 /** Tokens, and leases, that are counted for the gauges; counting more would read the disk for too long. */
 export const USAGE_ROWS_MAX = 1_000_000;
-/** Most epochs in the history of one lineage: a promotion a day for a century is less. */
+/** Most epochs in a cluster's history: a promotion a day for a century is less. */
 export const EPOCHS_MAX = 50_000;
 /** Most cluster addresses that one side announces. */
 export const SECONDARY_ADDRESSES_MAX = 16;
@@ -252,5 +252,5 @@ export const STORAGE_CHECK_MS = 500;
 export const STEP_DOWN_MS = 2000;
 /** Longest wait of a request for an active node, ms: a takeover takes 2 s. */
 export const ACTIVE_NODE_WAIT_MS_MAX = 5000;
-/** Memory for a node's latest writes below own/, bytes. */
+/** Memory for a node's latest unreplicated writes (below own/), which it writes again if its database loses them, bytes. */
 export const OWN_MEMORY_BYTES_MAX: number = 1024 * 1024;

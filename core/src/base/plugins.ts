@@ -1,6 +1,6 @@
 /**
- * External plugins, built with the SDK of Vault or OpenBao. Core decides when one runs and what it may see; the edge has the
- * files, processes and gRPC.
+ * External plugins, built with the SDK of Vault or OpenBao. Core decides when one runs and what it may see; the edge (the
+ * server's I/O layer) has the files, processes and gRPC.
  *
  * Durations are ms, and 0 means unset. Times are ms since 1970. Documents keep their numbers as `parseJsonExact` does. No call
  * has a deadline of its own: it rejects with the reason of its signal, or with PluginFailure.

@@ -1,4 +1,7 @@
-/** An LRU cache that all tenants share. When it is full, it evicts the least recently used entry of the owner that holds the most. */
+/**
+ * An LRU cache that all tenants share. When it is full, it evicts the least recently used entry of the owner that holds the most.
+ * An owner is a path of levels: namespaces, then a mount, then any subdivision of it.
+ */
 import { assert } from './assert.ts';
 import { RecentlyUsed } from './recently-used.ts';
 import { type Owner, type Release, Shares } from './shares.ts';

@@ -28,7 +28,7 @@ export type Resource =
 /** Releases what was taken. Call it once. */
 export type Release = () => void;
 
-/** The refusal of an owner that has exhausted its share. The kernel counts these. */
+/** The refusal of an owner that has exhausted its share. The request pipeline counts these in a metric. */
 export class OverShare extends Refusal {
   readonly resource: Resource;
   constructor(resource: Resource, status: number, text: string) {

@@ -1,6 +1,6 @@
 /**
- * Guards single-use credentials in an isolated copy. A use there is not counted in the original, where the credential would work
- * once more.
+ * Guards single-use credentials in the isolated copy of a cluster that a drill or restore test runs. A use there is not counted
+ * in the original, where the credential would work once more.
  */
 import type { Env } from './env.ts';
 import { Refusal } from './refusal.ts';

@@ -9,7 +9,7 @@ import type { BackupDeps } from '../deps.ts';
 export class DrillAudit implements AuditSink {
   readonly #deps: BackupDeps;
   readonly #drillId: string;
-  /** Undefined while the copy serves only its own probe. */
+  /** Undefined before `start`, while the copy serves only the drill's own smoke test. */
   #broker: AuditBroker | undefined;
 
   constructor(deps: BackupDeps, drillId: string) {
@@ -33,7 +33,7 @@ export class DrillAudit implements AuditSink {
   }
 
   async request(record: AuditRecord): Promise<void> {
-    // A DR secondary does not watch these settings. Any of their keys makes the broker load them all again.
+    // A DR secondary does not watch the audit settings. Reporting a change of any of their keys makes the broker reload them all.
     this.#broker?.changed([HEADERS_KEY]);
     await this.#broker?.request(this.#marked(record));
   }
@@ -42,6 +42,7 @@ export class DrillAudit implements AuditSink {
     await this.#broker?.response(this.#marked(record));
   }
 
+  /** Writes an entry to this node's local audit record, through the cluster's own broker. */
   localRecord(record: AuditRecord, what?: string): Promise<void> {
     return this.#deps.audit.localRecord(this.#marked(record), what);
   }

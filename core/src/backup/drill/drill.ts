@@ -1,4 +1,7 @@
-/** One drill: copy the DR secondary, promote the copy, check it, and discard it. The DR secondary itself is only read. */
+/**
+ * One drill: copy the DR secondary, promote the copy, check it, and discard it. The DR secondary itself is only read. The hold is
+ * an optional period after the built-in checks, in which the operator's programs send their own requests to the copy.
+ */
 import type { DrillCheck, DrillRecord, DrillStep } from '@holdfast/api/drill';
 import { messageOf } from '@holdfast/api/values';
 import { backupThrottle } from '../../base/budget.ts';
@@ -92,6 +95,7 @@ export class Drill {
     void this.#scope.end();
   }
 
+  /** Sends a request of the operator's programs to the copy. Throws Refusal 400 outside the hold. */
   send(copyRequest: CopyRequest, from: Request): Promise<CopyResponse> {
     return this.#send(this.#mustHold().copy, copyRequest, from);
   }

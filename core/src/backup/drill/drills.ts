@@ -8,7 +8,10 @@ import { type BackupDeps, type CopyRequest, type CopyResponse, edgeOf } from '..
 import { Drill, type DrillOptions } from './drill.ts';
 import { listRecords, publicKeyOf, storeRecord } from './records.ts';
 
-/** The longest hold. The copy keeps the policies and passwords that it started with, so its life is limited. */
+/**
+ * The longest hold: the period in which the operator's programs may send requests to a drill's copy. It is limited because the
+ * copy keeps the policies and passwords that it started with.
+ */
 const HOLD_MS_MAX = 4 * 3_600_000;
 
 export class Drills {
@@ -41,6 +44,7 @@ export class Drills {
     return drill.id;
   }
 
+  /** Sends a request to the copy of the running drill `id`. */
   send(id: string, request: CopyRequest, from: Request): Promise<CopyResponse> {
     return this.#drill(id).send(request, from);
   }

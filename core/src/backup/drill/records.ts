@@ -1,9 +1,9 @@
 /**
  * Signs and stores the records of drills.
  *
- * The seed of the Ed25519 key is a MAC of a fixed label under the key of the lineage. So every unsealed cluster of a replication
- * set has the same key, a DR secondary needs no write to get it, and it survives failovers, rekeys and restores. Every other use
- * of that MAC begins with another label.
+ * The seed of the Ed25519 key is a MAC of a fixed label under a key that all clusters share that descend from one initialization
+ * (a lineage). So every unsealed cluster of a replication set has the same key, a DR secondary needs no write to get it, and it
+ * survives failovers, rekeys and restores. Every other use of that MAC begins with another label.
  */
 import { type DrillRecord, type DrillSummary, type SignedDrill, signedText } from '@holdfast/api/drill';
 import { assert } from '../../base/assert.ts';
@@ -30,6 +30,7 @@ export function publicKeyOf(signer: Signer): Bytes {
   return key.publicKey;
 }
 
+/** Whether `signature` (base64) is this cluster's signature of `record`. */
 export async function isSigned(signer: Signer, record: unknown, signature: string): Promise<boolean> {
   const bytes = fromBase64(signature);
   if (bytes === undefined) return false;

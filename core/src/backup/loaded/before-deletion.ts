@@ -2,7 +2,8 @@
  * Plans a load or a restore that ends with the WAL entry before the deletion of a mount or namespace. No time can express that:
  * other writes commit while the deletion is queued, a group commit shares a millisecond, and a clock may be wrong.
  *
- * The search only chooses the last file. The load finds the entry again while it authenticates that file.
+ * A load opens a backup read-only, to recover items from it. The search here only chooses the last file. The load finds the entry
+ * again while it authenticates that file.
  */
 
 import { type Bytes, text } from '../../base/bytes.ts';

@@ -1,4 +1,8 @@
-/** Reads a full backup and the incremental backups after it into the rows of a loaded snapshot, up to a time or a WAL entry. */
+/**
+ * Reads a full backup and the incremental backups after it into the rows of a loaded snapshot, up to a time or a WAL entry. A
+ * loaded snapshot is a read-only copy beside the live data. Its rows are a spool, a file into which `sift` copies the full
+ * backup's entries, plus an overlay with the later changes.
+ */
 
 import { AssertionError, assert } from '../../base/assert.ts';
 import { Throttle, TIME_SHARES } from '../../base/budget.ts';

@@ -1,6 +1,6 @@
 /**
- * The data of a loaded snapshot, still encrypted: the entries of the full backup in a spool, and an overlay with the changes of
- * its WAL entries, in a scratch storage.
+ * The data of a loaded snapshot (a backup that is open read-only beside the live data), still encrypted: the entries of the full
+ * backup in a spool, which is a sorted temporary file, and an overlay with the changes of its WAL entries, in a scratch storage.
  *
  * There is no Merkle index, which is most of the cost of a restore. The sealed checksums authenticate each file, the hash chain
  * joins the files, and the barrier authenticates each entry when it is read.

@@ -1,6 +1,7 @@
 /**
- * The snapshots that are loaded on the active node. Each is one task, which owns its files and keys until it is unloaded or expires,
- * or the node leaves its role. Nothing of a snapshot is readable before all its files are authenticated.
+ * The snapshots that are loaded on the active node. A loaded snapshot is a read-only copy of earlier data, from which items can
+ * be recovered. Each is one task, which owns its files and keys until it is unloaded or expires, or the node leaves its role.
+ * Nothing of a snapshot is readable before all its files are authenticated.
  */
 
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';

@@ -1,4 +1,7 @@
-/** The sources from which a snapshot can be loaded. Only files that this cluster, or its DR peer, has sealed are accepted. */
+/**
+ * The sources from which a snapshot can be loaded. To load is to open it read-only beside the live data. Only files whose
+ * checksums this cluster, or its DR peer, has encrypted are accepted.
+ */
 
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
 import { badRequest } from '../../base/refusal.ts';
@@ -41,6 +44,10 @@ export function uploadSource({ barrier }: BackupDeps, file: ArchiveFile, bytes: 
   };
 }
 
+/**
+ * The source for the files of `plan`: a full backup, and the incremental backups up to a time or up to the WAL entry of a
+ * deletion.
+ */
 export function backupSource(
   deps: BackupDeps,
   { destination, onRead }: Source,

@@ -15,8 +15,9 @@ import { isStandardKey } from './key-info.ts';
 import { isSignedByAllowingSha1 } from './signature.ts';
 
 /**
- * Returns the first of `appended` that could belong to another client. The caller vouches for every certificate of `chain` and
- * `named`. It verifies at most one signature for each key that has really signed, and one that fails.
+ * Returns the first of `appended` that could belong to another client. `appended` are the certificates after the first in the
+ * header. `chain` is the first one's validated path, and `named` are further certificates that the caller trusts. It verifies at
+ * most one signature for each key that has really signed, and one that fails.
  */
 export async function findUnrelatedCertificate(
   env: Pick<Env, 'crypto'>,

@@ -1,6 +1,6 @@
 /**
- * Caches encoded certificate profiles for engines that issue many certificates, because encoding one is a call to the library
- * thread (decision 0045).
+ * Caches encoded certificate profiles for engines that issue many certificates, because encoding one is a call to another thread
+ * (decision 0045). A profile is the set of extensions that all certificates of a role have in common.
  */
 import type { Env } from '../env.ts';
 import type { Libraries } from '../libraries.ts';

@@ -1,6 +1,7 @@
 /**
  * Autopilot runs on the active node of a Raft cluster, in every DR role. Each round observes the servers (`health.ts`) and
- * applies the next changes (`plan.ts`).
+ * applies the next changes (`plan.ts`). A migration is an automated upgrade in progress, which moves the votes to nodes of a
+ * newer version.
  */
 
 import type { Check } from '@holdfast/api/failover';

@@ -1,4 +1,7 @@
-/** The state of autopilot in the shape of Vault Enterprise. Pure. */
+/**
+ * The state of autopilot in the shape of Vault Enterprise. Pure. `voter` means that a server votes now, and `nonVoter` that it is
+ * configured never to vote. A server's store is its copy of the data, and a zone is a redundancy zone.
+ */
 
 import type {
   RaftServerState,

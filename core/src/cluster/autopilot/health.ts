@@ -105,7 +105,10 @@ export function isDead({ silentMs }: ServerHealth, settings: AutopilotSettings):
   return settings.cleanupDeadServers && silentMs > settings.deadServerLastContactThresholdMs;
 }
 
-/** How many more voters may fail before the quorum is lost. As in Vault, a sealed voter counts as failed. */
+/**
+ * How many more voters may fail before the quorum is lost. As in Vault, a sealed voter counts as failed. So does one that has not
+ * yet stored the last change of the voters (`hasOldVoters`).
+ */
 export function failureTolerance(servers: readonly ServerHealth[]): number {
   const voters = servers.filter(({ voter }) => voter);
   const able = voters.filter((voter) => isHealthy(voter) && !voter.hasOldVoters);

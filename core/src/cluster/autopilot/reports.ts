@@ -28,7 +28,7 @@ export function reportMetrics(metrics: Metrics, servers: readonly ServerHealth[]
   }
 }
 
-/** Reports the metrics of a server's store. -1 means unknown, or that no copy is running. */
+/** Reports the metrics of a server's store, which is its copy of the data. -1 means unknown, or that no copy is running. */
 function reportStore(metrics: Metrics, { id, store, isLogDamaged }: ServerHealth): void {
   if (store === undefined) return;
   const known = store === 'unknown' ? undefined : store;

@@ -1,7 +1,8 @@
 /**
  * Automated upgrades: the votes move to nodes of a newer version once enough of them have joined. Pure.
  *
- * Only a non-voter starts a migration. Voters that are upgraded in place keep their votes, and so do the others.
+ * Only a non-voter starts a migration. Voters that are upgraded in place keep their votes, and so do the others. `wantsVote`
+ * means that a server votes or is being promoted, and `nonVoter` that it is configured never to vote.
  */
 
 import type { AutopilotSettings } from '../../model/ha/autopilot-settings.ts';
