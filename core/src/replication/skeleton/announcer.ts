@@ -1,6 +1,6 @@
 /**
- * Notifies a former primary of a promotion, with the credentials that this cluster had there as a secondary. It continues for as
- * long as the role runs, because a fenced primary that is reset to an old disk has forgotten its fence.
+ * Notifies a former primary of a promotion (invariant R8), with the credentials that this cluster had there as a secondary. It
+ * continues for as long as the role runs, because a fenced primary that is reset to an old disk has forgotten its fence.
  *
  * Invariant: no attempt waits for another. One may hang in a network partition or at a load balancer, and the former primary must
  * still be reached before its startup check times out.

@@ -4,9 +4,9 @@
  * the role.
  *
  * Invariants
- *   -    The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
- *   -    An attempt continues with what earlier ones have staged. After a crash the sync starts again from the stored role.
- *   -    Before the swap, the root key has decrypted the staged data, and is stored there under this cluster's seal.
+ *   R14  The cluster's own data is intact until one commit swaps the ledgers. Giving up only discards the staged one.
+ *   R18  An attempt continues with what earlier ones have staged. After a crash the sync starts again from the stored role.
+ *   R37  Before the swap, the root key has decrypted the staged data, and is stored there under this cluster's seal.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';

@@ -3,7 +3,7 @@
  * the wrapped root key is not.
  *
  * Invariants
- *   -    Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
+ *   R37  Data that replaces this cluster's data contains its root key under this cluster's seal before the swap.
  *   -    A cluster with a Shamir seal never accepts data whose recovery keys are strict (unable to decrypt it): nothing could unseal it.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Detects a process pause: the process was stopped, or its machine was suspended or migrated. Another cluster may have been
- * promoted meanwhile, so a primary must check for a newer epoch before it serves again.
+ * promoted meanwhile, so a primary must check for a newer epoch before it serves again (invariant R8).
  */
 import type { Clock } from '../../base/env.ts';
 import { PROCESS_PAUSE_MS } from '../../base/limits.ts';

@@ -4,7 +4,7 @@
  *   closed ── open ──▶ idle ── start ──▶ running ── stop ──▶ stopping ──▶ idle ── close ──▶ closed
  *
  * Invariants
- *   -    One command runs at a time.
+ *   C14  One command runs at a time.
  *   -    A role starts only when the one before it has stopped, and never after `abort`.
  *   -    When `close` returns, no role and no task of the scope runs.
  */

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    A secondary has at most one connected session, and a revoked one has none.
- *   -    Two clones of one secondary cannot take turns connecting under the same identity.
+ *   R8   Two clones of one secondary cannot take turns connecting under the same identity.
  */
 import { AssertionError } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';

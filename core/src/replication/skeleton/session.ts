@@ -3,7 +3,7 @@
  * or receiver that runs it.
  *
  * Invariants
- *   -    One reader handles each frame before it reads the next, so TCP slows a faster peer down.
+ *   R20  One reader handles each frame before it reads the next, so TCP slows a faster peer down.
  *   -    A peer that sends no byte or reads none for `LINK_SILENCE_MS_MAX` is disconnected. A frame may take any time.
  *   -    No heartbeat waits for a response that `respond` runs, nor, after `interleave`, behind a bulk frame.
  *   -    A task that fails ends the session. No task and no request outlives `run`.

@@ -3,7 +3,7 @@
  *
  * Invariants
  *   -    acknowledged ≤ sent ≤ the durable head, and neither index decreases.
- *   -    One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
+ *   R20  One batch is in memory at a time. A slow secondary lags, and never makes the primary buffer WAL entries for it.
  *   -    A root key rotation is shipped alone, and nothing follows until the secondary has committed it. That may need a key service,
  *        so the secondary does it concurrently with its reader, and heartbeats continue.
  */

@@ -1,8 +1,8 @@
 /**
  * The primary's side of an initial sync that copies storage files. It serves a checkpoint (a consistent set of those files) in
- * pieces. A connection gets one checkpoint, and only one piece is in memory at a time. A checkpoint outlives its connection, so
- * that the secondary can resume. It keeps replaced files on the disk, so a secondary has at most one, and an idle one is
- * released.
+ * pieces. A connection gets one checkpoint, and only one piece is in memory at a time (invariant R20). A checkpoint outlives its
+ * connection, so that the secondary can resume. It keeps replaced files on the disk, so a secondary has at most one, and an idle
+ * one is released.
  */
 import { messageOf } from '@holdfast/api/values';
 import { toHex } from '../../base/bytes.ts';

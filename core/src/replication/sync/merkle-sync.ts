@@ -10,8 +10,9 @@
  * What step 2 fetches may be newer than H0. The replay leaves every key that changed after H0 with its value at H1, and every
  * other key is as it was at H0. So step 4 holds however the sync and the writes interleave.
  *
- * Live data gets the result only after step 4 has held. An interrupted sync restarts at step 1, and what it has fetched is not
- * sent again. It never locks the primary, and gives up after a bounded number of rounds.
+ * Live data gets the result only after step 4 has held (invariant R57). An interrupted sync restarts at step 1, and what it has
+ * fetched is not sent again (invariant R18). It never locks the primary, and gives up after a bounded number of rounds (invariant
+ * R16).
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';

@@ -1,6 +1,7 @@
 /**
  * Decides how much of the WAL to retain. Entries that a live secondary still needs are retained up to a limit, so a dead one can
- * never fill the disk. A minimum is always retained, so that a short outage needs no Merkle sync. This file does no I/O.
+ * never fill the disk (invariant R19). A minimum is always retained, so that a short outage needs no Merkle sync. This file does
+ * no I/O.
  */
 import {
   LOG_RETAINED_RECORDS_MAX,

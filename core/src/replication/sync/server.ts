@@ -1,6 +1,6 @@
 /**
  * Serves a secondary's sync requests on the primary: trie nodes of the Merkle index, entries by key hash or in key order, and WAL
- * entries. Every response has a bounded size, whatever was requested.
+ * entries. Every response has a bounded size, whatever was requested (invariant R20).
  */
 import { FETCH_KEYS_MAX, SHIP_BYTES_MAX, SHIP_RECORDS_MAX } from '../../base/limits.ts';
 import type { Entry } from '../../storage/engine/engine.ts';

@@ -1,6 +1,6 @@
 /**
  * Starts the background jobs that only an active node runs, such as lease expiry and the deletion of removed mounts. They share
- * one scope, which ends when the node is fenced, demoted or sealed.
+ * one scope, which ends when the node is fenced, demoted or sealed, so none of them can run there (invariant R10).
  */
 
 import { isSecretIdExpiryKey } from '../../backends/auth/approle/secret-id.ts';

@@ -170,7 +170,7 @@ export function resumableRun(
 
 /**
  * Records where a rejoining former primary's WAL ended, as its first handshake shows. The failover report can then state the
- * exact data loss.
+ * exact data loss (invariant R13).
  */
 export async function recordFormerPrimaryEnd(
   dr: DrContext,

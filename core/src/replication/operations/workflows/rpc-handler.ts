@@ -1,7 +1,7 @@
 /**
  * Handles the requests that other clusters send to the primary during a failover, switchover or rejoin. Any known secondary may
  * request a switchover, since it could fence the primary by a promotion anyway. To get an activation token, the caller needs an
- * operator's token of this cluster, so a revoked secondary cannot enroll itself again.
+ * operator's token of this cluster, so a revoked secondary cannot enroll itself again (invariant R23).
  */
 
 import { toBase64 } from '../../../base/bytes.ts';

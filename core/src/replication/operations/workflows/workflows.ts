@@ -1,6 +1,6 @@
 /**
  * Runs failover, switchover, failback and follow. A workflow runs on the cluster that takes over or rejoins, one at a time, and
- * only on the request of an operator or of `auto-failover/`: a restart resumes no promotion.
+ * only on the request of an operator or of `auto-failover/`: a restart resumes no promotion (invariant R12).
  *
  *   request ─▶ admit (plan.ts) ─▶ each step (steps.ts), journalled when it ends ─▶ report (reports.ts)
  *
@@ -117,7 +117,7 @@ export class Workflows {
   /**
    * Admits an automatic run. It needs no plan, which would probe this host and wait for the lost cluster: the steps check the
    * role and the readiness. Like an operator's request, it is written to the local log of DR operations before it changes
-   * anything.
+   * anything (invariant R25).
    */
   async #admitAutomatic(request: WorkflowRequest): Promise<WorkflowRun> {
     const { dr } = this.#parts;

@@ -2,9 +2,9 @@
  * Delays what a performance primary sends to its performance secondaries when it is a DR primary too. A secondary serves whatever
  * it receives, so nothing is sent before this cluster would rely on it itself:
  *
- *   key material         waits until DR replication lets this cluster use it; in synchronous mode that may last as long as the DR outage
+ *   key material         waits until DR replication lets this cluster use it (invariant R34); in synchronous mode that may last as long as the DR outage
  *   a synchronous write  waits until the DR secondaries have it, or its writer was told that they do not
- *   everything           waits until the startup check for a newer primary has ended, and is not sent while `stop_reads` is in effect
+ *   everything           waits until the startup check for a newer primary has ended (invariant R8), and is not sent while `stop_reads` is in effect
  */
 
 import type { Signal } from '../../../base/env.ts';

@@ -2,7 +2,7 @@
  * A performance primary, from its start to its stop. It serves its secondaries until it is demoted or fenced.
  *
  * Invariants
- *   -   After an outage it serves no client and sends no secondary anything until the startup check has ended. That check waits briefly for the secondaries, in case one reports a newer epoch.
+ *   R8  After an outage it serves no client and sends no secondary anything until the startup check has ended. That check waits briefly for the secondaries, in case one reports a newer epoch.
  *   -   Secondaries learn of its last shared write only after it is stored as a former primary.
  */
 

@@ -11,9 +11,9 @@
  *                           └────── reset ──▶ at the old position; the staged writes stay for the next attempt
  *
  * Invariants
- *   -    Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
+ *   R43  Unless the stored progress says `partial`, the held mounts and all other shared data are as the primary had them at the
  *        stored position.
- *   -    Consistent data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
+ *   R57  Consistent data becomes partial only by `commitStaged`, and from there `finishApplying` needs nothing but this storage.
  */
 
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX, SECONDARIES_MAX } from '../../../base/limits.ts';

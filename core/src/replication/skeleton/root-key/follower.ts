@@ -3,7 +3,7 @@
  * older or unrelated one. The *key entries* are the keyrings and other entries that change with the root key.
  *
  * Invariants
- *   -    One commit writes the key entries, the root key wrapped by this cluster's seal, and its copies for the other nodes.
+ *   R37  One commit writes the key entries, the root key wrapped by this cluster's seal, and its copies for the other nodes.
  *   -    While the seal cannot wrap the key, the data stays as it is, so the cluster can still restart and be promoted.
  */
 import { type Bytes, wipe } from '../../../base/bytes.ts';

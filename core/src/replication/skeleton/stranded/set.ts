@@ -1,7 +1,7 @@
 /**
  * A stranded set holds the writes of this cluster that its primary lacks, in DR or performance replication, so that a sync never
- * destroys them. It is stored under `own/`, with the keyring that opens it, so it is as secret as the data was. Its rows, below
- * `STRANDED_PREFIX`:
+ * destroys them (invariant R14). It is stored under `own/`, with the keyring that opens it, so it is as secret as the data was.
+ * Its rows, below `STRANDED_PREFIX`:
  *
  *   <id>/set                 its description: the `StrandedSet` metadata
  *   <id>/quarantine          in its place, while the set is quarantined: it waits for the primary to verify its data

@@ -2,7 +2,7 @@
  * Tracks an active node's calls that may have changed an external system, and have yet to store the result. A stored marker says
  * whether plugins are running, so that the next active node can detect a crash.
  *
- * Invariant: a planned stop waits for these calls. The mount of a call that ends without its result stored is recorded as
+ * Invariant R59: a planned stop waits for these calls. The mount of a call that ends without its result stored is recorded as
  * interrupted.
  */
 
