@@ -16,8 +16,8 @@ import { isSignedByAllowingSha1 } from './signature.ts';
 
 /**
  * Returns the first of `appended` that could belong to another client. `appended` are the certificates after the first in the
- * header. `chain` is the first one's validated path, and `named` are further certificates that the caller trusts. It verifies at
- * most one signature for each key that has really signed, and one that fails.
+ * header. `chain` is the first certificate, followed by any of its issuers that the caller has validated. `named` are further
+ * certificates that the caller trusts. It verifies at most one signature for each key that has really signed, and one that fails.
  */
 export async function findUnrelatedCertificate(
   env: Pick<Env, 'crypto'>,

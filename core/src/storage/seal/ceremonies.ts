@@ -126,7 +126,7 @@ export type RekeyVerified = {
 export interface RekeyGuard {
   /** After a rekey has replaced the root key: keeps the unused activation tokens valid. */
   keepActivations?(): Promise<void>;
-  /** Throws Refusal 400 on a cluster that gets its key shares from its primary, and so cannot replace them. */
+  /** Throws Refusal 400 on a performance secondary, which gets its key shares from its primary. */
   mustAllow?(): void;
   /**
    * Called at the start and before each share. Refusal 503 where synchronous mode lacks a secondary. With `probes`, a secondary
