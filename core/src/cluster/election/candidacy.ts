@@ -1,7 +1,9 @@
 /**
  * Decides whether this node should be the active one, by comparing its fitness with that of the others. A cause is a failed
  * self-test, such as a full disk or an unreachable witness; a node is fitter if its causes are less severe. An active node that
- * suspects a fault sends a fitness query in its heartbeats, and the standby nodes reply with the results of their own tests.
+ * suspects a fault sends a fitness query in its heartbeats, and the standby nodes reply with the results of their own tests. With
+ * `routes`, the query also asks about the network routes to the witness and the other site. A report's `answers` is the ID of the
+ * query that it replies to.
  *
  * Invariants
  *   -  The active role moves only to a node that is strictly fitter, by tests that began after the query. A fault that all nodes share therefore causes no hand-over.
@@ -158,6 +160,10 @@ export class Candidacy {
     return this.#isAwaitingResponses() ? QUERY_HEARTBEAT_MS : NODE_ECHO_MS;
   }
 
+  /**
+   * Builds this node's fitness report. Its causes include those that are only suspected or have just ended. Route failures are
+   * omitted if the query does not ask about routes, unless this node has stepped down for them before.
+   */
   #report(): FitnessReport {
     const { fitness, storage, consensus } = this.#parts;
     const query = this.#selfTests().query();
@@ -206,6 +212,7 @@ export class Candidacy {
     return query !== undefined && this.#parts.env.clock.monotonic() - query.at < QUERY_MS_MAX;
   }
 
+  /** Whether a fitter standby node can take over now. */
   #hasSuccessor(): boolean {
     const { env, consensus, fitness } = this.#parts;
     const query = this.#currentQuery();

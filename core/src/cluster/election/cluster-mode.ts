@@ -1,6 +1,7 @@
 /**
  * The HA state of a cluster node, as seen by one `Vault` instance. A node replaces its instance whenever it steps down, and a
- * replaced instance is never active again.
+ * replaced instance is never active again. The instance uses this object to find the other nodes, check the leader lease and step
+ * down.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -17,6 +18,10 @@ import { type ElectionState, leadershipOf } from './state.ts';
 export class ClusterMode implements HaMode {
   readonly idleState = 'standby';
   readonly database: HaMode['database'];
+  /**
+   * Lets a standby node serve reads: `catchUp` applies the latest commits, and `readGrantMs` is how much longer the active node
+   * permits such reads.
+   */
   readonly follower: HaMode['follower'];
   readonly multiplier: HaMode['multiplier'];
   readonly fitness: HaMode['fitness'];
@@ -61,8 +66,10 @@ export class ClusterMode implements HaMode {
 
   otherNodes = (): readonly Member[] => this.#parts.membership.otherNodes();
 
+  /** Tells the active node that this standby node is about to seal, and resolves with whether it has confirmed. */
   announceSeal = (): Promise<boolean> => this.#parts.membership.announceSeal();
 
+  /** Returns the free disk space of the Raft cluster, or undefined on other storage. */
   raftRoom = (): RaftFreeSpace | undefined => this.#parts.consensus?.room?.();
 
   readConsensus = async (): Promise<void> => this.#parts.consensus?.readConsensus?.();
@@ -75,7 +82,11 @@ export class ClusterMode implements HaMode {
       this.#parts.timer.wake();
   }
 
-  /** A standby needs no lease: it only reports its own state, or has caught up with the storage. */
+  /**
+   * Returns undefined if no other node can be active, and otherwise a promise that resolves once the leader lease is renewed. It
+   * rejects with NotActive if the lease is lost, or the instance was replaced. A standby node needs no lease: it only reports its
+   * own state, or has caught up with the storage.
+   */
   confirmLease(): Promise<void> | undefined {
     const state = this.#state();
     return state === undefined ? Promise.reject(new NotActive()) : leadershipOf(state)?.confirm();
@@ -111,12 +122,17 @@ export class ClusterMode implements HaMode {
     return ensureNodeMaterial(barrier, this.#parts.env);
   }
 
+  /** Runs `work` with the right to write. A standby node first acquires the leader lease, which it may do only for `sys/init`. */
   async withWriteAccess<T>(work: () => Promise<T>): Promise<T> {
     const state = this.#state();
     if (state === undefined) throw new NotActive();
     return state.kind === 'standby' ? this.#election.runInit(state.instance.vault.node, work) : work();
   }
 
+  /**
+   * Called after an unseal. A node that is still active starts serving again; any other becomes a standby node, and polls for the
+   * lease at once.
+   */
   async unsealed(next: Parameters<HaMode['unsealed']>[0]): Promise<void> {
     // The active node has replaced its data, and kept the lease.
     if (this.#state()?.kind === 'active' && !this.isSteppingDown()) return next.start();
@@ -124,6 +140,7 @@ export class ClusterMode implements HaMode {
     this.#parts.timer.wake();
   }
 
+  /** Called after a seal. An active node resigns, and this resolves when it has stepped down. */
   async sealed(): Promise<void> {
     const state = this.#state();
     if (state !== undefined) this.#parts.handover.forget();
@@ -132,7 +149,7 @@ export class ClusterMode implements HaMode {
     await state.leadership.finished;
   }
 
-  /** Resolves when this node is a standby. */
+  /** Resigns, and leaves the next election to the other nodes. Resolves when this node is a standby. */
   async stepDown(): Promise<void> {
     const state = this.#state();
     if (state === undefined || state.kind === 'standby') throw new NotActive();

@@ -1,4 +1,8 @@
-/** Wires one node of an HA cluster, whose nodes share a storage. `leader-loop.ts` has its life cycle. */
+/**
+ * Wires one node of an HA cluster, whose nodes share a storage. `leader-loop.ts` has its life cycle. A `Vault` instance is the
+ * object that wires the storage, barrier and request handling. The node opens a new one after each step-down, and the returned
+ * `ClusterNode` passes every call to the current one.
+ */
 
 import type { Env, Signal } from '../../base/env.ts';
 import { createScope } from '../../base/scope.ts';
@@ -40,7 +44,7 @@ export type ClusterNodeDeps = {
   readonly consensus?: Consensus;
   /** Ends the wait for the first ledger. */
   readonly signal?: Signal;
-  /** Without it a performance standby reads the storage for every catch-up. */
+  /** Asks the active node whether anything was committed. Without it a performance standby reads the storage for every catch-up. */
   readonly askVersion?: FetchCommitVersion | undefined;
   readonly vault: Omit<VaultDeps, 'env' | 'ledger' | 'ha'>;
 };
@@ -48,7 +52,7 @@ export type ClusterNodeDeps = {
 export interface ClusterNode extends Vault {
   /** Reports that the storage shows an older state than this node wrote. The node restarts from what is stored. */
   storeWentBack(reason: string): void;
-  /** See `LeaderLoop.reopen`. */
+  /** Replaces the `Vault` instance with one over a newly opened ledger. An active node finishes its requests, and keeps the lease. */
   reopen(): Promise<void>;
 }
 

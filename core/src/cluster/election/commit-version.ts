@@ -1,6 +1,6 @@
 /**
  * The commit version of the active node: its leadership term and its ledger's commit sequence. Two equal versions mean that the
- * cluster has committed nothing between them, not even an entry below `own/`. Standby nodes only compare them
+ * cluster has committed nothing between them, not even a cluster-local entry (below `own/`). Standby nodes only compare them
  * (`version-check.ts`).
  */
 import type { Signal } from '../../base/env.ts';

@@ -2,7 +2,7 @@ import type { RaftFreeSpace } from '../../model/ha/raft.ts';
 
 /** The leader election's interface to a storage that the nodes replicate among themselves. Such a storage loses no commit. */
 export interface Consensus {
-  /** `performance_multiplier`. */
+  /** `performance_multiplier`, which scales the timeouts of the election. */
   readonly multiplier?: number;
   /** Rejects unless a quorum responds. Reads of the storage succeed without one. */
   confirmQuorum(): Promise<void>;
@@ -10,9 +10,10 @@ export interface Consensus {
   readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
+  /** Returns the free disk space of the cluster, and why a quorum is full, if it is. */
   room?(): RaftFreeSpace;
   /** Whether that voter has intact data, free disk space and contact with the leader of the consensus. */
   canTakeOver?(nodeId: string): boolean;
-  /** Tells the consensus where its leader should be. */
+  /** Reports whether this node is active, so that the leader of the consensus can move to the active node. */
   setActive(active: boolean): void;
 }

@@ -1,4 +1,9 @@
-/** The standby node's loop: it follows the WAL of the active node and polls for the leader lease until it wins it. */
+/**
+ * The standby node's loop: it follows the WAL of the active node and polls for the leader lease until it wins it. Two more rules
+ * can make it leave a free lease to another node: `Candidacy` prefers a node with fewer failed self-tests, and `Succession` one
+ * that has not been active since this one stepped down. After a database outage, `Precedence` prefers the node that wrote last.
+ * An init is a `sys/init` request, which needs the lease in order to write.
+ */
 import type { Env, Signal } from '../../base/env.ts';
 import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
@@ -69,7 +74,7 @@ export class Election {
     const precedence = new Precedence(env.clock);
     let wasSealed = isSealed(node);
     // Send a heartbeat promptly: autopilot counts a node as failed until its heartbeat reports the unseal, and the node would not
-    // get a new root key.
+    // get a new root key without the public key (ticket) in its heartbeat.
     const hasNews = () =>
       isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasReportChanged();
     const pause = () => timer.sleep(pollPauseMs(env, hasNews() ? 0 : this.#quietMs()), signal);
@@ -173,6 +178,7 @@ export class Election {
   }
 }
 
+/** Whether the node is sealed or uninitialized. */
 export function isSealed(node: Node): boolean {
   const state = node.reportedState();
   return state === 'sealed' || state === 'uninitialized';

@@ -17,7 +17,7 @@ export class ExclusiveUse {
     this.#log = log;
   }
 
-  /** Notes which other node holds the leader lease, and logs once that one does. */
+  /** Records which other node holds the leader lease. Logs one warning when that node has held it for longer than a lease period. */
   noteHolder(id: string | undefined): void {
     if (id === undefined) this.#logged = false;
     if (id !== this.#holder?.id)

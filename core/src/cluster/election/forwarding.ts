@@ -14,7 +14,9 @@ const REPLACES_KEYS = /^sys\/(?:unseal|storage\/raft\/snapshot-(?:force|convert)
 
 /**
  * Returns where to forward a request, or undefined if this node serves it. `current` is called on every attempt, because a
- * step-down replaces the instance.
+ * step-down replaces the instance. In `head`, `sentTo` is the node whose response the request is waiting for, and `refused` means
+ * that the previous target did not accept it. The request also goes to the active node if it concerns a snapshot restore that is
+ * pending there.
  */
 export async function findDestination(
   parts: ClusterParts,

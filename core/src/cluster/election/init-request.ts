@@ -3,7 +3,10 @@ import type { Refusal } from '../../base/refusal.ts';
 import { NotActive } from '../../base/refusal.ts';
 
 export interface InitRequest {
-  /** Runs `takeLedger`, then the init. Never rejects: the outcome goes to the client. */
+  /**
+   * Runs `takeLedger`, which makes this node the writer of the storage, and then the init. Never rejects: the outcome goes to the
+   * client.
+   */
   run(takeLedger: () => Promise<unknown>): Promise<void>;
   /** Responds to the client. Called after the node has stepped down, so that the unseal that follows finds the new vault. */
   answer(): void;

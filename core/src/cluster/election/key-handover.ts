@@ -157,7 +157,10 @@ function recordFor(crypto: Crypto, rootKey: Bytes, recipient: Recipient): Bytes 
   }
 }
 
-/** An entry of another version holds nothing for this node, which then needs an unseal. */
+/**
+ * Returns the record for `publicKey` in the stored entry. An entry of another version holds nothing for this node, which then
+ * needs an unseal.
+ */
 function recordOf(stored: Bytes | undefined, publicKey: Bytes): Bytes | undefined {
   if (stored?.[0] !== VERSION) return undefined;
   for (let at = 1; at + RECORD_BYTES <= stored.length; at += RECORD_BYTES)

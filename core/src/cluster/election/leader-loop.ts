@@ -1,5 +1,7 @@
 /**
- * The leader election of one node. This class holds its one state and makes every transition (`state.ts`).
+ * The leader election of one node. This class holds its one state and makes every transition (`state.ts`). The node waits as a
+ * standby until it wins the leader lease, leads until its `Leadership` ends, and steps down. A leadership ends as `resigning`,
+ * which releases the lease, or as `restarting`, which keeps it while the storage is reopened. `storage.retreat` gives up writing.
  *
  * A standby takes over within its `Vault` instance. Stepping down closes that instance and opens a new one over the same storage
  * with the root key still in memory, so nothing of a failure survives and nobody has to unseal.
@@ -46,8 +48,8 @@ const FAILED_TAKEOVER_PAUSE_MS = 1000;
 /** How long a Raft node keeps the lease while it reopens its storage, times `performance_multiplier`, ms. */
 const REOPEN_MS_MAX = 5000;
 /**
- * How long an unfit node, or one whose commit has failed, keeps the lease while it closes its vault, ms. Its requests may be
- * waiting for the component that failed.
+ * How long an unfit node (one with a failed self-test), or one whose commit has failed, keeps the lease while it closes its
+ * vault, ms. Its requests may be waiting for the component that failed.
  */
 const UNFIT_DRAIN_MS_MAX = 500;
 
@@ -243,6 +245,7 @@ export class LeaderLoop {
     );
   }
 
+  /** Closes the `Vault` instance, runs `between`, and opens a new instance as a standby, with the same root key. */
   async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
     const { vault, ledger } = this.#state.instance;
     const retire = () => vault.core.seal.retire();

@@ -61,6 +61,7 @@ export class Leadership {
     this.#ended.resolve(reason);
   }
 
+  /** Reports that the node has stepped down, which resolves `finished`. */
   finish(): void {
     this.#finished.resolve();
   }
@@ -70,7 +71,10 @@ export class Leadership {
     return this.#status !== 'lost' && this.#env.clock.monotonic() < this.lease.until();
   }
 
-  /** See `HaState.confirmLease`. */
+  /**
+   * Returns undefined while no other node can hold the lease. Otherwise it renews the lease, and rejects with NotActive if that
+   * is lost.
+   */
   confirm(): Promise<void> | undefined {
     if (this.isCertain()) return undefined;
     if (this.#isLost()) return Promise.reject(new NotActive());

@@ -1,4 +1,8 @@
-/** A node's view of cluster membership: which nodes exist, which one is active, and how long the cluster has been serving. */
+/**
+ * A node's view of cluster membership: which nodes exist, which one is active, and how long the cluster has been serving. Each
+ * node publishes a heartbeat (an `Echo`) through the leaser, the service that grants the leader lease. Other components add their
+ * fields to it: self-test results, the public key for a new root key, permissions for standby reads, and seal notices.
+ */
 
 import type { Clock, Env, Log } from '../../base/env.ts';
 import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
@@ -9,7 +13,7 @@ import type { KeyHandover } from './key-handover.ts';
 import { ReadGrants, type ReadsRole } from './read-grants.ts';
 import { type Disarm, SealNotices } from './seal-notices.ts';
 
-/** What an unsealed node finds on its host. */
+/** What an unsealed node reports about its host: its access to the backup destinations, and its plugin binaries. */
 type HostReports = Pick<Echo, 'backups' | 'plugins'>;
 
 export class Membership {
@@ -50,7 +54,10 @@ export class Membership {
     this.#log = env.log.named('core');
   }
 
-  /** Reports that this node is alive, and learns which others are. */
+  /**
+   * Reports that this node is alive, and learns which others are. `reads` says whether it asks for permission to serve reads, or
+   * grants it. The active node passes `disarm`, which suspends automatic failover for a standby node that is about to seal.
+   */
   async heartbeat(sealed: boolean, reads: ReadsRole | undefined, disarm?: Disarm): Promise<void> {
     if (sealed) this.#handover.forget();
     const keyTicket = this.#handover.ticket();
@@ -73,17 +80,19 @@ export class Membership {
     return this.#lastRead;
   }
 
+  /** Tells the active node that this standby node is about to seal, and resolves with whether it has confirmed. */
   announceSeal(): Promise<boolean> {
     return this.#sealNotices.announce(() => this.otherLeader() !== undefined);
   }
 
+  /** Returns how much longer the active node permits this standby node to serve reads. */
   readGrantMs(): number {
     return this.#readGrants.leftMs(this.#members);
   }
 
   async readLeader(): Promise<void> {
     this.#leader = await this.#leaser.holder();
-    // A longer lease says nothing about a holder that has fallen silent.
+    // A Raft lease lasts longer than LEASE_MS, so count its holder as serving only if the last renewal is recent.
     const ageMs = this.#leaser.lastRenewal?.()?.ageMs ?? 0;
     if (this.#leader !== undefined && ageMs < LEASE_MS) this.noteServing();
   }
@@ -149,6 +158,7 @@ export class Membership {
     return Number.isFinite(ago) ? ago : undefined;
   }
 
+  /** Records that some node of the cluster is active now. */
   noteServing(): void {
     const now = this.#clock.monotonic();
     const { since, last } = this.#served;

@@ -1,7 +1,7 @@
 /**
  * Read grants for standby nodes. Only the active node of a DR primary knows whether the cluster may serve: it runs the startup
- * check for a newer epoch (R8) and holds the write lease. So it grants standby nodes their reads, for a limited time, in the
- * heartbeats.
+ * check, which asks the secondaries whether one was promoted (invariant R8), and holds the write lease. So it grants standby
+ * nodes their reads, for a limited time, in the heartbeats.
  *
  * A grant counts from the moment at which the standby asked for it, on the standby's own clock. It therefore ends no later than
  * the write lease behind it, however long a heartbeat was delayed.

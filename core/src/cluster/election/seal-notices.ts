@@ -28,7 +28,10 @@ export class SealNotices {
     this.#members = members;
   }
 
-  /** The seal fields of this node's next heartbeat. Only the active node can `disarm`. */
+  /**
+   * Returns the seal fields of this node's next heartbeat: a standby node's announcement, or the active node's confirmations.
+   * Only the active node passes `disarm`.
+   */
   fields(disarm: Disarm | undefined): Pick<Echo, 'sealAnnounced' | 'sealsConfirmed'> {
     if (disarm === undefined) return this.#notice ? { sealAnnounced: this.#notice.id } : {};
     const announced = this.#members()

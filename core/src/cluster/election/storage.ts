@@ -7,7 +7,7 @@ import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
 export interface ClusterStorage {
   /** Opens the ledger for the node's next vault. `previous` is closed, and knows which commits a database may have lost. */
   openLedger(signal: Signal, previous?: StandbyLedger): Promise<StandbyLedger>;
-  /** See `StorageEngine`: `acquire` makes this node the writer, and `retreat` gives up writing. */
+  /** `acquire` makes this node the writer, and `retreat` gives up writing, as in `StorageEngine`. */
   acquire(): Promise<FencingToken>;
   retreat(): void;
   /** Returns why this node must not lead. It campaigns, and stays active, only while this is undefined. */

@@ -35,7 +35,7 @@ export type Survivor = Holdings & {
 };
 
 export type RecoveryPlan = {
-  /** The node whose member becomes the only one. It starts a new member if it has no log. */
+  /** The node from whose Raft member the new cluster starts, as its only member. It starts a new member if it has no log. */
   readonly leader: Survivor;
   /** The ID of the node whose store is used. */
   readonly source: string;

@@ -1,7 +1,9 @@
 /**
  * Decides which changes of a Raft cluster's voters keep its data safe. Being a voter does not prove that a node's store has the
  * data: the commit log is trimmed, and the files of a swap (a commit that replaces all data, as in a restore) never pass through
- * it. Pure. An undefined status is unknown, and counts as no store.
+ * it. Pure. An undefined status is unknown, and counts as no store. In a status, `applied` and `swapped` are the store's last
+ * commit and last swap, `prepared` is the pending swap whose files it has, and `logStart` is the oldest commit that the writer
+ * keeps.
  */
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 

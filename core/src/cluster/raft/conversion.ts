@@ -1,6 +1,7 @@
 /**
  * Turns a lone node, which runs without etcd, into the first member of a Raft cluster. Its data stays where it is, as sequence 0
- * of an empty commit log.
+ * of an empty commit log. A member is the etcd process, with its files, through which a node takes part in the consensus. The
+ * seal entries are the seal configuration and the encrypted root key.
  *
  *   1. note in the embedded store that the member's files are uncommitted
  *   2. start the member, while the node serves

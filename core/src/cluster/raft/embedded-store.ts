@@ -1,6 +1,7 @@
 /**
  * The embedded store of a Raft node. Its top-level rows record whether the node is lone (a single node without etcd) or a cluster
- * member. Each change of that is one commit.
+ * member. Each change of that is one commit. The data itself is in a generation, a numbered copy to which the row `current`
+ * points. The seal entries are the seal configuration and the encrypted root key.
  */
 import { text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -67,6 +68,7 @@ export class EmbeddedStore {
     return storeKindOf(this.engine, this.#sha256);
   }
 
+  /** Sets or clears the flag that makes the next start discard the files of an unfinished join or conversion. */
   setUncommittedMember(present: boolean): Promise<void> {
     return this.#commit([{ key: UNCOMMITTED_ROW, value: present ? Uint8Array.of(1) : undefined }]);
   }
@@ -76,6 +78,7 @@ export class EmbeddedStore {
     return becomeMemberStore(this.engine, this.fence, this.#env, membership(entries));
   }
 
+  /** Records that this node has joined a cluster, and has none of its data yet. */
   becomeMemberWithoutData(entries: SealEntries): Promise<void> {
     return this.#commit([movedToRaft(this.#sha256), ...membership(entries)]);
   }
@@ -94,6 +97,7 @@ export class EmbeddedStore {
     ]);
   }
 
+  /** Opens this store for the replica, which applies the Raft log to it. */
   forReplica(): Promise<MemberStore> {
     return openMemberStore(this.engine, this.fence, this.#env);
   }

@@ -1,4 +1,8 @@
-/** Decides from the storage directory what a starting node is, and repairs what a crash left of a join or a conversion. */
+/**
+ * Decides from the storage directory whether a starting node is a member of a Raft cluster or a lone node, which runs without
+ * etcd. It also cleans up after a crash during a join, or during the conversion of a lone node to a member. A member starts as
+ * `connecting`: it serves only its status, and collects unseal keys, until it has caught up with a quorum.
+ */
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { Fault } from '../../base/refusal.ts';

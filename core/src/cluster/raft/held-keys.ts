@@ -1,7 +1,8 @@
 /**
  * The seal of a node that cannot read its cluster's storage yet: it is joining, or it started without a quorum. It gets the root
  * key from a copy of the seal entries (the seal configuration and the encrypted root key), and holds it until a `Vault` instance
- * has opened the storage.
+ * has opened the storage. A node that joins must also prove that it can open the cluster's seal, with the unseal key or by
+ * unwrapping a secret with the key service.
  */
 import { type Bytes, sameValue, wipe } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
@@ -52,6 +53,7 @@ export class HeldKeys {
     return this.#opener.status(this.#entries, sealed);
   }
 
+  /** Whether the root key has yet to be obtained. */
   isCollecting(): boolean {
     return this.#state.kind === 'collecting';
   }
@@ -120,7 +122,7 @@ export class HeldKeys {
     if (rootKey === undefined) return undefined;
     if (this.#unsealKey !== undefined)
       return { kind: 'shares', rootKey: rootKey.slice(), secret: this.#unsealKey.slice() };
-    // The cluster has left the seal that gave the root key.
+    // The root key came from a seal that the cluster no longer uses, so start again.
     this.forget();
     return undefined;
   }

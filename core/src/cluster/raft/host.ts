@@ -1,4 +1,8 @@
-/** The host interface that the life cycle of a Raft node requires. `server/src/raft/host.ts` provides it. */
+/**
+ * The host interface that the life cycle of a Raft node requires. `server/src/raft/host.ts` provides it. A member is the etcd
+ * process, with its files, through which a node takes part in the consensus. A replica is the node's copy of the data, which
+ * follows the commit log.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import type { JoinTarget, JoinTls } from '../../model/ha/join-target.ts';
@@ -17,7 +21,10 @@ import type { Upgrade } from './upgrade/upgrade.ts';
 /** The data of a cluster that version 0.2.0 created, which is stored as rows in etcd. */
 export interface OldRows {
   readonly engine: RowEngine;
-  /** Starts the commit log once the rows are frozen, unless it exists. The engine is read-only afterwards. */
+  /**
+   * Starts the commit log, unless it exists. Call it once the rows are frozen (marked as no longer in use). The engine is
+   * read-only afterwards.
+   */
   raise(): Promise<void>;
   /** Deletes a range of rows, once there is a commit log. Afterwards the values of the other rows may be incomplete. */
   delete(from: Key, to: Key): Promise<void>;
@@ -70,6 +77,7 @@ export interface RaftHost {
   discardMember(): Promise<void>;
   /** Starts the only member of a new cluster, with an empty commit log. */
   foundCluster(self: RaftCandidate): Promise<Member>;
+  /** Starts a member of an existing cluster, with the `grant` that its active node has returned for the join. */
   joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member>;
   /** Starts the existing member. It does not wait for a quorum. */
   resumeMember(self: RaftCandidate): Promise<Member>;

@@ -1,7 +1,8 @@
 /**
  * The life cycle of a node with Raft storage. This class holds its one state and makes every transition (`state.ts`). A lone node
  * runs without etcd. It becomes a cluster member by joining a cluster, or by converting itself when the first other node joins
- * it.
+ * it. A member first is `connecting`: an empty `Vault` instance serves its status, and `HeldKeys` collects the root key, until
+ * the node can read the cluster's data. A grant is the data with which a joining node starts its etcd member.
  */
 import { messageOf } from '@holdfast/api/values';
 import { assert } from '../../base/assert.ts';
@@ -88,7 +89,7 @@ export class Lifecycle {
     return this.#scope.signal;
   }
 
-  /** See `RaftLifecycle.upgradeStatus`. */
+  /** Returns why the data still has the storage format of 0.2.0, or undefined if it does not. */
   upgradeStatus(): string | undefined {
     return 'data' in this.#state ? this.#state.data.upgradeStatus() : undefined;
   }
@@ -123,7 +124,7 @@ export class Lifecycle {
 
   // Joining.
 
-  /** Whether the node has no data, and has not proved a cluster's seal. */
+  /** Whether a join may begin: the node has no data, and no other join has obtained a cluster's root key. */
   mayJoin(): boolean {
     const state = this.#state;
     if (state.kind === 'joining') return state.joiner.keys.rootKey === undefined;
@@ -202,7 +203,7 @@ export class Lifecycle {
     const { vault: lone, ledger } = state.local;
     const stop: { resume?: () => void; rootKey?: Bytes | undefined } = {};
     const stopServing = async () => {
-      // Most of a DR secondary's backlog needs no pause.
+      // Apply most of a DR secondary's backlog of WAL entries first, so that the pause of requests is short.
       await ledger.inbox?.drain();
       stop.resume = this.pause.begin();
       stop.rootKey = await lone.node.drain(() => lone.core.seal.retire(), { waitsForRequests: true });
@@ -296,10 +297,11 @@ export class Lifecycle {
     this.#become({ kind: 'removed', local: await openEmptyVault(env, vault, 'removed'), keys });
     env.metrics.gauge('vault.core.unsealed', 0);
     this.#log.write('error', REMOVED);
-    // It can no longer release its lease, or write anything else.
+    // Ignore failures: a removed node can no longer release its lease, or write anything else.
     await this.#release(before).catch(() => undefined);
   }
 
+  /** Unseals the opened cluster node with the held keys, and enters the `member` state. */
   async #adopt(state: Connecting, node: ClusterNode, signal: Signal): Promise<void> {
     const { keys, member, data } = state;
     // The seal remembers this status for a time without a quorum.

@@ -1,6 +1,7 @@
 /**
  * Opens and closes the data of a running Raft member. That is normally its replica, which outlives its `Vault` instances. A
- * cluster that version 0.2.0 created keeps its data as rows in etcd, until `Upgrade` has converted them.
+ * cluster that version 0.2.0 created keeps its data as rows in etcd, until `Upgrade` has converted them. The replica is the
+ * node's own copy of the data, to which it applies the Raft log. A store is `member-without-data` until it holds such a copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import type { ClusterNode, ClusterNodeDeps } from '../election/cluster-node.ts';

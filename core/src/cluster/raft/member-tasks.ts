@@ -1,4 +1,8 @@
-/** The background tasks of a Raft member. Each task retries until its signal is aborted. */
+/**
+ * The background tasks of a Raft member. Each task retries until its signal is aborted. A node is connecting until it has caught
+ * up with a quorum. Meanwhile it unseals with its own copy of the seal entries: the seal configuration and the encrypted root
+ * key.
+ */
 import type { Env, Signal } from '../../base/env.ts';
 import { FailureLog } from '../../base/failure-log.ts';
 import { trackerOf } from '../../base/jobs.ts';
@@ -70,6 +74,7 @@ export async function showProgress(
   }
 }
 
+/** Waits until a quorum of the Raft cluster responds. */
 export async function untilQuorum(env: Env, member: Member, signal: Signal): Promise<void> {
   const confirm = () =>
     member.confirmQuorum().then(
@@ -80,7 +85,10 @@ export async function untilQuorum(env: Env, member: Member, signal: Signal): Pro
   while (!(await orAborted(confirm(), signal)));
 }
 
-/** The automatic unseal of a node that starts without a quorum. The status reports its failures. */
+/**
+ * Gets the root key from the auto seal for a node that starts without a quorum, and retries until it has it. The seal status
+ * reports the failures.
+ */
 export async function unwrapUntilHeld(env: Env, keys: HeldKeys, signal: Signal): Promise<void> {
   while (keys.isCollecting() && keys.opensByItself()) {
     await keys.unwrap(signal).catch(() => env.timers.sleep(SEAL_RETRY_MS, signal));

@@ -1,6 +1,7 @@
 /**
  * Wires a node with Raft storage, and passes each request to the `Vault` instance of its current state. `lifecycle.ts` has the
- * states.
+ * states. A lone node runs without etcd. A connecting one is a cluster member that cannot read its data yet, and answers from an
+ * empty instance.
  */
 import type { Env } from '../../base/env.ts';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '../../base/limits.ts';
@@ -36,7 +37,7 @@ export type RaftNodeDeps = {
 export interface RaftNode extends Vault {
   /** Whether its etcd member runs, and so holds the cluster port. */
   isMember(): boolean;
-  /** See `Member.quorumLost`. Undefined without a member. */
+  /** For a node that is stopping: resolves when too few voters respond. Undefined without a member. */
   quorumLost(): Promise<void> | undefined;
 }
 
@@ -76,7 +77,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
     get core() {
       return life.vault.core;
     },
-    // A lone node routes nothing, which keeps its requests as short as with other storage.
+    // Finds where to forward a request. A lone node forwards nothing, so it skips this step.
     get elsewhere() {
       return life.state.kind === 'lone' ? undefined : elsewhere;
     },

@@ -1,4 +1,8 @@
-/** The substitute for a node's seal while it has no storage to read: when it is joining, connecting or removed. */
+/**
+ * The substitute for a node's seal while it has no storage to read: when it is joining, connecting or removed. A connecting node
+ * is a member that has yet to catch up with a quorum. The substitute answers sys/seal-status and sys/unseal from `HeldKeys`,
+ * which collects the root key with a copy of the seal configuration.
+ */
 import { Refusal } from '../../base/refusal.ts';
 import type { SealStandIn, SealStatus } from '../../storage/seal/control.ts';
 import type { HeldKeys } from './held-keys.ts';

@@ -1,4 +1,7 @@
-/** The states of a node with Raft storage, and the legal transitions between them. */
+/**
+ * The states of a node with Raft storage, and the legal transitions between them. A member is the etcd process through which a
+ * node takes part in the consensus.
+ */
 import type { Scope } from '../../base/scope.ts';
 import { legalTransitions } from '../../base/transitions.ts';
 import type { ClusterNode } from '../election/cluster-node.ts';
@@ -13,7 +16,10 @@ export type RaftState =
   | { readonly kind: 'lone'; readonly local: LocalVault }
   /** Still serves from the embedded engine, while its member starts. */
   | { readonly kind: 'converting'; readonly local: LocalVault }
-  /** Has found a cluster. It waits for the root key, or for the grant. `scope` runs the attempts. */
+  /**
+   * Has found a cluster. It waits for the root key, or for the grant with which the active node admits it. `scope` runs the
+   * attempts.
+   */
   | { readonly kind: 'joining'; readonly local: LocalVault; readonly joiner: Joiner; readonly scope: Scope }
   /** Its member runs, but its store has yet to catch up with a quorum, or to receive a copy. */
   | {

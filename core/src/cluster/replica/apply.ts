@@ -1,4 +1,8 @@
-/** Turns consecutive commits of the log into one commit of a member's store. */
+/**
+ * Turns consecutive commits of the log into one commit of a member's store. A commit has WAL entries, or during a repair (a
+ * Merkle sync) patches of single entries; `settled` is the head at which a repair ends. A `swap` commit replaces all data, and is
+ * never batched.
+ */
 
 import type { Pace } from '../../base/pace.ts';
 import { applyCommit, type Change } from '../../storage/ledger/apply/apply-commit.ts';
@@ -25,8 +29,8 @@ export function batchLength(commits: readonly Commit[], isRepairing: boolean): n
 }
 
 /**
- * Applies a batch of commits. A store whose Merkle root then differs from the writer's is marked as damaged. Call it only within
- * `exclusive`.
+ * Applies a batch of commits. A store whose Merkle root then differs from the writer's is marked as damaged. Call it only while
+ * holding the state machine's `exclusive` lock.
  */
 export async function applyBatch(local: LocalStore, batch: readonly Commit[], pace: Pace): Promise<void> {
   const { machine } = local;

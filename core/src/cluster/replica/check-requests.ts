@@ -62,12 +62,14 @@ export class CheckRequests {
     if (ids.length > 0) this.#results = Object.fromEntries(all.slice(-RESULTS_MAX));
   }
 
+  /** Whether every live member with a complete store has reported a result for the request. */
   isAnswered(id: string): boolean {
     return this.#nodes().every(
       ({ isLive, status }) => !isLive || status?.state !== 'complete' || status.checks?.[id] !== undefined,
     );
   }
 
+  /** Returns the outcome of a request by node ID. */
   results(id: string): Readonly<Record<string, MemberCheck>> {
     return Object.fromEntries(this.#nodes().map((node) => [node.id, resultOf(node, id)]));
   }

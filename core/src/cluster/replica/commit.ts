@@ -1,7 +1,8 @@
 /**
  * Encodes the commits in the log of a Raft cluster. Each is a frame of the embedded store, followed by its hash
  * (docs/formats/raft-log.md). A swap replaces all data with a staged generation (a separate copy of all data): `prepare`
- * announces it, and `swap` or `abort` ends it.
+ * announces it, and `swap` or `abort` ends it. A repair is a Merkle sync, and `compact` asks the members to erase deleted data
+ * from their files.
  */
 
 import { type Bytes, equalConstantTime, text, toHex, utf8 } from '../../base/bytes.ts';
@@ -123,6 +124,7 @@ export function decodeCommit(bytes: Bytes, sha256: Sha256): Commit | undefined {
   return { ...header, oldest, records, entries: rows.slice(1), hash: toHex(hash), size: bytes.length };
 }
 
+/** Returns the position in the log after one more commit. */
 export function positionAfter(
   before: LogPosition,
   { command, hash, size }: Pick<Commit, 'command' | 'hash' | 'size'>,

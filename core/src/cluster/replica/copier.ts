@@ -1,6 +1,9 @@
 /**
  * Fetches a generation (one complete copy of the data) from another Raft member. It either replaces this member's damaged or
- * outdated store, or is held ready for a pending swap, a commit that replaces all data.
+ * outdated store, or is held ready for a pending swap, a commit that replaces all data. A source is a live member with a complete
+ * store. It is whole if its cluster-local entries (below `own/`), which have their own checksum, are intact too. The follower
+ * applies the Raft log: it is anchored once the store's last commit is known to be in that log, and has a gap if the log cannot
+ * continue the store.
  */
 
 import { messageOf } from '@holdfast/api/values';

@@ -1,6 +1,7 @@
 /**
  * Applies the Raft commit log to a member's store while another node writes. It also detects a gap: a state in which the log
- * cannot be applied to the store, which then needs a copy from another member.
+ * cannot be applied to the store, which then needs a copy from another member. A `swap` commit replaces all data with files that
+ * were fetched beforehand. `machine.reads` is true while this node is not the writer.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -58,6 +59,7 @@ export class Follower {
     if (local.isEmpty) this.#gap = local.loss ?? GAPS.empty;
   }
 
+  /** Whether the store's last commit is known to be in this log. */
   get isAnchored(): boolean {
     return this.#isAnchored;
   }

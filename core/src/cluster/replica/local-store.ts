@@ -1,6 +1,7 @@
 /**
  * A member's data and its position in the commit log. It outlives the `Vault` instances of its node, each of which gets a state
- * machine of its own.
+ * machine of its own. A generation is one complete copy of the data on disk, and one of them is current. A `compact` commit asks
+ * the members to erase deleted data from their files.
  *
  * Invariants
  *   -    The store holds only what the log has committed. The row `applied` is written in the same frame.
@@ -136,6 +137,7 @@ export class LocalStore {
     return check.run(this.#machine, pace).finally(() => this.#ownChecks.delete(check));
   }
 
+  /** Flushes the store to disk, and advances `synced`. */
   async sync(): Promise<void> {
     const [mark, { rows }] = [logMarkOf(this.#applied), this.#machine.content];
     await this.store.sync(rows.generation);
@@ -167,6 +169,7 @@ export class LocalStore {
   }
 }
 
+/** Reads a generation's position in the commit log. One without the row is at the start. */
 export async function readApplied(
   { engine, sha256 }: Pick<StateMachine, 'engine' | 'sha256'>,
   { rows }: Pick<Content, 'rows'>,

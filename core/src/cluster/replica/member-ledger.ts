@@ -1,7 +1,8 @@
 /**
  * The ledger of one `Vault` instance on a Raft member. It follows the commit log, and writes to it once its node has become
  * active. All data is replaced by a swap: the members first fetch a staged generation (a separate copy of all data), and one
- * commit then makes it current.
+ * commit then makes it current. `ownKeys` are the keys of cluster-local entries, and the follower has a gap when the log cannot
+ * continue this store.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -60,13 +61,17 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return this.#offered?.machine;
   }
 
-  /** A store that cannot follow the log still serves its own node, which keeps forwarding requests. */
+  /**
+   * Applies the commits that this node has received. If the store cannot follow the log, it does nothing and does not fail, so
+   * that the node keeps forwarding requests.
+   */
   override async follow(): Promise<void> {
     const { follower } = this.#deps;
     this.#mustBeOpen();
     if (follower.gap === undefined && follower.failure === undefined) await follower.follow('local');
   }
 
+  /** Applies the log to its end, and returns the values of `ownKeys`. */
   async catchUp(ownKeys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
     await this.#followToEnd();
     const { engine, content } = this.#machine;
@@ -75,7 +80,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return content.rows === this.#machine.content.rows ? values : this.catchUp(ownKeys);
   }
 
-  /** Starts writing. The log loses no commit, so nothing ever has to be rewritten. */
+  /** Makes this node the writer of the log. Returns whether commits were lost, which never happens with this log. */
   async write(fence: FencingToken): Promise<boolean> {
     const { local, whyNotLead } = this.#deps;
     const machine = this.#machine;
@@ -92,6 +97,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return false;
   }
 
+  /** Replaces the data of all members with `staged`, by a swap. */
   override async adopt(staged: Ledger): Promise<void> {
     const writer = this.#mustWrite();
     if (this.#offered !== undefined)
@@ -133,7 +139,7 @@ export class MemberLedger extends EngineLedger<IndexPages> {
     return this.#mustWrite().compact();
   }
 
-  /** This node's part of a `compact` commit. */
+  /** Erases deleted data from this node's files, as a `compact` commit asks every member to. */
   async compactFiles(): Promise<void> {
     const { local } = this.#deps;
     const [{ compact }, { rows }] = [local.position, this.#machine.content];

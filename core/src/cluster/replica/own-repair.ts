@@ -1,7 +1,8 @@
 /**
- * Repairs a Raft member's entries below `own/` from another member's store, which may be damaged too, or at another commit. These
- * entries are not in the Merkle index, so only their overall checksum can tell which of two values is right. The repair searches
- * for a combination of the differing values that restores the checksum, and changes nothing if there is none.
+ * Repairs a Raft member's cluster-local entries (below `own/`) from another member's store, which may be damaged too, or at
+ * another commit. These entries are not in the Merkle index, so only their overall checksum can tell which of two values is
+ * right. The repair searches for a combination of the differing values that restores the checksum, and changes nothing if there
+ * is none. The balance is the checksum minus the sum of the stored entries, so it is zero for an intact store.
  */
 import { equalConstantTime } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';

@@ -1,7 +1,7 @@
 /**
- * The checksum of a member's entries below `own/`, which are in no Merkle root. It needs no key, so a sealed node can check them.
- * Each member keeps its own checksum: a commit subtracts the old value as that member has stored it, so one member's damage never
- * affects another's checksum.
+ * The checksum of a member's cluster-local entries (below `own/`), which are in no Merkle root. It needs no key, so a sealed node
+ * can check them. Each member keeps its own checksum: a commit subtracts the old value as that member has stored it, so one
+ * member's damage never affects another's checksum.
  */
 import { utf8 } from '../../base/bytes.ts';
 import { paceOf } from '../../base/pace.ts';
@@ -54,6 +54,7 @@ export function ownChanges(machine: StateMachine, writes: readonly Write[]): Pro
   );
 }
 
+/** Returns the checksum with `changes` applied. */
 export function sumAfter(before: OwnSum, changes: readonly OwnChange[]): OwnSum {
   if (changes.length === 0) return before;
   const sum = Int32Array.from(before);
@@ -77,6 +78,7 @@ export class OwnCheck {
       if (compareKeys(row, this.#position) > 0) addSum(this.#balance, 1, difference);
   }
 
+  /** Subtracts every stored entry from the checksum, and returns what is left. */
   async run(machine: StateMachine, pace: () => Promise<void>): Promise<OwnBalance> {
     const { rows } = machine.content;
     const pages = pagesOf(machine.engine, rows.ownData);

@@ -1,4 +1,7 @@
-/** The other members of a Raft cluster as a replica sees them, and the requests that they send to it. */
+/**
+ * The other members of a Raft cluster as a replica sees them, and the requests that they send to it. A replica is a member's copy
+ * of the data. The members exchange the status of their stores, and copy files from each other.
+ */
 
 import type { Signal } from '../../base/env.ts';
 import type { FileExport, HeldFiles } from '../../storage/ledger/copy/by-files.ts';

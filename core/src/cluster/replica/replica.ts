@@ -1,6 +1,9 @@
 /**
  * A Raft member's copy of the cluster's data. The commit log orders the commits, and the replica applies them to the member's
- * embedded store. All of it is ciphertext, so it also runs while the node is sealed (docs/decisions/0099-raft-log.md).
+ * embedded store. All of it is ciphertext, so it also runs while the node is sealed (docs/decisions/0099-raft-log.md). The
+ * follower applies the log. It is anchored once the store's last commit is known to be in that log, and has a gap if the log
+ * cannot continue the store. The copier then fetches another member's files. `Salvage` repairs single entries when no member is
+ * intact. A generation is one complete copy of the data, and a swap is a commit that makes a prepared generation the current one.
  */
 
 import type { Env, Signal } from '../../base/env.ts';
@@ -92,14 +95,17 @@ export class Replica implements ReplicaService {
     return parts.ledger.forVault();
   }
 
+  /** Makes this node the writer of the commit log. */
   acquire(): Promise<FencingToken> {
     return this.#deps.log.takeOver();
   }
 
+  /** Always true: the replica applies new commits in the background. */
   followsByItself(): boolean {
     return true;
   }
 
+  /** Stops being the writer of the commit log. */
   retreat(): void {
     this.#deps.log.retreat();
   }
@@ -118,6 +124,7 @@ export class Replica implements ReplicaService {
     return nodes.some(isSource) || !hasMajority(nodes, isKnown) ? status.problem : undefined;
   }
 
+  /** Returns the status that this node reports to the other members. Undefined until the store has been compared with the log. */
   status(): StoreStatus | undefined {
     if (this.#parts === undefined) return undefined;
     const { local, follower, copier, scrub, requests } = this.#parts;
@@ -137,7 +144,7 @@ export class Replica implements ReplicaService {
       logStart: this.#parts.ledger.writer?.logStart,
       swapped: local.position.swapped,
       prepared: local.hasObsoletePrepared() ? undefined : local.store.prepared()?.id,
-      // Another generation may still have what was purged from this one.
+      // Report no compaction while another generation may still hold data that was purged from this one.
       compacted: local.generations.hasOtherFolders() ? 0 : local.compacted,
       copy: copier.progress,
       unindexed: scrub.unindexed,
@@ -146,6 +153,7 @@ export class Replica implements ReplicaService {
     };
   }
 
+  /** Exports the files of the current data to another member, or those staged for the swap `swapId`. */
   async exportCopy(swapId: string | undefined): Promise<FileExport> {
     const { local, ledger } = await this.#opening;
     if (swapId === undefined) {

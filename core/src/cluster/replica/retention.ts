@@ -48,10 +48,12 @@ export function trimPoint(state: LogState, limits: LogLimits): LogMark {
     .reduce((least, mark) => (mark.sequence < least.sequence ? mark : least), syncedByMajority(state));
 }
 
+/** Whether a trim from `tail` to `point` would free enough of the log. */
 export function isWorthTrimming(tail: LogMark, point: LogMark, limits: LogLimits): boolean {
   return bytesBetween(tail, point) >= TRIM_PART_MIN * limits.bytesMax;
 }
 
+/** Whether the writer is so far ahead of the majority's stores that it must wait. */
 export function isLogFull(state: LogState, limits: LogLimits): boolean {
   return bytesBetween(syncedByMajority(state), state.end) > bytesMaxOf(state, limits);
 }
@@ -89,8 +91,8 @@ export function isSource({ isLive, status }: Peer): boolean {
 }
 
 /**
- * Whether a node can give a copy without any damage. A store with damage below `own/` reports itself as complete while no member
- * has a better one.
+ * Whether a node can give a copy without any damage. A store with damaged cluster-local entries (below `own/`) reports itself as
+ * complete while no member has a better one.
  */
 export function isWholeSource(node: Peer): boolean {
   return isSource(node) && node.status?.unindexed !== 'own-damaged';

@@ -1,7 +1,7 @@
 /**
  * Repairs a Raft member's store when no member is intact. Each member copies good values from the files of the others, which
- * rarely have the same damage. Every value is verified by the Merkle index, or below `own/` by the checksum of those entries. The
- * first member that is intact again gives the others a full copy.
+ * rarely have the same damage. Every value is verified by the Merkle index, or, for cluster-local entries (below `own/`), by
+ * their checksum. The first member that is intact again gives the others a full copy.
  */
 import type { Env, Signal } from '../../base/env.ts';
 import { orAborted } from '../../base/scope.ts';
@@ -69,6 +69,7 @@ export class Salvage {
     return due[this.#attempts % due.length]?.id;
   }
 
+  /** Fetches the files of the node `source`, and repairs what it can from them. */
   async run(source: string, signal: Signal): Promise<void> {
     const { env, local, copier, scrub } = this.#deps;
     const { machine } = local;

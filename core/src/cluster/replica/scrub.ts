@@ -1,6 +1,6 @@
 /**
- * A Raft member's scrub of its own store, whether sealed or not. It checks the entries against the Merkle index, the entries
- * below `own/` (which are in no index) against their checksum, and the retained WAL against its hashes
+ * A Raft member's scrub of its own store, whether sealed or not. It checks the entries against the Merkle index, the
+ * cluster-local entries below `own/` (which are in no index) against their checksum, and the retained WAL against its hashes
  * (docs/decisions/0104-members-repair-themselves.md).
  *
  * All members may have inherited the same damage to `own/` or the WAL from the node that founded the cluster. So such damage
@@ -32,7 +32,7 @@ export type ScrubDeps = {
   readonly requests: CheckRequests;
 };
 
-/** The scrub state of one generation. */
+/** The scrub state of one generation (a complete copy of the data on disk). */
 type ScrubState = {
   readonly rows: RowKeys;
   /** On the monotonic clock. */
@@ -90,7 +90,7 @@ export class Scrub {
       : undefined;
   }
 
-  /** Starts the checks that are due. Called at each tick while the log continues the store. */
+  /** Starts the checks that are due. Called at each tick while the store follows the Raft log. */
   startDue(jobs: Jobs): void {
     const { env, local, requests } = this.#deps;
     const { integrity, reads, content } = local.machine;
@@ -115,7 +115,8 @@ export class Scrub {
         throw new Fault('the data or the role of this node changed meanwhile');
       if (asked.length === 0 && requests.pending().length > 0) throw new Fault('a new check was requested');
     };
-    // The active node's vault scrubs the entries, because it has further sources for their repair.
+    // On the active node (where `reads` is false) the `Vault` instance scrubs the entries, because it has further sources for
+    // their repair. There, check them only for another member's request.
     if (!integrity.isDamaged && (reads || asked.some((id) => id !== requests.wanted))) {
       const recordPass = reads ? integrity.beginCheck() : undefined;
       const isWhole = await isIntact(machine, step);

@@ -1,4 +1,8 @@
-/** Inspects the store and the commit log of a stopped member, and applies the log to the store. */
+/**
+ * Inspects the store and the commit log of a stopped member, and applies the log to the store. The recovery of a lost quorum uses
+ * this. An obstacle is a commit that a store may be unable to apply: a damaged one, or a swap, which replaces all data with files
+ * that the store must have prepared.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import { Fault } from '../../base/refusal.ts';
 import { DamagedData, type StorageEngine } from '../../storage/engine/engine.ts';

@@ -22,6 +22,11 @@ type ViewDeps = Pick<MemberView, 'status'> & {
 
 const POLL_MS = 100;
 
+/**
+ * Builds the view. `awaitsCopy` is true if the store is damaged and another member can replace it. `committedIndex` is the
+ * highest WAL index known here or at a complete peer. `untried` lists the peers that may still be able to repair this store.
+ * `checkAll` starts a scrub on every member, and returns a function that waits for the results.
+ */
 export function memberView({ env, local, follower, peers, requests, salvage, status }: ViewDeps): MemberView {
   const awaitsCopy = () => status()?.state === 'damaged' && peers.list().some(isSource);
   return {

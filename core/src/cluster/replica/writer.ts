@@ -1,6 +1,8 @@
 /**
- * One term of a member as the writer of the commit log. Each commit goes to the log first, and then to the local store.
- * When the two may differ, the state machine fails: the node steps down, and learns the outcome as a follower.
+ * One term of a member as the writer of the commit log. Each commit goes to the log first, and then to the local store. When the
+ * two may differ, the state machine fails: the node steps down, and learns the outcome as a follower. A `swap` commit replaces
+ * all data with a copy (a generation) that the members have fetched, and a `compact` commit makes them erase deleted data from
+ * their files. The tail is the position up to which the log is trimmed.
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -85,8 +87,9 @@ export class Writer {
   }
 
   /**
-   * Appends the `takeover` commit. On full disks it waits for the next commit, so that the node serves reads meanwhile. Only for
-   * work that runs in `exclusive`, as are the next three.
+   * Appends the `takeover` commit, with which each term begins. If the disks are full, that is postponed to the next commit, so
+   * that the node serves reads meanwhile. Call this and the next three methods only while holding the state machine's `exclusive`
+   * lock.
    */
   async announce(): Promise<void> {
     await this.propose({ kind: 'takeover' }).catch((error: unknown) => {
@@ -122,6 +125,7 @@ export class Writer {
     );
   }
 
+  /** Deletes the commits that the members no longer need, if there are enough of them or they hold data that must be erased. */
   async trim(): Promise<void> {
     const { local, limits } = this.deps;
     const point = trimPoint(this.#state(), limits);
@@ -137,7 +141,7 @@ export class Writer {
     if (point.sequence > this.#tail.sequence) this.#tail = point;
   }
 
-  /** As `StorageEngine.compact`, on every node. It waits for those that are down. */
+  /** Erases deleted data from the files of every node, and from the log. It waits for nodes that are down. */
   async compact(): Promise<boolean> {
     const { local, log, nodes } = this.deps;
     await this.machine.exclusive(() => this.propose({ kind: 'compact' }));

@@ -1,7 +1,9 @@
 /**
  * Decides whether a node claims the leader lease. A claim ends the present lease, so the node first asks the others, as in Raft's
  * pre-vote: a single node that has lost contact with the holder cannot disrupt it. A node's promise is its commitment to support
- * no other lease for a time. A bid is the claim to record, with what the pre-vote has learned.
+ * no other lease for a time. A bid is the claim to record, with what the pre-vote has learned. The last claim is stored in the
+ * consensus. In a reply, `defends` is the lease that the node still holds or is acquiring, and `isVacant` means that its newest
+ * lease and all earlier ones have ended. The `generation` counts recoveries with `peers.json`.
  */
 import { LEASE_RENEW_MS, LEASE_TRY_MS_MIN, RAFT_LEASE_MS } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';

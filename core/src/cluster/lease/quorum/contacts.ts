@@ -1,4 +1,7 @@
-/** Sends the requests of the leader lease. Every message in either direction also carries its sender's heartbeat. */
+/**
+ * Sends the requests of a Raft cluster's leader lease to the other nodes, and tracks which of them are alive. Every message in
+ * either direction also carries its sender's heartbeat (`echo`).
+ */
 import type { Env } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
 import type { Echo, Member } from '../../../model/ha/nodes.ts';
@@ -42,10 +45,12 @@ export class Contacts {
       if ((this.#lastEchoes.get(node)?.at ?? since) <= since) this.#sendRequest(node, { kind: 'status' });
   }
 
+  /** Records the heartbeat that a message from `node` carried. */
   note(node: string, echo: Echo | undefined): void {
     if (echo !== undefined) this.#lastEchoes.set(node, { echo, at: this.#deps.env.clock.monotonic() });
   }
 
+  /** Lists this node, and the nodes from which a heartbeat has arrived recently. */
   members(activeId: string | undefined): readonly Member[] {
     const { env, network } = this.#deps;
     const now = env.clock.monotonic();
@@ -70,6 +75,7 @@ export class Contacts {
     return holds();
   }
 
+  /** Evaluates the conditions of all pending `until` calls again. */
   recheck(): void {
     for (const check of this.#waiting) check();
   }

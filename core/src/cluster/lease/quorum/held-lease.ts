@@ -2,6 +2,7 @@
  * One leader lease of a Raft cluster, from its claim to its release. The claim is stored in the lease record, one value in the
  * consensus. A node promises a lease by agreeing, in memory, to support no other for a time. The lease is valid while a majority
  * of the claim's voters has promised it, counted from before each request was sent (docs/decisions/0103-lease-without-writes.md).
+ * `promiser` holds the promises of this node itself.
  *
  * Invariants
  *   -    It is not valid before every earlier lease has ended for good.
@@ -52,6 +53,7 @@ export class HeldLease implements Lease {
   readonly term: Term;
   readonly #parts: LeaseParts;
   readonly #bid: Bid;
+  /** The process of each node whose promises count. */
   readonly #trusted: Map<string, string>;
   /** Processes that have started since the record was last seen. */
   readonly #untrusted = new Map<string, string>();
@@ -62,6 +64,10 @@ export class HeldLease implements Lease {
   #claim: Claim;
   /** A change of the record whose outcome is not known yet. */
   #amendment: Claim | undefined;
+  /**
+   * `claiming` until the claim is recorded, `claimed` while an earlier lease may still be valid, and `sole` once all earlier
+   * leases have ended.
+   */
   #phase: 'claiming' | 'claimed' | 'sole' = 'claiming';
   #end: 'abandoned' | 'released' | undefined;
   #until = NEVER;
@@ -100,7 +106,7 @@ export class HeldLease implements Lease {
     for (let waited = 0; waited < earlierMs + ms && !this.#isOver(); waited += roundMs(waited)) {
       this.#requestPromises();
       if (!(await contacts.until(() => this.#isValid(), roundMs(waited)))) continue;
-      // This round names the holder.
+      // Send one more round, which tells the other nodes who holds the lease.
       this.#requestPromises();
       return true;
     }
@@ -176,6 +182,7 @@ export class HeldLease implements Lease {
     });
   }
 
+  /** Counts a node's reply to a request for promises, and extends the lease if a majority has promised. */
   #count(node: string, answer: LeaseReply, until: number): void {
     if (!answer.mayServe) this.#notHolding.add(node);
     if (answer.promise?.term.id === this.term.id) {
@@ -203,12 +210,14 @@ export class HeldLease implements Lease {
     );
   }
 
+  /** Returns the time until which a majority of the claim's voters has promised the lease. */
   #promisedBy({ voters, node }: Claim): number {
     if (!voters.includes(node)) return NEVER;
     const times = voters.flatMap((voter) => this.#promisedUntil.get(voter) ?? []).sort((a, b) => b - a);
     return times[Math.floor(voters.length / 2)] ?? NEVER;
   }
 
+  /** Returns the claim to record after the voters or the lease length have changed, or undefined if none is due or safe yet. */
   #dueAmendment(): Claim | undefined {
     const { network, ms } = this.#parts;
     const claim = this.#claim;
@@ -227,6 +236,7 @@ export class HeldLease implements Lease {
     [this.#claim, this.#amendment] = [next, undefined];
   }
 
+  /** Whether renewals are failing while a restarted voter gives promises that do not count. */
   #bindsRestartedVoter(): boolean {
     return this.#missedRounds > 0 && this.#claim.voters.some((node) => this.#untrusted.has(node));
   }

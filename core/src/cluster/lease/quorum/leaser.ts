@@ -1,6 +1,8 @@
 /**
  * The leader lease and the heartbeats of a Raft cluster. A compare-and-swap in the consensus decides who holds the lease. It is
- * renewed by promises that the nodes keep in memory, so it outlasts slow disks, full disks and a stalled consensus.
+ * renewed by promises that the nodes keep in memory, so it outlasts slow disks, full disks and a stalled consensus. A promise is
+ * a node's commitment to support no other lease for a time. A term identifies one lease, and a bid is the result of a won
+ * pre-vote. `isVacant` and `isSole` say that all earlier leases have ended.
  */
 
 import type { Env } from '../../../base/env.ts';
@@ -37,7 +39,7 @@ export class QuorumLeaser implements Leaser {
   readonly #env: QuorumLeaserDeps['env'];
   readonly #parts: LeaseParts;
   #lease: HeldLease | undefined;
-  /** Another node's promise, for a node that the holder does not reach. */
+  /** The promise that another node has reported. It names the holder to a node that the holder cannot reach. */
   #reported: { readonly promise: NonNullable<PromiserState['promise']>; readonly at: number } | undefined;
   #listener: (() => void) | undefined;
   #isClosed = false;
@@ -100,6 +102,10 @@ export class QuorumLeaser implements Leaser {
     this.#parts.contacts.echo = info;
   }
 
+  /**
+   * Sets this node's heartbeat, and exchanges it with the other nodes: at once if it has changed or no lease is being renewed,
+   * and otherwise every STANDBY_ECHO_MS.
+   */
   async echo(info: Echo): Promise<void> {
     const { contacts, promiser } = this.#parts;
     const isUnchanged =
@@ -119,7 +125,7 @@ export class QuorumLeaser implements Leaser {
     return this.#parts.contacts.members(this.lastRenewal()?.holder.id);
   }
 
-  /** As `Consensus.confirmQuorum`. A lease that is being renewed shows a quorum, whatever the state of the disks. */
+  /** Rejects unless a quorum responds. A lease that is being renewed shows a quorum, whatever the state of the disks. */
   async confirmQuorum(): Promise<void> {
     const renewal = this.lastRenewal();
     if (renewal !== undefined && renewal.ageMs < renewal.leftMs) return;
@@ -147,6 +153,7 @@ export class QuorumLeaser implements Leaser {
     this.#lease?.review();
   }
 
+  /** Ends this node's lease without telling the other nodes, and acquires no other. */
   close(): void {
     this.#isClosed = true;
     this.#lease?.abandon();

@@ -1,4 +1,8 @@
-/** The dependencies and messages of a Raft cluster's leader lease (docs/formats/raft-directory.md). */
+/**
+ * The dependencies and messages of a Raft cluster's leader lease (docs/formats/raft-directory.md). The holder keeps the lease
+ * valid by collecting promises from a majority of the voters. A promise is a node's commitment, kept in memory, to support no
+ * other lease for a time.
+ */
 import type { Echo, NodeInfo } from '../../../model/ha/nodes.ts';
 
 /** One value in the consensus. Both calls reject with Fault without a quorum. */
@@ -44,6 +48,7 @@ export type LeaseRequest =
 /** A request as it is sent, with the sender's heartbeat. */
 export type LeaseMessage = LeaseRequest & { readonly echo?: Echo | undefined };
 
+/** The promise that a node has given, and the newest lease that it knows of. */
 export type PromiserState = {
   /** A random ID of the process. A restart forgets all promises. */
   readonly process: string;
@@ -73,6 +78,7 @@ export type LeaseReply = PromiserState & {
 
 export const NO_TERM: Term = { number: 0, id: '' };
 
+/** Whether `one` is a later lease than `other`. */
 export function isAfter(one: Term, other: Term): boolean {
   return one.number > other.number || (one.number === other.number && one.id > other.id);
 }

@@ -1,5 +1,6 @@
 /**
- * A node's promise to support no other leader lease for a time. It is kept in memory only.
+ * A node's promise to support no other leader lease for a time. It is kept in memory only. A term identifies one lease. `isSole`
+ * in a request means that all earlier leases have ended, and `isVacant` in the state that the newest one has ended too.
  *
  * Invariants
  *   -    A promise ends early only when its lease is known to have ended.

@@ -62,6 +62,7 @@ export class JoinAdmission {
     return { challenge, wrappedSecret: copies.length === 0 ? undefined : encodeCopies(copies) };
   }
 
+  /** Verifies the answer to a challenge, adds the candidate to the cluster, and returns the encrypted grant. */
   async answer(answer: JoinAnswer): Promise<string> {
     const key = await this.#redeem(answer);
     try {

@@ -1,7 +1,8 @@
 /**
  * The challenges that this process gives to joining nodes. Anybody may ask for one, so none is stored: each carries its own
  * expiry under a MAC, which also covers the seal entries. Only challenges that were answered correctly are remembered, to refuse
- * a replay.
+ * a replay. The answer must prove access to the cluster's seal: with the unseal key, or with a secret of the challenge that only
+ * the key service can unwrap. The seal entries are the seal configuration and the encrypted root key.
  */
 import { dataViewOf } from '../../../base/binary.ts';
 import {
@@ -94,8 +95,8 @@ export class Challenges {
   }
 
   /**
-   * Returns the unseal key in the answer, if it decrypts the current root key. Strict recovery keys cannot, so they admit no
-   * node.
+   * Returns the unseal key in the answer, if it decrypts the current root key. In strict mode recovery keys cannot decrypt it, so
+   * they admit no node.
    */
   #currentUnsealKey(answer: JoinAnswer, rootKey: Bytes, { sealedRootKey }: SealEntries): Bytes {
     const unsealKey = unsealKeyOf(this.#env, rootKey, answer);

@@ -39,6 +39,7 @@ export function wipeProof({ rootKey, secret }: SealProof): void {
   wipe(secret);
 }
 
+/** Builds the joining node's answer to a challenge. */
 export function answerChallenge(
   env: CryptoEnv,
   proof: SealProof,
@@ -62,6 +63,7 @@ export function unsealKeyOf(env: CryptoEnv, rootKey: Bytes, answer: JoinAnswer):
   return unsealKey;
 }
 
+/** Computes the MAC of an answer, which both sides can do only with the same proof. */
 export function answerMac(
   env: CryptoEnv,
   { rootKey, secret }: SealProof,

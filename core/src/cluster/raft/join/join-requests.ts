@@ -1,4 +1,8 @@
-/** Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. */
+/**
+ * Starts the join that sys/storage/raft/join or `retry_join` asks for. A node that has data is never changed by either. It
+ * searches the targets for a cluster, and hands the first challenge to a `Joiner`, which proves access to that cluster's seal. A
+ * lone node is one that is not in a cluster.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Env, Signal } from '../../../base/env.ts';
 import { FailureLog } from '../../../base/failure-log.ts';
@@ -71,6 +75,11 @@ export class JoinRequests {
     life.run((signal) => watchOtherClusters({ env, client: this.#client, targets }, clusterId, signal));
   }
 
+  /**
+   * Handles sys/storage/raft/join, and returns the `joined` of its response. With a Shamir seal that is true once the cluster is
+   * found, and the join then waits for unseal keys. False means that the join has not succeeded yet; with `retry` it continues in
+   * the background.
+   */
   async join(request: JoinRequest): Promise<boolean> {
     const { host, life } = this.#deps;
     if (life.state.kind === 'removed') throw new Refusal(500, WAS_REMOVED);

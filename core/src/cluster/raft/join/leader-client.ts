@@ -1,4 +1,8 @@
-/** The requests of a joining node to the cluster. Any node of it will do, because standby nodes forward them. */
+/**
+ * The requests of a joining node to the cluster. Any node of it will do, because standby nodes forward them. The node requests a
+ * challenge, answers it with a proof that it can open the cluster's seal, and receives a grant: the data with which it starts its
+ * etcd member.
+ */
 
 import { isObject, messageOf } from '@holdfast/api/values';
 import { type Bytes, fromBase64, wipe } from '../../../base/bytes.ts';

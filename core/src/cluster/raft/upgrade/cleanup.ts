@@ -11,7 +11,7 @@ import { mayDeleteRows } from './gate.ts';
 
 const POLL_MS = 1000;
 
-/** Resolves when this node is active and the rows are gone. */
+/** Waits until this node is active (`forwardedBy` is set only then) and no node needs the rows any more, and deletes them. */
 export async function cleanUp(
   {
     env,

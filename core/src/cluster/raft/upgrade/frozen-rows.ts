@@ -1,7 +1,8 @@
 /**
  * Freezes and deletes the rows that a cluster of 0.2.0 keeps in etcd. One commit freezes them: it gives the row `current` a
  * format that no ledger of any version opens. That row is never deleted. Of the others the head row is deleted first, so a reader
- * that still finds it afterwards has read complete data.
+ * that still finds it afterwards has read complete data. The row `current` names the generation, the numbered copy of the data
+ * that is in use. The head row records the last WAL entry.
  */
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';

@@ -21,6 +21,10 @@ export type ConversionGate =
   | { readonly kind: 'majority'; readonly reason: string; readonly hasLeader: boolean }
   | { readonly kind: 'open' };
 
+/**
+ * Returns how far the conversion may go: `closed` allows nothing, `preparing` allows the copies, and `open` means that every node
+ * is ready for the freeze. `hasLeader` means that a ready voter is unsealed, and so can become active.
+ */
 export function conversionGateOf(
   servers: readonly RaftServer[],
   members: readonly Member[],

@@ -2,7 +2,8 @@
  * Copies the data that version 0.2.0 kept as rows in etcd into a new generation (a separate copy of all data) of this node's
  * embedded store, while another node may still write. The entries are copied page by page, and the WAL since the start is
  * replayed over them. The Merkle index is built from the copied entries, never from the index rows, which 0.2.0 may have left
- * wrong. No root row points to the generation yet, so a restart deletes it.
+ * wrong. No root row points to the generation yet, so a restart deletes it. The head is the row that records the last WAL entry
+ * and the Merkle root.
  */
 import { type Bytes, equalConstantTime } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -91,7 +92,7 @@ export class LiveCopy {
       throw new Divergence('the data was repaired during the copy');
   }
 
-  /** Copies the entries of own/. They are in no WAL entry, so the result is valid only while nobody writes. */
+  /** Copies the cluster-local entries (below `own/`). They are in no WAL entry, so the result is valid only while nobody writes. */
   async copyOwn(): Promise<void> {
     const { source, store } = this.#deps;
     const own = ({ ownData }: RowKeys) => ({ from: ownData, to: prefixEnd(ownData), ...PAGE });

@@ -1,5 +1,7 @@
 /**
- * The storage of a member whose cluster was founded by 0.2.0, and keeps its data as rows in etcd. It converts while it serves:
+ * The storage of a member whose cluster was founded by 0.2.0, and keeps its data as rows in etcd. The replica is the new storage,
+ * a copy of the data in the node's own store. The gate says whether all nodes are ready for the next step. The cluster converts
+ * while it serves:
  *
  *   1. once every node runs this version, each copies the rows into its embedded store, and follows the WAL
  *   2. the active node stops its vault, and freezes the rows with one commit: they are sequence 0 of the commit log
