@@ -22,13 +22,19 @@ const RESTRICTIONS: ReadonlyMap<string, Closes> = new Map([
   ['pki revoked/', 'mount'],
 ]);
 
-/** The entries of an auth method without which a login fails. Any other entry may restrict logins. */
+/**
+ * Matches the entries of an auth method without which a login fails, so that their absence grants nothing. Any other entry may
+ * restrict logins.
+ */
 const ADMITS = /^(?:\w+ (?:cel\/)?role\/|cert cert\/|userpass user\/|approle secret_id)/;
 
 /** The entries in `sys/` without which whatever needs them fails. Any other entry may be a restriction. */
 const ENABLES = /^sys\/(?:login-mfa\/method\/|password_policy\/|workflows\/|external-keys\/|config\/cors)$/;
 
-/** Returns what to close when an entry in this section of this mount cannot be converted. */
+/**
+ * Returns what to close when an entry in this section of this mount cannot be converted. A section is a group of entries with one
+ * prefix, `entries`. It has `ifExcluded` if they restrict the mount's other entries.
+ */
 export function closesWith(
   { table, type }: MountEntry,
   { entries, ifExcluded }: { readonly entries: string; readonly ifExcluded?: string },

@@ -1,6 +1,6 @@
 /**
  * Exports an external plugin's mount to Vault or OpenBao (the target). Its entries, leases and logins are already stored in the
- * target's form.
+ * target's form. `ifLeftOut` says what is omitted along with an entry that cannot be exported: the whole mount.
  */
 import { isObject } from '@holdfast/api/values';
 import { getEntry, PIECES, RAW_ENTRIES } from '../../backends/plugins/entries.ts';

@@ -1,7 +1,8 @@
 /**
  * Exports an AppRole mount to Vault or OpenBao. A role keeps its HMAC key, so each secret ID keeps its hash. Vault stores the key
  * as a JSON string, which cannot hold the random bytes of a role that 0.4.0 or earlier created: that role gets a new key, and
- * loses its secret IDs.
+ * loses its secret IDs. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted
+ * with it. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 
 import { keyedHash, ROLE_IDS, ROLES, type Role, SALT } from '../../../backends/auth/approle/role.ts';
@@ -27,7 +28,7 @@ import { asDuration, fieldsOf } from '../../contract/fields.ts';
 import { LOCAL, SHARED, saltedId, TWINS } from './approle.ts';
 import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
 
-/** A role whose secret IDs are exported. `folder` is the HMAC of its name. */
+/** A role whose secret IDs are exported. `folder` is the HMAC of its name, under which the target stores them. */
 type Owner = Pick<Role, 'name' | 'uuid' | 'localSecretIds'> & { readonly folder: string };
 
 const PAGE_KEYS = 64;
@@ -114,7 +115,7 @@ async function* hashesOf(item: ExportItem, ids: ReadTx, role: Role): AsyncGenera
 async function exportStoredSecretId(item: ExportItem): Promise<void> {
   const [roleUuid = '', kind, hash = ''] = item.name.split('/');
   const owner = (await ownersOf(item)).get(roleUuid);
-  // Without an owner, the role is deleted or reported.
+  // Without an owner, the role was deleted, or its failure has been reported already.
   if (kind === 'id' && owner !== undefined) await exportSecretId(item, item.view, owner, hash);
 }
 

@@ -1,6 +1,7 @@
 /**
  * Converts an AppRole mount from Vault or OpenBao. Vault hashes secret IDs as Holdfast does, so a role keeps its key and each
- * secret ID its hash.
+ * secret ID its hash. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and
+ * reports the path. `item.links` is temporary storage that later steps of the conversion read.
  *
  * A secret ID's entry does not name its role: it is in a folder that is an HMAC of that name. So each role records a link from
  * that folder to itself. Secret IDs read only the link, and are not converted again when the role's other settings change.
@@ -99,7 +100,7 @@ function loginCidrs(stored: Stored): readonly string[] {
 async function convertSecretId(item: Item, { secretIds, accessors }: Folders): Promise<void> {
   const [folder = '', hash = ''] = item.name.split('/');
   const role = await getJson<Link>(item.links, linkKey(item, secretIds + folder));
-  // Its role is deleted, excluded or reported.
+  // Its role was deleted or excluded, or its failure has been reported already.
   if (role === undefined) return;
   await item.part(`role/${role.name}/secret-id`, async () => {
     const secretId = secretIdOf(item.stored());

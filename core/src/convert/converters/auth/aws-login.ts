@@ -11,12 +11,13 @@ import type { Converter, Item } from '../../contract/converter.ts';
 
 type Facts = Readonly<Record<string, string>>;
 
-/** Older versions have them only in the metadata. */
+/** The fields of the token's `internal_data`. Older versions have them only in the metadata. */
 const INTERNAL = [
   ...['role_name', 'role_id', 'canonical_arn', 'client_user_id', 'inferred_entity_id', 'inferred_aws_region'],
   ...['account_id', 'instance_id', 'region'],
 ];
 
+/** Converts the login data of a Vault token to Holdfast's. Returns undefined if a part is missing. */
 export const awsLogin: NonNullable<Converter['login']> = async (item, { internal, metadata }) => {
   const known = INTERNAL.filter((name) => internal.has(name)).map((name) => [name, internal.text(name)]);
   const facts: Facts = { ...metadata, ...Object.fromEntries(known) };

@@ -45,8 +45,9 @@ export async function exportRole(item: ExportItem): Promise<void> {
   item.verify(path);
 }
 
+/** Returns the `internal_data` and metadata with which the target renews a token of this method. */
 export const awsLoginFields: NonNullable<Exporter['login']> = async ({ view }, { internal, metadata }) => {
-  // This backend's login stored it.
+  // The cast is safe, because this backend's login stored the value.
   const login = internal as IamLogin | Ec2Login | undefined;
   const role = login && (await getRole(view, login.roleName));
   if (login === undefined || role?.authType !== login.type)

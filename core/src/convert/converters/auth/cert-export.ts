@@ -1,4 +1,7 @@
-/** Exports a cert auth mount to Vault or OpenBao (the target). */
+/**
+ * Exports a cert auth mount to Vault or OpenBao (the target). `ifLeftOut` says what is omitted along with an entry that cannot be
+ * exported: nothing else, or the whole mount.
+ */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/cert/config.ts';
 import { LISTS, type Origin, SERIALS, serialsKey } from '../../../backends/auth/cert/lists.ts';
 import { certificatesIn, getRole, ROLES } from '../../../backends/auth/cert/role.ts';
@@ -36,6 +39,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify('config');
 }
 
+/** Exports a CRL: its revoked serial numbers, which Holdfast stores in groups, and the URL from which it is fetched. */
 async function exportList(item: ExportItem): Promise<void> {
   const origin = item.json<Origin>();
   const serials: Record<string, object> = {};

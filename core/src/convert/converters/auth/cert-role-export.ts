@@ -53,6 +53,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
   item.verify(path, { except });
 }
 
+/** Throws Unconvertible if the target would ignore a restriction of the role. */
 function checkEnforced({ certificate, ocsp, requiredExtensions }: Role, isVault: boolean): void {
   const [first, issuer] = certificatesIn(certificate);
   if (ocsp.enabled && first?.isAuthority === false && issuer === undefined)
@@ -63,6 +64,7 @@ function checkEnforced({ certificate, ocsp, requiredExtensions }: Role, isVault:
     throw new Unconvertible('OpenBao has no hex: values in required_extensions');
 }
 
+/** Returns the certificates in `text` as PEM that Go can read. */
 function trusted(text: string): string {
   const blocks = certificatesIn(text).map(({ der }) => ({ label: 'CERTIFICATE', base64: toBase64(der) }));
   return strictCertificates(text, blocks);

@@ -46,7 +46,8 @@ export const certConverter: Converter = {
     },
     { entries: 'cert/', path: (name) => `certs/${name}`, convert: convertRole },
   ],
-  // The metadata identifies the certificate by its serial number, common name and key IDs.
+  // A renewal needs no internal data, because the metadata identifies the certificate by its serial number, common name and key
+  // IDs.
   login: renewedByMetadata('certificate', 'subject_key_id', 'authority_key_id'),
 };
 

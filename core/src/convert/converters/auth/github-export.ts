@@ -1,4 +1,7 @@
-/** Exports a github auth mount to Vault or OpenBao (the target). */
+/**
+ * Exports a github auth mount to Vault or OpenBao (the target). `ifLeftOut` says what is omitted along with an entry that cannot
+ * be exported: nothing else, or the whole mount.
+ */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/github/config.ts';
 import { type Mapping, TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
 import type { Credential } from '../../../backends/auth/github/renewal.ts';

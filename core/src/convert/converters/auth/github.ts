@@ -24,7 +24,7 @@ export const githubConverter: Converter = {
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
   const body = { ...tokenFields(stored, TWINS), ...stored.rest() };
-  // Without an organization_id, the next login stores it, as in Vault.
+  // The last argument replaces the handler's call to GitHub. Without an organization_id, the next login stores it, as in Vault.
   await item.write('config', body, (config) => config);
 }
 

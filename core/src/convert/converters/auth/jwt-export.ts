@@ -1,4 +1,7 @@
-/** Exports a jwt or oidc auth mount to Vault or OpenBao (the target). */
+/**
+ * Exports a jwt or oidc auth mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be
+ * exported is reported, and nothing else is omitted with it.
+ */
 import { CONFIG, type Config, DISCOVERY_PATH } from '../../../backends/auth/jwt/config.ts';
 import {
   hasInlineKey,

@@ -45,6 +45,10 @@ export const jwtConverter: Converter = {
   },
 };
 
+/**
+ * Converts the configuration through its write handler. The last argument of `item.write` replaces the handler's call to the
+ * issuer.
+ */
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
   const body = {

@@ -1,4 +1,7 @@
-/** Exports a kubernetes auth mount to Vault or OpenBao (the target). */
+/**
+ * Exports a kubernetes auth mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be exported
+ * is reported, and nothing else is omitted with it.
+ */
 import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
 import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';

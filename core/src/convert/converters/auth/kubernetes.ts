@@ -25,6 +25,7 @@ export const kubernetesConverter: Converter = {
   login: renewedByMetadata('role'),
 };
 
+/** Converts the configuration through its write handler. The last argument of `item.write` replaces the handler's external call. */
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
   const body = {

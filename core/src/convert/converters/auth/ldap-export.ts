@@ -1,4 +1,7 @@
-/** Exports an ldap auth mount to Vault or OpenBao (the target). */
+/**
+ * Exports an ldap auth mount to Vault or OpenBao (the target). The agenda is Holdfast's schedule of background tasks. `ifLeftOut`
+ * says what is omitted along with an entry that cannot be exported: nothing else, or the whole mount.
+ */
 
 import { getPassword } from '../../../backends/accounts/password.ts';
 import { SEED } from '../../../backends/accounts/seed.ts';
@@ -92,6 +95,7 @@ async function bindPasswordOf(item: ExportItem): Promise<string> {
   return current;
 }
 
+/** Throws Unconvertible if a login would be less restricted on the target. */
 function checkLogins({ settings, aliasIsBindName }: Config, bindpass: string): void {
   const searches = settings.discoverdn || (settings.binddn !== '' && bindpass !== '');
   if (!searches && !['', DEFAULT_SETTINGS.userfilter].includes(settings.userfilter))

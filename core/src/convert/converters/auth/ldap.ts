@@ -32,6 +32,10 @@ export const ldapAuthConverter: Converter = {
   },
 };
 
+/**
+ * Converts the configuration through its write handler, adjusted to the source's version. The last argument of `item.write`
+ * replaces the handler's external call.
+ */
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
   const client = await clientOf(item);

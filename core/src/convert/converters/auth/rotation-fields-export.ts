@@ -1,4 +1,7 @@
-/** The automated rotation of a mount's own credential. Neither Vault Community nor OpenBao has it, so no field is written. */
+/**
+ * Handles the automated rotation of a mount's own credential in an export to Vault or OpenBao (the target). Neither Vault
+ * Community nor OpenBao has it, so no field is written.
+ */
 import type { Schedule } from '../../../backends/accounts/schedule.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';

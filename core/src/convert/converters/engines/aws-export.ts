@@ -1,4 +1,8 @@
-/** Exports an AWS secrets mount to Vault (the target); the inverse of `aws.ts`. OpenBao does not have the engine built in. */
+/**
+ * Exports an AWS secrets mount to Vault (the target); the inverse of `aws.ts`. OpenBao does not have the engine built in. A
+ * lease's data has a `serial` only for an IAM user, and not for STS credentials. `ifLeftOut` says what is omitted along with an
+ * entry that cannot be exported: nothing else, or the whole mount.
+ */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { KEPT, SETTINGS, type Settings } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
@@ -194,6 +198,7 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
     item.verify(credentials, { except: isAssumed ? ['expiration'] : [] });
 }
 
+/** Reports the access keys of a deleted static role that Holdfast has yet to delete in AWS. */
 async function reportRetired(item: ExportItem): Promise<void> {
   item.lose(
     'static-roles',

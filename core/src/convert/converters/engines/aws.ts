@@ -1,4 +1,8 @@
-/** Converts an AWS secrets mount from Vault (the source). */
+/**
+ * Converts an AWS secrets mount from Vault (the source). An intent is the source's write-ahead entry for an unfinished operation.
+ * A closed item is one that could not be converted, and is kept in a disabled form. `mustBeTaken` fails if a stored field is set
+ * and was never read.
+ */
 
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
@@ -103,6 +107,7 @@ async function convertPolicy(item: Item): Promise<void> {
   await storeRole(item, role, true);
 }
 
+/** Stores a role. `hasOnePath` is Vault's `prohibit_flexible_cred_path`. */
 async function storeRole(item: Item, role: Role, hasOnePath: boolean): Promise<void> {
   await mustHaveAccount(item);
   const mistake = mfaError(role, role.types[0]);
@@ -161,6 +166,10 @@ async function convertUserIntent(item: Item, { data, time }: Intent): Promise<vo
   registerOrphanLease(item.tx, item.env, { ...origin, internal: user }, end);
 }
 
+/**
+ * Records an IAM user as this mount's, and returns its lease data. If config/root was not converted, it returns 'closed' when
+ * that is kept as a closed item, and otherwise undefined.
+ */
 async function userOf(
   item: Item,
   id: string,

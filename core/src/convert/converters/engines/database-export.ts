@@ -1,4 +1,7 @@
-/** Exports a database secrets mount to Vault or OpenBao (the target); the inverse of `database.ts`. */
+/**
+ * Exports a database secrets mount to Vault or OpenBao (the target); the inverse of `database.ts`. With `ifLeftOut: 'nothing'`,
+ * an entry that cannot be exported is reported, and nothing else is omitted with it.
+ */
 import { getUserState } from '../../../backends/accounts/serials.ts';
 import {
   CONNECTIONS,
@@ -46,6 +49,7 @@ function pathOf(connection: string): string {
   return `config/${connection}`;
 }
 
+/** Reports a deleted connection that Holdfast keeps in order to drop its remaining users. */
 async function reportRetired(item: ExportItem): Promise<void> {
   item.lose(
     pathOf(item.name),
@@ -53,6 +57,7 @@ async function reportRetired(item: ExportItem): Promise<void> {
   );
 }
 
+/** Returns the `internal_data` with which the target revokes a dynamic user. */
 async function leaseOf(item: ExportItem, user: User): Promise<Json> {
   const state = await getUserState(item.view, user);
   const name = (typeof state === 'object' && state.createdAs) || user.name;

@@ -1,7 +1,9 @@
 /**
  * Converts a database secrets mount from Vault or OpenBao. Statements are not checked: one with a placeholder that Holdfast
  * cannot fill fails when it runs. An intent is Vault's write-ahead entry for an unfinished rotation, and a closed item is one
- * that could not be converted and is kept in a disabled form.
+ * that could not be converted and is kept in a disabled form. `item.keepWith` stores an entry with the closed item at a path, and
+ * returns false if there is none. `part` converts one API object unless the operator has excluded it; if that fails, it undoes
+ * the writes and reports the path.
  */
 
 import type { Field } from '@holdfast/api';
@@ -269,6 +271,10 @@ async function convertStaticRole(item: Item): Promise<void> {
   putPassword(view, root, { ...password, current, ...(pending !== current && { pending }) });
 }
 
+/**
+ * Returns the key under which a static role's password is stored: that of the connection if its user is the root user, and
+ * otherwise its own.
+ */
 async function ownerOf({ view }: Item, name: string): Promise<Task | undefined> {
   const role = await getStaticRole(view, name);
   const connection = role && (await getConnection(view, role.connection));

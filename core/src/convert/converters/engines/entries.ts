@@ -1,4 +1,7 @@
-/** Helpers that convert the plain JSON entries of a Vault or OpenBao secrets engine. */
+/**
+ * Helpers that convert the plain JSON entries of a Vault or OpenBao secrets engine. A section is a group of stored entries that
+ * one function converts.
+ */
 
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';

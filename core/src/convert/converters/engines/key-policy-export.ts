@@ -1,4 +1,7 @@
-/** Writes a key as Go's key library stores it, for transit and for the names of KV version 2. */
+/**
+ * Writes an encryption key in the format of Vault's key library, for an export. Transit keys have this format, and so does the
+ * key with which KV version 2 encrypts the paths of secrets.
+ */
 import { type Stored, toVault } from '../../../backends/engines/transit/vault-policy.ts';
 import { jsonText } from '../../../base/json-text.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';

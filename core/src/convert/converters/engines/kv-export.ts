@@ -1,6 +1,9 @@
 /**
  * Exports a KV mount to Vault or OpenBao (the target); the inverse of `kv.ts`. All three servers store the client's JSON, so its
- * bytes are copied, which preserves the digits of its numbers.
+ * bytes are copied, which preserves the digits of its numbers. `asMigrated` holds what an earlier migration from Vault recorded
+ * beyond Holdfast's own fields: times with nanoseconds, and authors. `ifLeftOut` says what is omitted along with an entry that
+ * cannot be exported: nothing else, or the whole mount. `part` exports one API object; if that fails, it drops the writes,
+ * reports the path and returns false.
  */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';

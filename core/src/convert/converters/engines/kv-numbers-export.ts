@@ -1,4 +1,7 @@
-/** The target's KV version 2 stores the digits of a number, but reads it as a double. */
+/**
+ * What becomes of the numbers in a secret that is exported to Vault or OpenBao. Their KV version 2 stores the digits of a number,
+ * but reads it as a double.
+ */
 import { type Bytes, text } from '../../../base/bytes.ts';
 
 export type Precision = 'exact' | 'rounded' | 'overflow';

@@ -1,6 +1,7 @@
 /**
  * Converts a KV mount from Vault or OpenBao (the source). In version 1 the storage keys are the paths. Version 2 stores protobuf
- * messages below the mount's backend-aware UUID; the constants here are their schemas.
+ * messages below the mount's backend-aware UUID; the constants here are their schemas. `part` converts one API object unless the
+ * operator has excluded it; if that fails, it undoes the writes and reports the path.
  */
 
 import { type Decoded, decode } from '@holdfast/api/protobuf';
@@ -164,6 +165,7 @@ async function versionAt(
   return source.get(root + saltedVersionKey(env, text(salt), path, number));
 }
 
+/** Returns the storage key of one version of a secret in Vault's KV version 2. */
 export function saltedVersionKey(env: Item['env'], salt: string, path: string, number: string): string {
   const name = toHex(env.crypto.sha256(utf8(`${salt}${path}|${number}`)));
   return `versions/${name.slice(0, 3)}/${name.slice(3)}`;

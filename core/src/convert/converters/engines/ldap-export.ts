@@ -1,6 +1,7 @@
 /**
  * Exports an LDAP secrets mount to Vault (the target); the inverse of `ldap.ts`. OpenBao does not have the engine built in. A
- * loan is the check-out of a library account, and an intent is the target's write-ahead entry for an unfinished rotation.
+ * loan is the check-out of a library account, and an intent is the target's write-ahead entry for an unfinished rotation. With
+ * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
  */
 
 import { CONNECTIONS, DIRECTORY, getConnection, ROOT } from '../../../backends/directory/connection.ts';

@@ -1,7 +1,8 @@
 /**
  * Exports the library sets of the LDAP secrets engine, and their check-outs (loans), to Vault (the target). The target hands out
  * the stored password at a check-out, so an account is exported as available only if no client has seen its password. Any other
- * is exported as checked out, with a lease whose end makes the target rotate the password.
+ * is exported as checked out, with a lease whose end makes the target rotate the password. In Holdfast an account is `ready` if
+ * it is available with a password that nobody has seen, and `lent` while it is checked out. `place` is its storage key.
  */
 import {
   type Account,
@@ -121,7 +122,7 @@ async function checkOutOf(item: ExportItem, set: string, loan: Loan): Promise<Js
   });
 }
 
-/** What Vault shows an engine in place of each given token, by Holdfast's hash of it. */
+/** Maps Holdfast's hash of each token that the operator supplied to the salted hash by which Vault's engine knows that token. */
 function borrowers(item: ExportItem): Promise<ReadonlyMap<string, string>> {
   const { env, mount } = item;
   return item.once('borrowers', async () => {

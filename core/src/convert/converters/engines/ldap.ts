@@ -1,4 +1,8 @@
-/** Converts an LDAP secrets mount (formerly `openldap`) from Vault. A loan is the check-out of a library account. */
+/**
+ * Converts an LDAP secrets mount (formerly `openldap`) from Vault. A loan is the check-out of a library account. An intent is
+ * Vault's write-ahead entry for an unfinished rotation. SOURCE_EPOCH marks a password as coming from the snapshot, so that the
+ * engine can check it after a failover.
+ */
 
 import { putPassword } from '../../../backends/accounts/password.ts';
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';

@@ -1,6 +1,7 @@
 /**
  * Exports an SSH secrets mount to Vault or OpenBao (the target). OpenBao gets every issuer, and Vault gets the default one as its
- * CA.
+ * CA. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part`
+ * exports one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 import { type Issuer, type Issuers, KEY } from '../../../backends/engines/ssh/issuer.ts';
 import { pairOf, privateKeyFile } from '../../../backends/engines/ssh/openssh/private-key.ts';

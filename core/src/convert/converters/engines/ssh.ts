@@ -1,6 +1,6 @@
 /**
  * Converts an SSH secrets mount from Vault or OpenBao. Vault has one CA. OpenBao migrates it to an issuer, and leaves the former
- * entries in place.
+ * entries in place. `mustBeTaken` fails if a stored field is set and was never read.
  */
 
 import { submittedKeyPair } from '../../../backends/engines/ssh/authority.ts';
@@ -61,6 +61,7 @@ async function convertIssuer(item: Item): Promise<void> {
   });
 }
 
+/** Converts the mount's single CA, unless OpenBao has migrated it to an issuer. */
 async function convertAuthority(item: Item): Promise<void> {
   const public_key = await keyAt(item, PUBLIC_KEY, OLD_PUBLIC_KEY);
   const private_key = await keyAt(item, PRIVATE_KEY, OLD_PRIVATE_KEY);

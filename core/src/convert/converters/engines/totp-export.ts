@@ -1,4 +1,7 @@
-/** Exports a TOTP secrets mount to Vault or OpenBao (the target). */
+/**
+ * Exports a TOTP secrets mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be exported is
+ * reported, and nothing else is omitted with it.
+ */
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
 import { KEYS, type Key } from '../../../backends/engines/totp/key.ts';
 import { currentPeriod } from '../../../backends/engines/totp/periods.ts';

@@ -1,6 +1,7 @@
 /**
  * Exports a transit mount to Vault or OpenBao (the target). The target stores each key as two entries, `policy/` and `archive/`,
- * which are also the two parts of a transit key backup. So the code that writes backups builds them.
+ * which are also the two parts of a transit key backup. So the code that writes backups builds them. `ifLeftOut` says what is
+ * omitted along with an entry that cannot be exported: nothing else, or the whole mount.
  */
 import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
 import type { Config } from '../../../backends/engines/transit/config-keys.ts';
@@ -62,7 +63,10 @@ async function exportKey(item: ExportItem): Promise<void> {
   item.verify(path, { except: wouldChangeKdf(item, key) ? ['imported_key'] : [] });
 }
 
-/** When Vault 2.0 loads an imported key that derives by the counter mode, it switches it to HKDF, and no ciphertext decrypts. */
+/**
+ * Whether the target would break this key. When Vault 2.0 loads an imported key that derives by the counter mode, it switches it
+ * to HKDF, and no ciphertext decrypts.
+ */
 function wouldChangeKdf({ target }: ExportItem, key: Key): boolean {
   return target.product === 'vault' && key.imported && key.derived && key.kdf === 'counter';
 }
@@ -117,7 +121,7 @@ function policyOf(item: ExportItem, key: Key): Json {
 
 /**
  * Reports the key versions that the target cannot use. Those below `min_decryption_version` are out of use, so they only get a
- * note.
+ * note. `recovered` holds the keys that former primaries generated under the same version number.
  */
 function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
   const findings = new Map<string, 'lose' | 'note'>();

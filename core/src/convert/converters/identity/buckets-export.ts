@@ -17,6 +17,7 @@ const SINES = Array.from({ length: 64 }, (_, step) => Math.floor(Math.abs(Math.s
 const SHIFTS = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];
 const BLOCK_BYTES = 64;
 
+/** Returns the storage key of the bucket that holds `id`. */
 export function bucketKey(type: Packed, id: string): string {
   return BUCKET_FOLDERS[type] + firstByteOfMd5(utf8(id));
 }

@@ -1,7 +1,8 @@
 /**
  * Closes an identity group that cannot be fully converted from Vault or OpenBao, so that its members gain no access. A group may
  * restrict its members by its policies, its name, its parents and login enforcements. So closing it disables its members, and the
- * auth methods that could add more. That happens after all groups have been nested.
+ * auth methods that could add more. That happens after all groups have been nested. `ancestorMembers` are a group's members from
+ * other namespaces. `item.links` is temporary storage that later steps of the conversion read.
  */
 
 import { namespaceId } from '../../../base/namespace.ts';

@@ -1,6 +1,8 @@
 /**
  * Resolves duplicates when the identity store is converted from Vault or OpenBao. Bugs of older versions have left names and
- * aliases that are equal, or differ only in case. In Holdfast each must be unique.
+ * aliases that are equal, or differ only in case. In Holdfast each must be unique. An alias that cannot be converted is closed:
+ * it is reported, and the entity or auth mount through which it would grant access is disabled. `part` converts one API object
+ * unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
  */
 
 import { getEntity, saveEntity } from '../../../model/identity/entity.ts';
@@ -50,8 +52,8 @@ export async function freeName(
 }
 
 /**
- * Whether the alias is converted. Between two duplicates that merges.ts has left, the operator chooses, unless their mount no
- * longer exists.
+ * Decides whether an alias is converted, and reports why not. Between two duplicates that `merges.ts` has not merged, the
+ * operator must choose, unless their mount no longer exists.
  */
 export async function admitAlias(
   item: Item,

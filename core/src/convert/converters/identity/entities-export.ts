@@ -1,6 +1,8 @@
 /**
  * Exports entities and their aliases to Vault or OpenBao (the target). A user whose entity is missing would get a new,
- * unrestricted one, so a failure stops the export.
+ * unrestricted one, so a failure stops the export. The target stores entities in 256 buckets, to which `pack` appends. `ownId`
+ * and `idInTarget` give an ID as the target needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what
+ * is omitted along with an entry that cannot be exported: everything, which stops the export.
  */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';

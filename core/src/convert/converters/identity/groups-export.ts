@@ -1,6 +1,9 @@
 /**
  * Exports identity groups to Vault or OpenBao (the target). A group may restrict its members by its policies, its name and login
- * enforcements, so a failure stops the export.
+ * enforcements, so a failure stops the export. The target stores groups in 256 buckets, to which `pack` appends.
+ * `ancestorMembers` are the members from other namespaces (foreign members). `ownId` and `idInTarget` give an ID as the target
+ * needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what is omitted along with an entry that cannot
+ * be exported: everything, which stops the export.
  */
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';

@@ -1,7 +1,10 @@
 /**
  * Converts identity groups from Vault or OpenBao, in three passes over their storage buckets. The first writes the groups. The
  * second nests them, because Vault stores a group's parents and Holdfast its member groups. The third closes those that could not
- * be fully converted, by disabling their members. Members and parents that no longer exist are dropped, as Vault ignores them.
+ * be fully converted, by disabling their members. Members and parents that no longer exist are dropped, as Vault ignores them. A
+ * foreign member is one from another namespace; Holdfast stores those in `ancestorMembers`. A `home` is the item in the namespace
+ * of an entity or group. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes
+ * and reports the path.
  */
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';

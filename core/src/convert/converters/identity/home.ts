@@ -1,4 +1,7 @@
-/** Finds the namespace of an entity or group while the identity store is converted from Vault or OpenBao. */
+/**
+ * Finds the namespace of an entity or group while the identity store is converted from Vault or OpenBao. An `Item` is a
+ * converter's context, and is bound to one mount.
+ */
 import { namespaceSuffixOf } from '../../../base/namespace.ts';
 import type { Item } from '../../contract/converter.ts';
 

@@ -1,7 +1,8 @@
 /**
  * Merges duplicate entities during a conversion from Vault or OpenBao (the source). Races in older versions have stored one alias
  * in two entities. At each unseal the source merges the earlier entity into the later one, in memory only. Operators and clients
- * see only the merged entity, so that is what is converted.
+ * see only the merged entity, so that is what is converted. `item.links` is temporary storage that later steps of the conversion
+ * read.
  */
 import type { Alias } from '../../../model/identity/alias.ts';
 import { deleteEntity, type Entity, entityByFactors } from '../../../model/identity/entity.ts';

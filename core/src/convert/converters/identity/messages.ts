@@ -126,6 +126,7 @@ export async function unpack(env: Env, bucket: Bytes | undefined): Promise<Reado
   return new Map(items.flatMap(({ id, message }) => (message ? [[id, message.bytes] as const] : [])));
 }
 
+/** Returns the creation and update times in ms, together with their original texts. */
 export function timesOf({
   created,
   updated,

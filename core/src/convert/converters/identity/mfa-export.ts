@@ -1,6 +1,8 @@
 /**
  * Exports login MFA methods, enforcements and secrets to Vault or OpenBao (the target). The target applies an enforcement to the
- * same logins: by accessor and type in its namespace and below, and by entity and group in its own.
+ * same logins: by accessor and type in its namespace and below, and by entity and group in its own. With `ifLeftOut: 'nothing'`,
+ * an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that
+ * fails, it drops the writes, reports the path and returns false.
  */
 import { USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';

@@ -83,7 +83,10 @@ export function metadataFields(item: ExportItem, path: string, metadata: StringM
   return { metadata: pairMessages(metadata) };
 }
 
-/** Returns the export mapping of the creation and update times. Those of a migrated item keep their nanoseconds. */
+/**
+ * Returns the functions with which `fieldsOf` exports the creation and update times. Those of a migrated item keep their
+ * nanoseconds.
+ */
 export function timeDecisions(timed: Timed): Record<keyof Timed, () => Json> {
   return {
     creationTime: () => ({ created: exactTime(timed, 'creationTime') }),

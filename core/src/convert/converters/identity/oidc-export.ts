@@ -1,6 +1,8 @@
 /**
  * Exports identity token keys and roles, and the OIDC provider, to Vault or OpenBao (the target). If the key or provider
  * `default` is missing, the target creates one that allows every client. So a key or provider that fails stops the export.
+ * `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or everything, which stops the
+ * export.
  */
 import { CONFIG_KEY, type Config } from '../../../backends/engines/identity/oidc/config.ts';
 import {

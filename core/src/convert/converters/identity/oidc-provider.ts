@@ -1,6 +1,7 @@
 /**
  * Converts the OIDC provider from Vault or OpenBao. References are not checked: one to a deleted entity, or to an excluded
- * assignment or scope, grants nothing.
+ * assignment or scope, grants nothing. `part` converts one API object unless the operator has excluded it; if that fails, it
+ * undoes the writes and reports the path.
  */
 import {
   ALLOW_ALL,

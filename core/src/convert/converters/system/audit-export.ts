@@ -1,7 +1,9 @@
 /**
  * Exports audit devices and audited headers to Vault or OpenBao (the target). A server that can open no audit device serves
  * nothing, so the target enables each one itself, before the snapshot. The export then gives it Holdfast's salt, so that old and
- * new logs have the same hashes.
+ * new logs have the same hashes. In the dry run, `item.prepare` records the request with which the CLI enables the device there.
+ * With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports
+ * one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 import { boolOption } from '../../../model/audit/options.ts';
 import type { AuditEntry } from '../../../model/audit/table.ts';
@@ -62,6 +64,7 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
   else throw new Unconvertible('the device is not enabled in the target');
 }
 
+/** Returns the row of the audit device that the target already has at `path`. */
 async function ownDevice({ env, target }: ExportItem, path: string): Promise<Stored | undefined> {
   for (const key of ['core/audit', 'core/local-audit']) {
     const table = await target.initial.get(key);

@@ -1,6 +1,8 @@
 /**
  * Lists the system entries that an export to Vault or OpenBao (the target) leaves out, each with its reason, and reports those
- * that an operator must know about.
+ * that an operator must know about. `note` reports a harmless difference, and `lose` a loss that the operator must accept. A
+ * closed item is data from an earlier migration that could not be converted, and was kept in a disabled form. With `ifLeftOut:
+ * 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
  */
 import { SETTINGS_PREFIX } from '../../../backup/rows.ts';
 import type { ClosedItem } from '../../../model/mounts/closed.ts';

@@ -1,6 +1,7 @@
 /**
  * Converts the methods and enforcements of login MFA from Vault or OpenBao. Vault stores them below `sys/`, and serves them below
- * `identity/`.
+ * `identity/`. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and
+ * reports the path.
  */
 import { ABSENT_PATHS, findAbsent } from '@holdfast/api/absent';
 import { currentType } from '@holdfast/api/mount-aliases';

@@ -23,6 +23,10 @@ const UNSUPPORTED = [
   'trim_request_trailing_slashes',
 ];
 
+/**
+ * Converts the stored `config` of a mount. `note` gets each harmless difference, and `refuse` the reason why a setting cannot be
+ * honored.
+ */
 export function mountConfigOf(
   stored: Stored,
   note: (text: string) => void,

@@ -26,6 +26,7 @@ export const TABLE_KEYS: ReadonlyMap<string, MountTable> = new Map([
   ['core/local-auth', 'auth'],
 ]);
 
+/** Reads the rows of all mount tables of the namespace whose storage begins at `prefix`. */
 export async function readMountRows(
   env: Env,
   source: SourceStorage,

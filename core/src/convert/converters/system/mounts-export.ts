@@ -1,4 +1,7 @@
-/** Builds a mount's row in the mount table of Vault or OpenBao (the target). The mount keeps its accessor. */
+/**
+ * Builds a mount's row in the mount table of Vault or OpenBao (the target). The mount keeps its accessor. A closed mount is one
+ * that an earlier migration could not convert, and that serves nothing.
+ */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';

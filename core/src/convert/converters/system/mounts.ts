@@ -1,7 +1,9 @@
 /**
  * Converts the mounts of one namespace from Vault or OpenBao (the source). They keep their accessors, which aliases and policy
  * templates name. A mount that cannot be converted stops the restore, or with `keepsClosed` is kept as closed: stored, but
- * serving nothing.
+ * serving nothing. A tainted mount is one that the source was disabling or moving. `part` converts one API object unless the
+ * operator has excluded it; if that fails, it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is
+ * set and was never read.
  */
 
 import { MOUNT_ALIASES } from '@holdfast/api/mount-aliases';
@@ -63,6 +65,10 @@ const TAINTED =
   'the mount was being disabled or moved; exclude it if it was being disabled, or else take a snapshot after the move. If that is stuck, run "lease revoke -force -prefix" for the mount on the source server, and repeat it';
 const HALF_DISABLED = 'the mount was being disabled, and still has leases to revoke; repeat the disable';
 
+/**
+ * Converts the built-in mounts of a namespace, and then all others. Returns the namespace with its mounts, including those that
+ * are left out.
+ */
 export async function convertMounts(
   call: TablesCall,
   owner: OwningNamespace,
@@ -197,6 +203,7 @@ async function pluginOf(
   };
 }
 
+/** Builds a mount entry from a row, with the default tuning. */
 function untuned({ namespace }: OwningNamespace, { table, type, stored }: MountRow): MountEntry {
   return {
     table,

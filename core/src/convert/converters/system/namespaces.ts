@@ -1,6 +1,7 @@
 /**
  * Converts namespaces from OpenBao. A parent lists its children, but the storage is not nested: each has its own below
- * `namespaces/<uuid>/`.
+ * `namespaces/<uuid>/`. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes
+ * and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { uuid } from '../../../base/ids.ts';
 import {
@@ -33,6 +34,7 @@ export const NAMESPACE_ROWS = 'core/namespaces/';
 export const ARRIVES_LOCKED =
   'an operator had sealed the namespace, so it arrives locked; run "namespace unlock" with a root token';
 
+/** Returns the direct children of the namespace whose storage begins at `prefix`. */
 export async function childrenOf(source: SourceStorage, prefix: string): Promise<readonly NamespaceRow[]> {
   const rows: NamespaceRow[] = [];
   for (const name of await source.list(prefix + NAMESPACE_ROWS)) {
@@ -107,6 +109,7 @@ async function checkIdAndPath(tx: Tx, namespace: Namespace): Promise<void> {
   await refuseMountAt(tx, name);
 }
 
+/** Returns the hash of the unlock key if the namespace is locked. One that an operator had sealed is locked with a random key. */
 function lockOf(call: TablesCall, { namespace, stored }: NamespaceRow): string | undefined {
   const [key, wasSealed] = [stored.text('unlock_key'), stored.flag('manually_sealed')];
   if (key !== '') return unlockKeyHash(call.env, key);

@@ -1,6 +1,9 @@
 /**
  * Exports the plugin catalog and version pins to Vault or OpenBao (the target). The target checks a plugin's file when it is
- * registered, so the CLI registers it there before the snapshot. The export then adds its environment, which is secret.
+ * registered, so the CLI registers it there before the snapshot. The export then adds its environment, which is secret. The dry
+ * run, which precedes every export, finds the registrations that the CLI must send. With `ifLeftOut: 'nothing'`, an entry that
+ * cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that fails, it drops the
+ * writes, reports the path and returns false.
  */
 import {
   CATALOG_PREFIX,
@@ -34,8 +37,9 @@ export async function withTargetPlugin(call: Call, entry: MountEntry): Promise<M
 }
 
 /**
- * Registers a plugin in the target if needed, and returns the `plugin_version` for its mount or database connection. Throws
- * Unconvertible if the target cannot run it.
+ * Returns the `plugin_version` for a mount or database connection on the target, or '' if the target's built-in plugin serves it.
+ * Throws Unconvertible if the plugin is not in this cluster's catalog. If the target has not registered it, a dry run asks the
+ * CLI to do so, and a real run throws Unconvertible.
  */
 export async function mustRunOnTarget(item: ExportItem, id: PluginId): Promise<string> {
   if (staysBuiltIn(item, id)) return '';
@@ -56,11 +60,15 @@ function resolved({ tx }: Call, id: PluginId): Promise<CatalogEntry | undefined>
 
 async function exportCatalogEntry(item: ExportItem): Promise<void> {
   const entry = item.json<CatalogEntry>();
-  // It would replace the built-in one. A mount or connection that needs it registers it.
+  // Skip a plugin that would replace the target's built-in one. It is exported only for a mount or connection that needs it.
   if (item.target.has(entry.kind, entry.name)) return;
   await item.part(`plugins/catalog/${keyOf(entry)}`, () => register(item, entry));
 }
 
+/**
+ * Adds the plugin's environment to the entry that the target's catalog already has (`own`), unless that has one. Without such an
+ * entry, a dry run asks the CLI to register the plugin, and a real run throws Unconvertible.
+ */
 async function register(item: ExportItem, entry: CatalogEntry): Promise<void> {
   const body = fieldsOf(entry, {
     kind: { omitted: 'in the path' },

@@ -1,7 +1,8 @@
 /**
  * Converts the plugin catalog of Vault or OpenBao (the source), and determines which plugin ran a mount. No plugin is started.
  * Restoring a snapshot already gives root access, so the snapshot's registrations grant nothing more: they must pass the checks
- * of the API, and can only name files in `plugin_directory`.
+ * of the API, and can only name files in `plugin_directory`. `part` converts one API object unless the operator has excluded it;
+ * if that fails, it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { builtInPlugin } from '../../../backends/engines/database/plugins.ts';
 import { toHex } from '../../../base/bytes.ts';
@@ -77,9 +78,9 @@ export async function convertCatalog(call: CatalogCall): Promise<void> {
 }
 
 /**
- * The version that a mount or database connection asks for here, or undefined if the source runs its built-in plugin. One that is
- * registered without a version, or is pinned, replaces the built-in one with its name. It may be a fork with other entries and
- * restrictions, so Holdfast's own backend never takes over its mount.
+ * Returns the version of the external plugin that runs a mount or database connection. It is undefined if the source runs its
+ * built-in plugin. A plugin that is registered without a version, or is pinned, replaces the built-in one with its name. It may
+ * be a fork with other entries and restrictions, so Holdfast's own backend never takes over its mount.
  */
 export async function externalVersion(
   root: SourceStorage,

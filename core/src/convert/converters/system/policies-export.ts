@@ -1,6 +1,8 @@
 /**
  * Exports ACL and password policies to Vault or OpenBao (the target). An ACL policy may deny, so none is left out: it keeps its
- * text, or is changed so that it grants no more.
+ * text, or is changed so that it grants no more. A closed policy is one that an earlier migration could not convert, and that
+ * grants nothing. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or everything,
+ * which stops the export. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isWithin, namespacePath, relativeTo } from '../../../base/namespace.ts';

@@ -17,6 +17,7 @@ import type { Product } from '../../contract/converter.ts';
 /** A placeholder for a segment that no rule names. */
 const ANY_NAME = '\u0001';
 
+/** Returns the deny rules to add to a policy with these rules. */
 export function* addedDenials(rules: readonly PathRule[], product: Product): Steps<readonly PathRule[]> {
   const denials = rules.filter(isDenial);
   if (denials.length === 0) return [];
@@ -71,6 +72,7 @@ function folderPaths(
   return [product === 'vault' && wildcards > 0 ? bare : `${bare}/`];
 }
 
+/** Returns the paths to deny so that the alternative names of the path `denied` stay denied. */
 function aliasPaths(acl: Acl, denied: string): readonly string[] {
   const pattern = parsePattern(denied);
   const renamed = (from: string, to: string, literalMin: number) => {
@@ -90,6 +92,7 @@ function aliasPaths(acl: Acl, denied: string): readonly string[] {
   ]);
 }
 
+/** Returns one path that matches the pattern. */
 function sampleOf(pattern: string): string {
   return pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, ANY_NAME);
 }

@@ -1,6 +1,7 @@
 /**
  * Rewrites the rules of a policy so that Vault or OpenBao (the target) can enforce them. A rule that is still in force is never
- * dropped: it may deny, or override a less specific rule of another policy.
+ * dropped: it may deny, or override a less specific rule of another policy. A change is reported as a `note` if it is harmless,
+ * and with `lose` if the policy then grants less. `semantics` names the product for which a migrated policy was written.
  */
 import { parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { isOfVault } from '@holdfast/api/policy-semantics';

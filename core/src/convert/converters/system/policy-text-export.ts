@@ -70,6 +70,7 @@ export function isJsonText(text: string): boolean {
   return /^\s*\{/.test(text);
 }
 
+/** Formats a rule as an HCL `path` block. */
 export function ruleText({ path, permissions, expireTime }: PathRule): string {
   const { capabilities, requiredParameters, eventTypes, minWrappingTtlMs, maxWrappingTtlMs } = permissions;
   const fields = {

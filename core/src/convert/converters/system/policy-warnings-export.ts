@@ -19,6 +19,10 @@ const WITH_SLASH = /(?:\/|metadata\.[^{}]*\}\})\*$|(?:^|\/)\+\/(?:.*\/)?$/;
 const WITHOUT_SLASH = /(?:^|\/)\+(?:$|\/[^*]*$)/;
 const AWS_CREDENTIALS = /\/(?:creds|sts)\/[^*]/;
 
+/**
+ * Returns the warnings for one policy. `matching.semantics` names the product for which a migrated policy was written, and is
+ * undefined for Holdfast's own.
+ */
 export function policyWarnings(
   rules: readonly PathRule[],
   matching: Matching,
@@ -84,6 +88,7 @@ export function policyWarnings(
   return warnings.filter(([applies]) => applies).map(([, text]) => text);
 }
 
+/** Whether the path has a template whose value may have special characters, such as a name or metadata. */
 function isFreeTemplate(path: string): boolean {
   return path.includes('{{') && path !== OWN_ENTITY && FREE_TEMPLATE.test(path);
 }

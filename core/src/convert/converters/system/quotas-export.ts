@@ -1,6 +1,7 @@
 /**
  * Exports quotas to Vault or OpenBao (the target). Both products have only rate limits, by client address, and only the root
- * namespace owns any.
+ * namespace owns any. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with
+ * it.
  */
 import { uuid } from '../../../base/ids.ts';
 import { namespaceId, namespacePath } from '../../../base/namespace.ts';

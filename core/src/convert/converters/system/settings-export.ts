@@ -1,4 +1,7 @@
-/** Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. */
+/**
+ * Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. With
+ * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
+ */
 import { ANY_MODE_KEY } from '../../../model/identity/policy-mode.ts';
 import type { CorsRules } from '../../../requests/kernel/answer.ts';
 import { CORS_KEY } from '../../../requests/system/config/cors.ts';
@@ -42,7 +45,10 @@ async function exportAnyMode(item: ExportItem): Promise<void> {
   item.note(GROUP_POLICY, 'OpenBao obeys the mode "any", but has no endpoint that shows or changes it');
 }
 
-/** Sets the key rotation through the target's API, because it is stored in the keyring, which only the target writes. */
+/**
+ * Sets the key rotation through the target's API, because it is stored in the keyring, which only the target writes. In the dry
+ * run, `item.prepare` records the request, which the CLI sends.
+ */
 async function exportRotation(item: ExportItem): Promise<void> {
   const body = fieldsOf(item.json<RotationConfig>(), {
     maxOperations: 'max_operations',

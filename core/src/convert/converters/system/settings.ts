@@ -1,4 +1,7 @@
-/** Converts server-wide settings from Vault or OpenBao: CORS, UI headers, autopilot, key rotation and the group policy mode. */
+/**
+ * Converts server-wide settings from Vault or OpenBao: CORS, UI headers, autopilot, key rotation and the group policy mode.
+ * `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
+ */
 import { parseDuration } from '../../../base/time.ts';
 import {
   type AutopilotSettings,

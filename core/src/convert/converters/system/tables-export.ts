@@ -1,6 +1,7 @@
 /**
  * Plans where each namespace and mount is stored in Vault or OpenBao (the target), and writes the target's mount and namespace
- * tables.
+ * tables. `own` always refers to the rows that the target had before the export, which `target.initial` holds. The backend-aware
+ * UUID is a mount's second ID, which its plugin sees.
  */
 import type { Env } from '../../../base/env.ts';
 import { base62, uuid } from '../../../base/ids.ts';

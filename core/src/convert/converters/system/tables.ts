@@ -1,6 +1,7 @@
 /**
  * Converts the plugin catalog, namespaces and mounts of Vault or OpenBao (the source). This is one step, which runs before the
- * converters of the mounts.
+ * converters of the mounts. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the
+ * writes and reports the path.
  */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { SourceNamespace } from '../../contract/converter.ts';
@@ -17,6 +18,10 @@ export type Tables = {
   readonly leftOut: readonly string[];
 };
 
+/**
+ * Converts them, parents first. If the run keeps what it cannot convert, `call.keep` stores the source's entries of a namespace
+ * that has failed.
+ */
 export async function convertTables(call: TablesCall): Promise<Tables> {
   const { env, source } = call;
   await convertCatalog(call);

@@ -1,6 +1,9 @@
 /**
  * Exports cubbyholes to Vault or OpenBao. Only its token can read a cubbyhole, so only those of tokens that the operator supplied
- * are exported.
+ * are exported. A token's status is `returns` if it is exported, and `isGiven` means that the operator supplied it. The target
+ * names a cubbyhole's folder by the token's cubbyhole ID, or else by a salted hash of the token. With `ifLeftOut: 'nothing'`, an
+ * entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that fails,
+ * it drops the writes, reports the path and returns false.
  */
 import { utf8 } from '../../../base/bytes.ts';
 import { CUBBYHOLE_PREFIX } from '../../../model/tokens/keys.ts';
@@ -33,7 +36,7 @@ async function exportEntry(root: ExportItem): Promise<void> {
   if (token.kind !== 'returns') return;
   const isWrapping = isWrappingToken(token.entry);
   const client = `/${clientOf(token.entry)}`;
-  // The token's own item names a wrapped response.
+  // The export of the token itself reports a wrapped response that is lost.
   if (!token.isGiven) return isWrapping ? undefined : root.lose(client, NOT_GIVEN);
   const item = await root.at(builtInMount(root, 'cubbyhole', token.home));
   await item.part(client, async () => {

@@ -1,6 +1,7 @@
 /**
  * Converts cubbyholes, and the wrapped responses in them, from Vault or OpenBao. A cubbyhole's folder does not name its token, so
- * the conversion of each live token records its folders in a temporary index (`indexCubbyhole`).
+ * the conversion of each live token records its folders in a temporary index (`indexCubbyhole`). `part` converts one API object
+ * unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
  */
 import { sameValue, utf8 } from '../../../base/bytes.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
@@ -20,6 +21,7 @@ export const cubbyholeConverter: Converter = {
   sections: () => [{ entries: '', convert: convertEntry, isDispensable: true }],
 };
 
+/** Records which folders belong to a live token, in the temporary storage `item.links`. */
 export async function indexCubbyhole(
   item: Item,
   { stored, text }: LiveToken,

@@ -1,6 +1,9 @@
 /**
  * Exports the token store and the leases to Vault or OpenBao (the target). Tokens and leases are one store for the cluster, so
- * the root namespace's mount exports those of all namespaces.
+ * the root namespace's mount exports those of all namespaces. A token keeps working only if the operator has supplied it in the
+ * `-tokens` file. Its status is `returns` if it is exported. A long token is the signed form of a service token that Vault
+ * issues, and the grace is the extension that tokens and leases get after a failover or restore. With `ifLeftOut: 'nothing'`, an
+ * entry that cannot be exported is reported, and nothing else is omitted with it.
  */
 import { ROLES } from '../../../backends/auth/token/role.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -48,6 +51,7 @@ function rolesAt(keys: string): ExportSection {
   return { keys, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' };
 }
 
+/** Writes the salt of a namespace's token store. In the root namespace, it also reports each supplied token that is not exported. */
 async function start(item: ExportItem): Promise<void> {
   const tokens = await targetTokens(item);
   const home = item.namespaceOf(namespaceId(item.mount.entry.namespace));

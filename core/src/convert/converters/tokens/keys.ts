@@ -25,6 +25,10 @@ export async function convertHmacKey(item: Item): Promise<void> {
   item.tx.put(IMPORTED_HMAC_KEY, item.value);
 }
 
+/**
+ * Stores the source's barrier keys, which decrypt its batch tokens. With them it stores the longest TTL of an auth mount, and for
+ * each namespace the auth mounts that are not converted.
+ */
 export async function convertBatchKeys(item: Item): Promise<void> {
   const namespaces: Record<string, readonly string[]> = {};
   let mountTtlMsMax = 0;

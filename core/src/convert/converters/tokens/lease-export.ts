@@ -1,7 +1,8 @@
 /**
  * Exports the lease of a secret to Vault or OpenBao (the target), under the same ID. One that has ended is exported too, because
  * its secret may still exist in a database or a cloud. It is exported as expired, and without its failed attempts, so the target
- * revokes it at once.
+ * revokes it at once. A lease's holder is the token that it belongs to in the target. A stand-in is a random token text that no
+ * client has. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
@@ -130,6 +131,10 @@ function secretFieldsOf(lease: SecretLease): Json {
   });
 }
 
+/**
+ * Determines a lease's expiry and holder in the target, including the extension that it gets after a failover or restore. Returns
+ * 'released' for a lease that a prefix revocation in progress will drop without revoking its secret; it is not exported.
+ */
 async function lifeOf(
   item: ExportItem,
   tokens: TargetTokens,

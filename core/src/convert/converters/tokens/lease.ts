@@ -1,7 +1,10 @@
 /**
  * Converts the lease of a secret from Vault or OpenBao, under the same ID. One that has expired, or whose token is dead, is
  * converted too: its secret may still exist in a database or a cloud. It is stored as revoked, so it gets no renewal and no
- * grace, and the expiry job revokes the secret.
+ * extension after a failover, and the expiry job revokes the secret. The holder is the token that a lease belongs to. A lease
+ * whose data cannot be converted is closed: it is kept in the source's form, with the mount type UNCONVERTED. `part` converts one
+ * API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path. `mustBeTaken` fails
+ * if a stored field is set and was never read.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -70,6 +73,10 @@ export async function convertLease(item: Item): Promise<void> {
   });
 }
 
+/**
+ * Converts a lease's `internal_data` with its engine's converter. Returns 'closed' if it must keep the source's form, and
+ * undefined if Holdfast keeps no lease for such a secret.
+ */
 async function internalOf(
   engine: Item,
   { converter }: SourceMount,

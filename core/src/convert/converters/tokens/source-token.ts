@@ -1,5 +1,7 @@
 /**
- * Determines which tokens of a Vault or OpenBao snapshot (the source) are alive.
+ * Determines which tokens of a Vault or OpenBao snapshot (the source) are alive. A token's text is the secret string that a
+ * client presents. A token is excluded if the operator has left it out of the conversion, or its mount or namespace is not
+ * converted.
  *
  * A token's entry alone does not tell: its expiry is in its lease, and Vault revokes a tree entry by entry, so a snapshot can
  * catch any step. Every item reads the source itself, and depends on no other item.
@@ -112,7 +114,10 @@ async function withAncestors(item: Item, own: State): Promise<LiveToken | 'exclu
   return own.token;
 }
 
-/** Vault serves a token whose parent has no entry, and its tidy makes it an orphan. */
+/**
+ * Returns the state of the token with this text. It is `gone` without an entry: Vault serves a token whose parent has no entry,
+ * and its tidy makes it an orphan.
+ */
 async function stateOf(item: Item, text: string): Promise<State> {
   const store = tokenStoreOf(item, namespaceSuffixOf(text) ?? 'root');
   if (store === undefined) return { kind: 'excluded' };

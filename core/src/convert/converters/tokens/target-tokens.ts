@@ -28,12 +28,15 @@ import { entryFieldsOf } from './token-entry-export.ts';
 /** A token as the target knows it. */
 export type TargetToken = { readonly home: ExportedNamespace; readonly text: string };
 
-/** A token that is exported. `isGiven` means that the operator supplied its text, so it keeps working. */
+/** A token that is exported (`returns`). `isGiven` means that the operator supplied its text, so it keeps working. */
 export type ExportedToken = TargetToken & {
   readonly kind: 'returns';
   readonly entry: TokenEntry;
   readonly isGiven: boolean;
-  /** For a token of the operator's file. The target ignores the entity of its creator, so a `refused` one gets a stand-in. */
+  /**
+   * The state of the entity that created a supplied token which has no entity itself. The target ignores that entity, so the
+   * token gets a stand-in if it is `refused` (disabled or deleted).
+   */
   readonly creator: Awaited<ReturnType<typeof creatorEntityState>>;
   /** The auth mount that issued it; undefined for a wrapping token. */
   readonly mount: ExportedMount | undefined;
@@ -61,6 +64,7 @@ export async function targetTokens(item: ExportItem): Promise<TargetTokens> {
   return root.once('tokens', () => TargetTokens.open(root));
 }
 
+/** Returns the built-in mount at `path` in the namespace `home`. Throws Unconvertible if there is none. */
 export function builtInMount(
   item: ExportItem,
   path: string,
@@ -102,7 +106,10 @@ export class TargetTokens {
     return tokens;
   }
 
-  /** The target keeps the salt of its root namespace, by which it finds its own root token. */
+  /**
+   * Returns the salt of a namespace's token store. The target keeps the salt of its root namespace, by which it finds its own
+   * root token; any other is generated.
+   */
   saltOf({ namespace }: ExportedNamespace): Bytes {
     const salt = this.#salts.get(namespaceId(namespace)) ?? utf8(uuid(this.#root.env.entropy));
     this.#salts.set(namespaceId(namespace), salt);
@@ -120,6 +127,7 @@ export class TargetTokens {
     return toBase64(mac).replace(/[+/=]/g, '').slice(0, RANDOM_LENGTH);
   }
 
+  /** Returns the stand-in token for a storage ID. */
   standIn(home: ExportedNamespace, id: string): TargetToken {
     return {
       home,
@@ -127,6 +135,7 @@ export class TargetTokens {
     };
   }
 
+  /** Returns whether the token with this storage ID is exported, and if so, under which text. */
   async statusOf(id: string): Promise<TokenStatus> {
     const status = this.#remembered.get(id) ?? (await this.#find(id));
     if (this.#remembered.size === REMEMBERED_MAX) this.#remembered.clear();

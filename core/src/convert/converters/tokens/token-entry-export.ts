@@ -1,6 +1,6 @@
 /**
  * Builds the fields of an exported token, in the stored form of Vault or OpenBao (the target), that follow from its Holdfast
- * entry alone.
+ * entry alone. `shown` holds the period and maximum TTL that a lookup reports, where they differ from those in force.
  */
 import { relativeTo } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';

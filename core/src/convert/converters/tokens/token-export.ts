@@ -1,6 +1,9 @@
 /**
  * Exports a service token to Vault or OpenBao (the target), with its accessor, its link to its parent, and its lease. A token
- * whose text the operator has not supplied is exported under a random stand-in text, which no client holds.
+ * whose text the operator has not supplied is exported under a random stand-in text, which no client holds. The text is the
+ * secret string that a client presents, and `isGiven` means that the operator supplied it. `tokenAsAssumed` and `tokenGraceEnd`
+ * account for renewals that a failover or restore may have lost. `part` exports one API object; if that fails, it drops the
+ * writes, reports the path and returns false.
  */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
@@ -223,7 +226,11 @@ async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ExportedTo
   }
 }
 
-/** At a renewal, the target replaces the token's own `explicit_max_ttl` with that of its role. It keeps `max_ttl`, which binds no periodic token. */
+/**
+ * Returns the lease fields for a token that was created with a role. At a renewal, the target replaces the token's own
+ * `explicit_max_ttl` with that of its role. It keeps `max_ttl`, so that carries the limit instead, except for a periodic token,
+ * which it does not bind.
+ */
 async function renewalByRole(item: ExportItem, token: TokenEntry): Promise<Json> {
   const ownMs = token.askedExplicitMaxTtlMs ?? token.explicitMaxTtlMs;
   if (ownMs === 0) return {};

@@ -1,6 +1,7 @@
 /**
  * Converts a service token and its lease from Vault or OpenBao. Their entry holds the plaintext of the token and of its parent,
- * from which Holdfast's storage IDs are derived.
+ * from which Holdfast's storage IDs are derived. `part` converts one API object unless the operator has excluded it; if that
+ * fails, it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
  */
 
 import { isObject } from '@holdfast/api/values';
@@ -101,7 +102,7 @@ function timesOf({ stored, lease }: LiveToken) {
 
 /**
  * Returns the token's period and TTL limits. The entry has what the token's creator asked for, and the lease what its role has
- * set.
+ * set. `shown` keeps the former for lookups, if they differ.
  */
 function limitsOf({ stored, lease }: LiveToken) {
   const auth = lease.object('auth');

@@ -1,6 +1,7 @@
 /**
  * Exports the passwords and rotation schedules of static roles and root users to Vault or OpenBao (the target). The target
- * rotates each password when Holdfast would have. An intent is the target's write-ahead entry for an unfinished rotation.
+ * rotates each password when Holdfast would have. An intent is the target's write-ahead entry for an unfinished rotation. Each
+ * password records the epoch in which it was set. After a failover or restore, the external system may have a newer one.
  */
 import { getPassword, type Password } from '../../../../backends/accounts/password.ts';
 import { cronDate, type Schedule } from '../../../../backends/accounts/schedule.ts';
@@ -21,7 +22,7 @@ export type StaticRotation = {
   readonly fields: Json;
   /** The password that the target has to set first, through an intent. */
   readonly pending: string | undefined;
-  /** The fields of a read that may differ from Holdfast's. */
+  /** The fields of a read that may differ from Holdfast's, which the verification of the export skips. */
   readonly except: readonly string[];
 };
 

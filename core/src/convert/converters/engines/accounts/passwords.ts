@@ -49,7 +49,10 @@ export async function rotationOf(
   };
 }
 
-/** Converts a `wal/` entry for a static role. `ownerOf` returns undefined for a role that is not stored. */
+/**
+ * Converts a `wal/` entry for a static role. `ownerOf` returns the key under which a role's password is stored, or undefined for
+ * a role that is not stored.
+ */
 export async function convertStaticIntent(
   item: Item,
   data: Stored,

@@ -1,6 +1,9 @@
 /**
  * Exports the dynamic users of the database, LDAP and AWS engines to Vault or OpenBao (the target). The target knows such a user
- * only by its lease, so each one without a lease is reported as lost.
+ * only by its lease, so each one without a lease is reported as lost. Holdfast numbers the users of each connection and epoch, so
+ * that after a failover it can search for those whose leases were lost. A user's state is `intended` until its creation has
+ * finished, and `leased` afterwards. `isUnique` means that the name itself shows that Holdfast generated it. With `ifLeftOut:
+ * 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
  */
 import { DUE, PLANS, type Plan, SECONDARY_AGENDA } from '../../../../backends/accounts/agenda.ts';
 import { SEED } from '../../../../backends/accounts/seed.ts';
@@ -91,6 +94,7 @@ async function reportUnleased(item: ExportItem, pathOf: (connection: string) => 
   );
 }
 
+/** Reports a connection whose search for lost users is failing. */
 async function reportSearch(item: ExportItem, pathOf: (connection: string) => string): Promise<void> {
   const [, connection] = /^search\/(.*)$/s.exec(item.name) ?? [];
   if (connection === undefined || item.json<Plan>().error === undefined) return;

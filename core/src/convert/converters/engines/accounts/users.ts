@@ -29,6 +29,7 @@ export async function leaveUser(item: Item, path: string): Promise<'closed' | un
   return undefined;
 }
 
+/** Returns the default and maximum lease TTL of the item's mount. */
 export function leaseLimitsOf({ mount, config }: Item): TtlLimits {
   return limitsOf(mount, { defaultTtlMs: config.defaultLeaseTtlMs, maxTtlMs: config.maxLeaseTtlMs });
 }

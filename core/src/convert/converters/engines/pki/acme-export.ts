@@ -1,4 +1,8 @@
-/** Exports a PKI mount's ACME accounts, their completed orders, and unused EAB keys to Vault or OpenBao (the target). */
+/**
+ * Exports a PKI mount's ACME accounts, their completed orders, and unused EAB keys to Vault or OpenBao (the target). With
+ * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one
+ * API object; if that fails, it drops the writes, reports the path and returns false.
+ */
 
 import type { ExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { orderStatus } from '../../../../backends/engines/pki/acme/orders.ts';

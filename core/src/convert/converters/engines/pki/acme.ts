@@ -1,4 +1,7 @@
-/** Converts a PKI mount's ACME accounts, their completed orders, and unused EAB keys from Vault or OpenBao. */
+/**
+ * Converts a PKI mount's ACME accounts, their completed orders, and unused EAB keys from Vault or OpenBao. `part` converts one
+ * API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
+ */
 
 import { putExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { clientKey } from '../../../../backends/engines/pki/acme/jws.ts';

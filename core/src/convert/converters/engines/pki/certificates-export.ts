@@ -1,6 +1,8 @@
 /**
  * Exports a PKI mount's certificates and revocations to Vault or OpenBao (the target). In Holdfast, a revocation's `list`
- * identifies the CRL that it belongs on.
+ * identifies the CRL that it belongs on. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing
+ * else, or the whole mount. `authorityOf` gives the `list` of an issuer. A stand-in is an unsigned placeholder for a revoked
+ * certificate that Holdfast does not store.
  *
  * A revocation of the target names one issuer. OCSP finds it by its key, and responds for that issuer, or for all if it names
  * none. A CRL is built from all entries, whatever their keys. So a serial number that belongs on further CRLs gets one more entry
@@ -77,11 +79,15 @@ export const certificateExports: readonly ExportSection[] = [
   { keys: OUTBOX_PREFIX, skipped: 'reports of revocations that this cluster has stored' },
 ];
 
+/** Returns the target's two fields for a revocation time. `text` is its original formatting, if there is one. */
 export function revocationTimeFields(time: number | undefined, text: string | undefined): Json {
   return { revocation_time: wholeSeconds(time ?? 0), revocation_time_utc: text ?? goTimeOf(time) };
 }
 
-/** The target puts a revoked issuer on the CRL of its parent by itself. Its OCSP responder needs an entry. */
+/**
+ * Writes a revocation entry for each revoked issuer. The target puts such an issuer on the CRL of its parent by itself, but its
+ * OCSP responder needs an entry.
+ */
 export async function exportRevokedIssuers(item: ExportItem, catalog: Catalog): Promise<void> {
   const pace = paceOf(item.env);
   for (const issuer of catalog.issuers) {
@@ -108,8 +114,8 @@ async function exportRevocation(item: ExportItem): Promise<void> {
 }
 
 /**
- * Exports a `listed/` entry. Nearly all repeat a revocation, but that of an imported issuer has no other entry once the issuer is
- * deleted.
+ * Exports a `listed/` entry, which is one line of a CRL. Nearly all repeat a revocation, but that of an imported issuer has no
+ * other entry once the issuer is deleted.
  */
 async function exportListed(item: ExportItem): Promise<void> {
   const [list = ''] = item.name.split('/');

@@ -1,6 +1,7 @@
 /**
  * Converts a PKI mount's certificates, revocations and CRL numbers from Vault or OpenBao (the source). Each certificate and
- * revocation writes only its own entries.
+ * revocation writes only its own entries. The catalog lists the mount's issuers and keys. A revocation's `list` identifies the
+ * CRL that it belongs on, and `otherLists` is set only if its certificate is unknown.
  */
 
 import {
@@ -61,7 +62,7 @@ export function revocationTimeOf(stored: Stored): number {
   return stored.time('revocation_time_utc') ?? 1000 * seconds;
 }
 
-/** Vault's tidy deletes an empty entry, here and below `revoked/`. */
+/** Copies a certificate. An empty entry is skipped, here and below `revoked/`, because Vault's tidy deletes it. */
 async function convertCertificate({ view, name, value }: Item): Promise<void> {
   if (value.length > 0) view.put(CERTIFICATE_PREFIX + serialOf(name), value);
 }
@@ -116,8 +117,8 @@ function unknownRevocation(
 }
 
 /**
- * Converts the CRL numbers. They jump, because clients may have CRLs from after the snapshot. The other fields describe the
- * source's CRLs.
+ * Converts the CRL numbers. They are raised by JUMP_MIN, because clients may have CRLs from after the snapshot. The other fields
+ * describe the source's CRLs.
  */
 async function convertListNumbers({ view, value }: Item): Promise<void> {
   const stored = new Stored(jsonOf(value));

@@ -1,6 +1,6 @@
 /**
  * Exports the configuration of a PKI mount to Vault or OpenBao (the target). Each of the two ignores the fields that only the
- * other has.
+ * other has. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or the whole mount.
  */
 
 import { acmeConfig } from '../../../../backends/engines/pki/acme/config.ts';

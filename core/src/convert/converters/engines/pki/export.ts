@@ -1,6 +1,6 @@
 /**
  * Exports a PKI mount to Vault or OpenBao (the target); the inverse of `converter.ts`. The catalog is the entry that lists the
- * mount's issuers and keys.
+ * mount's issuers and keys. `ifLeftOut` says what is omitted along with an entry that cannot be exported: the whole mount.
  */
 
 import { CATALOG, getCatalog } from '../../../../backends/engines/pki/catalog.ts';

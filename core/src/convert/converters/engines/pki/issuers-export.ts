@@ -1,4 +1,8 @@
-/** Exports a PKI mount's keys and issuers to Vault or OpenBao (the target). They keep their IDs. */
+/**
+ * Exports a PKI mount's keys and issuers to Vault or OpenBao (the target). They keep their IDs. The catalog is the entry that
+ * lists them. A key is held if Holdfast has the private key, and awaited if it was imported without its private half. `part`
+ * exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ */
 
 import {
   type AwaitedKey,
@@ -132,6 +136,7 @@ function endBehaviorOf({ target }: ExportItem, { settings }: Issuer): string {
   return target.product === 'openbao' && behavior === 'always_enforce_err' ? 'err' : behavior;
 }
 
+/** Returns the usages that the issuer loses on the target, and reports each. */
 function withheldUsages(item: ExportItem, issuer: Issuer, certificate: Certificate): readonly string[] {
   const { usage, leaf_not_after_behavior: behavior } = issuer.settings;
   const reasons = {
@@ -196,7 +201,10 @@ function settingsOf(item: ExportItem, issuer: Issuer, withheld: readonly string[
   });
 }
 
-/** The constraints stay in the certificates, where every client enforces them. */
+/**
+ * Warns that OpenBao does not check name constraints when it signs. They stay in the certificates, where every client enforces
+ * them.
+ */
 async function noteConstraints(item: ExportItem, path: string, chain: readonly Issuer[]): Promise<void> {
   if (item.target.product !== 'openbao') return;
   const certificates = await Promise.all(chain.map((one) => issuerCertificate(item.view, one)));

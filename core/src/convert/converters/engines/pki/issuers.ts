@@ -130,7 +130,10 @@ async function convertDefaultIssuer(item: Item): Promise<void> {
   });
 }
 
-/** Vault keeps the bundle after it has migrated it, even when the resulting issuer is deleted. */
+/**
+ * Converts the CA bundle of a mount from before Vault 1.11, unless Vault has migrated it. Vault keeps the bundle after that, even
+ * when the resulting issuer is deleted.
+ */
 async function convertBundle(item: Item): Promise<void> {
   const stored = item.stored().ignore('private_key_type', 'serial_number');
   const certificates = [stored.text('certificate'), ...stored.texts('ca_chain')];

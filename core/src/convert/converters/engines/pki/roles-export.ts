@@ -1,6 +1,7 @@
 /**
  * Exports PKI roles to Vault or OpenBao (the target). A request that names a missing role is refused on every path, so it is safe
- * to leave a role out.
+ * to leave a role out. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted
+ * with it.
  */
 
 import { getRole, ROLE_PREFIX, type Role } from '../../../../backends/engines/pki/role.ts';

@@ -54,6 +54,7 @@ async function convertRole(item: Item): Promise<void> {
   putJson(item.view, ROLE_PREFIX + item.name, role);
 }
 
+/** Returns the settings that older versions stored under other names, or did not have. */
 function upgraded(stored: Stored): Partial<Role> {
   const unlessCleared = (name: string) => stored.flag(name) || !stored.has(name);
   const domains = listOf(stored, 'allowed_domains');
