@@ -75,7 +75,10 @@ export type Item = Reporter & {
   hasPassed(time: number): boolean;
   /** The keys of the source's root barrier, by term. A standby converts an item that reads them in every cycle. */
   termKeys(): ReadonlyMap<number, Bytes>;
-  /** Returns one term's key, without that cost: the key of a term never changes. */
+  /**
+   * Returns the key of one term. Unlike `termKeys`, it does not cause a conversion in every cycle, because the key of a term
+   * never changes.
+   */
   termKey(term: number): Bytes | undefined;
   /** The mount that serves the request path, such as `auth/approle/login`, in this namespace or in `within`. */
   mountOf(path: string, within?: SourceNamespace): SourceMount | undefined;
@@ -91,14 +94,15 @@ export type Item = Reporter & {
   /** This item with the `mount`, `view`, `source` and paths of another mount. */
   at(mount: SourceMount): Item;
 
-  /** As a handler's context has them. `tx` is in the mount's namespace. */
+  /** The mount, a transaction in its namespace, and the mount's own storage, as in a handler's context. */
   readonly mount: MountEntry;
   readonly tx: Tx;
   readonly view: Tx;
   readonly env: Env;
   readonly config: CoreConfig;
-  /** For indexes that later items read. All converters share it, and it never reaches the ledger. */
+  /** Temporary storage for indexes that later items read. All converters share it, and it never reaches the ledger. */
   readonly links: Tx;
+  /** Records that the converted data uses a storage feature that older versions lack. */
   useFeature(feature: Feature): Promise<void>;
   /**
    * Closes `path`: reports that it cannot be converted, and that the item has written a substitute that grants nothing. The

@@ -1,6 +1,7 @@
 /**
  * The interface between the export run and an exporter. An exporter is the inverse of a converter: it reads Holdfast's entries of
- * one type of mount, and writes those of Vault or OpenBao.
+ * one type of mount, and writes those of Vault or OpenBao. The target is the Vault or OpenBao server that receives the data. A
+ * part is a piece of an item with its own API path, which is exported or left out as a whole.
  *
  * The unit of an export is an item: one entry of Holdfast with all that it reads. An item that throws Unconvertible is left out,
  * and its writes are dropped. An exporter calls no external system, and writes nothing to Holdfast. Messages for the operator
@@ -138,7 +139,10 @@ export type ExportSection =
       /** The API path of an item, which makes it one part. Without it, `export` calls `part` itself. It holds no credential. */
       readonly path?: (name: string) => string;
       readonly export: (item: ExportItem) => Promise<void>;
-      /** What must be left out with an item or part that fails, so that its absence grants nothing. */
+      /**
+       * What must be left out with an item or part that fails, so that its absence grants nothing: nothing else, its whole mount,
+       * or everything, which stops the export.
+       */
       readonly ifLeftOut: 'nothing' | 'mount' | 'everything';
       /** Its items may be many, and their only findings are their own losses and notes. A quick dry run reads few of them. */
       readonly isIndependent?: true;

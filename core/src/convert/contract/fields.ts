@@ -6,7 +6,10 @@ import { ZERO_TIME } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { Unconvertible } from '../source/storage.ts';
 
-/** The target's name for the same value, a function that gives the target's fields, or why no field of its own is needed. */
+/**
+ * What to do with one field: the name under which Vault or OpenBao (the target) stores the same value, a function that returns
+ * the target's fields, or the reason for omitting it.
+ */
 export type Decision<V> = string | ((value: V) => Json) | { readonly omitted: string };
 
 type FieldName<T> = T extends unknown ? keyof T : never;

@@ -6,6 +6,9 @@ export type ExportDeps = {
   readonly core: Core;
   /** The host's file access: it unpacks archives, and provides scratch storage. */
   readonly edge: Pick<BackupEdge, 'unpack' | 'scratch' | 'scratchFile'>;
-  /** Stops the node's current role, runs `commit`, and starts the role again. */
+  /**
+   * The role is what the active node does in replication, as a primary or a secondary, with its background jobs. Stops the node's
+   * current role, runs `commit`, and starts the role again.
+   */
   changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
 };

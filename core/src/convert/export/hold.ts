@@ -1,6 +1,7 @@
 /**
  * A hold stops writes to this cluster while an export to Vault or OpenBao reads it, and takes the cluster out of service
- * afterwards.
+ * afterwards. That feature is called the marker here. A role change stops the node's replication role and its jobs, commits, and
+ * starts them again.
  *
  * While the export reads, the hold is in memory, so it ends with the process, the role or the export. Only `complete` stores
  * anything: the feature `local-exported`, which DR secondaries replicate, and which an older version refuses to open.
@@ -33,7 +34,10 @@ export class Hold {
     this.#deps = deps;
   }
 
-  /** Refusal 400 if `complete` could not stop every node and DR secondary now. A dry run stops none. */
+  /**
+   * Throws Refusal 400 on a performance secondary, or if `complete` could not stop every node and DR secondary now. A dry run
+   * stops none, so it skips the second check.
+   */
   async check(isDryRun = false): Promise<void> {
     const { store, replication } = this.#deps.core;
     if (replication.performance.mode() === 'secondary')
@@ -97,6 +101,7 @@ export class Hold {
     return isOwn;
   }
 
+  /** Lets writes continue. It does not delete a stored marker. */
   release(): void {
     this.#isReleased = true;
     for (const release of this.#releases.splice(0)) release();

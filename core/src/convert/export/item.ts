@@ -1,6 +1,9 @@
 /**
  * One item of an export to Vault or OpenBao: a Holdfast entry that an exporter is converting. Its writes and reports are
- * collected as effects, and applied only if it succeeds.
+ * collected as effects, and applied only if it succeeds. This class implements `ExportItem` (`contract/exporter.ts`). Its methods
+ * only record effects: `put` and `append` a write to the target, `verify` a read for the final verification, and `prepare` a
+ * request that the CLI sends to the target first. `note`, `warn`, `lose` and `needsLogin` add a harmless difference, a weaker
+ * restriction, a loss and a client that must log in again to the report.
  */
 import type { ExportCheck } from '@holdfast/api/export-status';
 import { type Bytes, utf8 } from '../../base/bytes.ts';
@@ -56,6 +59,7 @@ export class Item implements ExportItem {
   readonly now: number;
   readonly isDryRun: boolean;
   readonly tokenTexts: readonly string[];
+  /** Whether Holdfast denies this mount the server's own credentials, files and sockets. */
   readonly isConfined: boolean;
   readonly #deps: ItemDeps;
   readonly #constants: MountContext['constants'];
@@ -93,6 +97,7 @@ export class Item implements ExportItem {
     this.#effects.push({ kind: 'write', key: this.#keyOf(key), value: part, isPart: true });
   }
 
+  /** Computes a value once for all items of the mount. */
   once<T>(name: string, make: () => T | Promise<T>): Promise<T> {
     const value = this.#constants.get(name) ?? (async () => make())();
     this.#constants.set(name, value);
@@ -100,6 +105,10 @@ export class Item implements ExportItem {
     return value as Promise<T>;
   }
 
+  /**
+   * Exports the object at `path`, and returns whether that succeeded. If `work` throws Unconvertible, its effects are dropped and
+   * the path is reported as left out.
+   */
   async part(path: string, work: () => Promise<void>): Promise<boolean> {
     const before = this.#effects.length;
     try {
@@ -165,6 +174,7 @@ export class Item implements ExportItem {
     return this.#deps.mounts.namespaces;
   }
 
+  /** Returns this item in the context of another mount. Both share their effects. */
   async at(mount: ExportedMount): Promise<ExportItem> {
     return new Item(this.#deps, await this.#deps.placeOf(mount), this.#effects, this.name, this.value);
   }

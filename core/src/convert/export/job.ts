@@ -1,6 +1,8 @@
 /**
  * The state of one export to Vault or OpenBao, or of its dry run, between the requests that drive it. It lives in the memory of
- * the active node, and belongs to no request.
+ * the active node, and belongs to no request. The operator prepares it, key holders `submit` their shares, and the operator calls
+ * `start`, downloads the `archive` and calls `complete`. The hold stops writes from the start on. `operator` identifies the token
+ * that prepared the export.
  *
  * Invariants:
  * - No snapshot leaves before a quorum of key holders has consented, and only the token that prepared the export gets it.
@@ -132,6 +134,7 @@ export class ExportJob implements ExportSteps {
     };
   }
 
+  /** Submits a key share. A quorum authorizes the export. */
   submit(share: Bytes, remoteAddress: string): Promise<void> {
     return this.#steps.run(async () => {
       this.#mustBe('awaiting-keys');
@@ -149,6 +152,7 @@ export class ExportJob implements ExportSteps {
     });
   }
 
+  /** Stops writes, and starts reading the data in the background. */
   start(operator: string): Promise<void> {
     return this.#steps.run(async () => {
       this.#admit(operator, 'authorized');
@@ -169,6 +173,7 @@ export class ExportJob implements ExportSteps {
     });
   }
 
+  /** Returns the finished snapshot for the target. */
   archive(operator: string): Archive {
     this.#admit(operator, 'ready');
     const { index, term } = this.#target.snapshot;
@@ -179,7 +184,7 @@ export class ExportJob implements ExportSteps {
       // The target keeps its own Raft configuration.
       summary: () => ({ index, term, nodeId: 'holdfast', nodeAddress: '' }),
       seal: (sums) => {
-        // Otherwise the key is wiped.
+        // Once the export has ended, the target's key is wiped.
         this.#mustBe('ready');
         this.#wasSent = true;
         return this.#target.seal(sums);
@@ -187,6 +192,7 @@ export class ExportJob implements ExportSteps {
     };
   }
 
+  /** Takes this cluster out of service, after the snapshot was downloaded. */
   complete(operator: string): Promise<void> {
     return this.#steps.run(async () => {
       this.#admit(operator, 'ready');
@@ -206,6 +212,7 @@ export class ExportJob implements ExportSteps {
     return this.#steps.run(() => this.#fail(TEXT.cancelled));
   }
 
+  /** Called when the node's replication role stops. Unless the export itself caused that or is completing, it fails. */
   roleEnded(): void {
     // While it completes, the stored marker decides.
     if (this.#hold.takeOwnChange()) return;

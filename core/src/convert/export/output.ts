@@ -1,6 +1,6 @@
 /**
  * Collects the entries of an export in scratch storage. Each value is first encrypted under the keyring of the target, the Vault
- * or OpenBao server that receives the export.
+ * or OpenBao server that receives the export. A part is a piece of an entry that several exporters append to.
  */
 import { assert } from '../../base/assert.ts';
 import { type Bytes, concat } from '../../base/bytes.ts';
@@ -70,7 +70,10 @@ export class ScratchOutput implements Output {
     await store();
   }
 
-  /** The state of a snapshot: these entries, and those of `initial` that they do not replace. Both are in key order. */
+  /**
+   * Yields the data of the snapshot: the exported entries, merged in key order with those of `initial`, the target's own entries,
+   * that they do not replace.
+   */
   async *state(initial: Iterable<Message>, pace: Pace): AsyncGenerator<Bytes> {
     const own = [...initial].reverse();
     for await (const page of this.#rows.pages(rowsBelow(ENTRIES))) {

@@ -18,7 +18,7 @@ export class Quorum {
   readonly #core: Core;
   readonly #collection: ShareCollection;
   readonly #limit: AddressLimit;
-  /** The nonce of the shares that have consented. */
+  /** The nonce of the seal configuration whose shares have consented. A rekey changes it. */
   #metBy: string | undefined;
 
   private constructor(core: Core, required: number) {

@@ -1,4 +1,8 @@
-/** Adds up what the items of an export have found, in bounded memory. */
+/**
+ * Builds the report of an export to Vault or OpenBao, in bounded memory. Blockers stop the export, losses need `-partial`,
+ * warnings name weaker restrictions, logins name clients that must log in again, and notes are harmless. A check is a read that
+ * is compared on both servers afterwards. A preparation is a request that the CLI sends to the target beforehand.
+ */
 import type { ExportCheck, ExportReport } from '@holdfast/api/export-status';
 import type { Json } from '../../model/logical/request.ts';
 import { mountRequestPath, publicType } from '../../model/mounts/mount.ts';

@@ -1,6 +1,8 @@
 /**
  * Runs an export to Vault or OpenBao in one pass over this cluster's data: first the entries of each mount, then the mount tables
- * with the mounts that were exported.
+ * with the mounts that were exported. Each mount's exporter declares sections: groups of keys that one function exports. Each
+ * entry is an item, whose writes and reports (effects) apply only if it succeeds. A section's `ifLeftOut` says what a failure
+ * omits besides the item: nothing, the mount, or everything, which stops the export.
  */
 import type { ExportReport } from '@holdfast/api/export-status';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
@@ -30,7 +32,10 @@ import { Report } from './report.ts';
 
 export type RunInput = Pick<ExportItem, 'target' | 'isDryRun' | 'tokenTexts'> & {
   readonly core: Pick<Core, 'env' | 'config' | 'store' | 'backends'>;
-  /** A dry run that reads only the first pages of each independent section. */
+  /**
+   * Whether this is a quick dry run, which reads only the first QUICK_KEYS keys of a section whose items do not affect others
+   * (`isIndependent`).
+   */
   readonly isQuick: boolean;
   readonly output: Output;
   readonly signal: Signal;
@@ -41,7 +46,10 @@ export type RunInput = Pick<ExportItem, 'target' | 'isDryRun' | 'tokenTexts'> & 
 type Exporting = Exclude<ExportSection, { readonly skipped: string }>;
 type Step = Pick<Exporting, 'keys' | 'ifLeftOut'>;
 
-/** After the secrets engines and auth methods, whose absence their items must know. */
+/**
+ * The built-in mounts, in the order of their export. They come after the secrets engines and auth methods, because their items
+ * must know which of those are left out.
+ */
 const BUILT_IN_ORDER = ['system', 'identity', 'token', 'cubbyhole'];
 const PAGE_KEYS = 250;
 const QUICK_KEYS = 1000;

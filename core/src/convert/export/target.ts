@@ -30,7 +30,7 @@ type TargetRequest = Pick<ExportRequest, 'targetSnapshot' | 'targetKeys' | 'targ
 const AUTO_SEAL =
   'the target has an auto seal, whose keys this cluster cannot use: initialize it with a Shamir seal, and migrate its seal after the export';
 
-/** Refusal 400 for a target that cannot take the data. */
+/** Opens the target's snapshot. Throws Refusal 400 for a target that cannot take the data. */
 export async function openTarget(
   env: Env,
   edge: ExportDeps['edge'],

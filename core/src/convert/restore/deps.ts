@@ -16,8 +16,13 @@ export type JobDeps = {
   readonly openAuditDevice: OpenDevice;
   readonly pluginFiles: TargetPlugins['files'];
   otherNodes(): readonly Member[];
+  /** Stops the node's replication role and its jobs, runs `commit`, and starts them again. */
   changeRole(reason: string, commit: () => Promise<void>): Promise<void>;
-  /** The stored marker of a pending restore. A role that starts between `publish` and `end` serves nothing, and runs no jobs. */
+  /**
+   * Manages the marker, a stored entry that makes every node report a restore in progress. `publish` writes it, `awaitOthers`
+   * waits for the other nodes to see it, and `end` replaces it with a notice of the failure. A role that starts between `publish`
+   * and `end` serves nothing, and runs no jobs.
+   */
   readonly pending: {
     publish(marker: RestoreMarker): Promise<void>;
     awaitOthers(): Promise<void>;

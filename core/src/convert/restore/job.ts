@@ -87,7 +87,7 @@ export class Job {
     return this.#statusIn('converting', TEXT.converting(this.#percent));
   }
 
-  /** The status without paths. */
+  /** Returns the status as it is stored for the other nodes to report. It names no paths, because they show it without a token. */
   marker(): RestoreMarker {
     if (this.#state.kind === 'failed') return this.#state.notice;
     const { id, state, message, percent, keys } = this.status();
@@ -97,6 +97,10 @@ export class Job {
     return { id, state, message: text, percent, time: this.#env.clock.now(), keys: numbers };
   }
 
+  /**
+   * Waits until the snapshot is accepted, and then, unless key shares are needed, up to WAIT_MS_MAX for the end. Returns the
+   * status, or throws the failure.
+   */
   async started(): Promise<ConversionStatus> {
     await Promise.race([this.#begun.promise, this.#ended.promise]);
     await this.#awaitEnd();
@@ -117,6 +121,7 @@ export class Job {
     await this.#stop(TEXT.cancelled);
   }
 
+  /** Stops the job because this node is no longer active. */
   abandon(): Promise<void> {
     return this.#stop(TEXT.abandoned);
   }
@@ -143,7 +148,10 @@ export class Job {
     this.#ended.resolve();
   }
 
-  /** Resolves when `keys` has opened everything. `begin` runs before any share counts, and `changed` after each. */
+  /**
+   * Collects key shares, and resolves when `keys` has opened the snapshot and its sealed namespaces. `begin` runs before any
+   * share counts, and `changed` after each.
+   */
   async collect(
     seal: { readonly shares: number; readonly threshold: number },
     keys: SourceKeys,
@@ -169,6 +177,7 @@ export class Job {
     }
   }
 
+  /** Records the progress, in percent. */
   advance(percent: number): void {
     const before = this.#percent;
     this.#percent = Math.max(before, Math.floor(percent));
@@ -183,11 +192,13 @@ export class Job {
     this.#state = { kind: 'installing' };
   }
 
+  /** Returns the status that the job has after a success. */
   completion(): ConversionStatus {
     const tried = this.report?.blockers.length ? TEXT.dryRunBlocked : TEXT.dryRunDone;
     return { ...this.#statusIn('completed', this.isDryRun ? tried : TEXT.restored), percent: 100 };
   }
 
+  /** Describes a failure three times: as a status, as a public notice without paths, and as the refusal for a waiting request. */
   failureOf(thrown: unknown): Failure {
     const error = this.#stopped ?? thrown;
     const text =

@@ -19,7 +19,10 @@ export function putOutcome(tx: Tx, status: ConversionStatus): void {
   tx.put(OUTCOME_KEY, outcomeEntry(status).value);
 }
 
-/** Reads the status of the latest restore. One that was abandoned has stored no outcome, and is known only from its `notice`. */
+/**
+ * Reads the status of the latest restore. One that was abandoned has stored no outcome, and is known only from its `notice`, the
+ * public status that it left for the other nodes.
+ */
 export async function readOutcome(
   store: Store,
   notice: RestoreMarker | undefined,

@@ -1,6 +1,7 @@
 /**
  * Replaces this cluster's data with a converted Vault or OpenBao snapshot. These are the steps that a dry run skips: stop
- * serving, fill a staged ledger under a new root key, and swap it in.
+ * serving, fill a staged ledger under a new root key, and swap it in. The marker (`pending`) is a stored entry that makes every
+ * node report the restore and serve nothing. The source's key shares are adopted: they become those of this cluster.
  *
  * Invariant: until the one commit of the swap, only the progress marker and the outcome are written to the former data.
  */
@@ -47,6 +48,7 @@ export class Replacement {
   readonly #publishing = new Mutex();
   /** The nonce of the adopted shares, if a quorum has submitted them. */
   #proved: string | undefined;
+  /** Whether the commit of the swap may have happened. */
   #maySwap = false;
 
   constructor(deps: JobDeps, job: Job) {

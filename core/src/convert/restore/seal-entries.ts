@@ -1,4 +1,8 @@
-/** Builds the seal entries for a restored Vault or OpenBao snapshot, so that the original cluster's key shares keep working. */
+/**
+ * Builds the seal entries for a restored Vault or OpenBao snapshot, so that the original cluster's key shares keep working. The
+ * seal entries are the seal configuration and the encrypted root key. `shares` has either a submitted quorum, or the recovery
+ * `key` from the snapshot. In strict mode, recovery keys authorize operations but cannot decrypt the root key.
+ */
 import type { Bytes } from '../../base/bytes.ts';
 import { firstUseOf } from '../../replication/link/first-use.ts';
 import { hasAutoSeal, isStrict } from '../../replication/skeleton/own-seal.ts';

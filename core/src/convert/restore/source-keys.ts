@@ -35,7 +35,10 @@ export class SourceKeys {
     this.#collected = new UncheckedShares(deps.env.clock);
   }
 
-  /** Refusal when the source has an auto seal, and no configured seal opens it. */
+  /**
+   * Opens a snapshot that has an auto seal, and does nothing for a Shamir seal. Throws Refusal if no configured seal opens it, or
+   * it has no recovery keys.
+   */
   async tryAutoSeal(): Promise<void> {
     const { env, snapshot, wrappers, signal } = this.#deps;
     if (snapshot.seal.type === 'shamir') return;
@@ -88,7 +91,10 @@ export class SourceKeys {
     return this.#source;
   }
 
-  /** Returns the collected shares, which this object still owns. */
+  /**
+   * Returns the shares that become this cluster's: the submitted quorum, or else the recovery key from the snapshot. This object
+   * still owns the buffers.
+   */
   shares(): AdoptedShares {
     const { shares, threshold } = this.#deps.snapshot.seal;
     if (this.#quorum !== undefined) return { shares, threshold, quorum: this.#quorum };

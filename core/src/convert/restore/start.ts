@@ -1,6 +1,7 @@
 /**
  * Starts the restore of a Vault or OpenBao snapshot, or its dry run. Both receive the snapshot, collect its keys, and convert it
- * into scratch storage.
+ * into scratch storage. A blocker is an entry that cannot be converted, and stops the restore. With `keepsClosed`, such entries
+ * are kept in a disabled form instead.
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
 import { catalogEntries } from '../../model/mounts/external-plugins.ts';

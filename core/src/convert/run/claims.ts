@@ -1,6 +1,7 @@
 /**
  * Assigns each entry of a Vault or OpenBao snapshot to the converter section with the longest matching prefix, and finds the
- * entries that no section claims.
+ * entries that no section claims. A section is a group of entries that one function converts. Its `entries` is a key, a folder
+ * with a trailing slash, or '' for the whole mount.
  */
 
 import type { Bytes } from '../../base/bytes.ts';
@@ -30,7 +31,7 @@ export class Claims {
     this.#claimed = new Set(sections.map(({ entries }) => prefix + entries));
   }
 
-  /** In key order. */
+  /** Yields the entries that belong to a section, in key order. */
   *entriesOf({ entries }: Section): Generator<SourceEntry> {
     const key = this.#prefix + entries;
     if (entries === '' || entries.endsWith('/')) return yield* this.#below(key);

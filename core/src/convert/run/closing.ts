@@ -1,6 +1,9 @@
 /**
  * Turns blockers (Vault or OpenBao entries that cannot be converted) into closed items, which are kept but grant nothing. It
- * stores their original entries, and closes the mounts that they may have restricted.
+ * stores their original entries, and closes the mounts that they may have restricted. An attempt is the conversion of one entry.
+ * A blocker has a substitute if its converter has already written a harmless replacement. Otherwise `closesWith` says what closes
+ * with it: nothing, its `mount`, or the `logins` of its namespace. With `promotion` it is only reported as not enforced, and with
+ * `everything` it remains a blocker.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import { isWithin } from '../../base/namespace.ts';
@@ -54,6 +57,7 @@ export async function closeBlocker(attempt: Attempt, finding: Finding, isUnenfor
   reportClosed(attempt, finding, reason);
 }
 
+/** Reports a finding as closed, and removes it from the blockers if it is one. */
 export function reportClosed({ findings }: Attempt, finding: Finding, reason: string = finding[1]): void {
   const at = findings.blockers.indexOf(finding);
   if (at >= 0) findings.blockers.splice(at, 1);

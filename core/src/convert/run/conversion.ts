@@ -38,7 +38,10 @@ export type ConversionInput = ProgressOptions & {
   readonly takenAt: number;
   /** The values of `-exclude`. */
   readonly exclude: readonly string[];
-  /** Whether what cannot be converted is kept and reported as `closed`, and is no blocker. The same in every call. */
+  /**
+   * Whether what cannot be converted is kept in a form that grants nothing, and reported as `closed`, and is no blocker. The same
+   * in every call.
+   */
   readonly keepsClosed?: boolean;
   readonly plugins?: TargetPlugins;
   /** Whether a token or cubbyhole entry that cannot be converted is reported as `skipped`, and is no blocker. */

@@ -29,7 +29,10 @@ export class Exclusions {
   }
 }
 
-/** The value of `-exclude` for `path`. The secrets below a KV secret are not part of it. */
+/**
+ * Returns the `-exclude` value that covers `path`. For a KV secret it is exact, because the secrets below that path are not part
+ * of it.
+ */
 export function exclusionOf(path: string, mountType: string): string {
   if (mountType === 'kv' && !path.startsWith(rawPath(''))) return path + EXACT;
   return /[\s$]$/.test(path) ? `${path}/` : path;

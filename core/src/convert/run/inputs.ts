@@ -5,7 +5,10 @@
  */
 import { foldersAbove } from '../../base/folders.ts';
 
-/** A name is a key, or a folder that was listed. Those of `tables` are in tables-index.ts. */
+/**
+ * Where an input comes from: the source's snapshot, the output of earlier items, or the mount tables. Its name is a key, or a
+ * folder that was listed. The names of `tables` are defined in tables-index.ts.
+ */
 export type Origin = 'source' | 'output' | 'tables';
 
 export type RecordedInputs = {
@@ -28,12 +31,13 @@ export class Inputs {
     this.#hashes.add(hashOf(origin, name));
   }
 
+  /** Records that the item depends on whether `time` had passed when the snapshot was taken. */
   addTime(time: number, hasPassed: boolean): void {
     if (hasPassed) this.#from = Math.max(this.#from, time);
     else if (time < this.#until) this.#until = time;
   }
 
-  /** The item is converted in every run. */
+  /** Records an input whose changes cannot be tracked, so that the item is converted in every run. */
   addUntracked(): void {
     this.#until = Number.MIN_SAFE_INTEGER;
   }

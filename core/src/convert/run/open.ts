@@ -20,6 +20,11 @@ import { Run, type RunDeps } from './run.ts';
 
 const SEED_LABEL = 'holdfast conversion entropy v1';
 
+/**
+ * Opens a conversion. `convert` fills its output, and returns a report; a blocker in it is an entry that cannot be converted.
+ * Without blockers, `fill` writes the output into a new ledger, and `differences` yields what has changed since `markApplied`.
+ * `differencesFrom` compares the output with existing data instead.
+ */
 export async function openConversion(given: ConversionDeps, converters = converterOf): Promise<Conversion> {
   const { env, isIncremental } = given;
   const deps = await runDeps(given, converters);

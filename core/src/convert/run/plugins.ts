@@ -20,18 +20,20 @@ export type TargetPlugins = {
   readonly files: Pick<StartChecks, 'verify'> | undefined;
 };
 
+/** Returns why this node cannot run a plugin, which is not registered or not installed, or undefined if it can. */
 export async function whyNotRunnable(
   { tx, inputs }: Attempt,
   target: TargetPlugins | undefined,
   id: PluginId,
 ): Promise<string | undefined> {
-  // A binary is installed without any change of the source.
+  // Check again in every run, because a binary may be installed without any change of the source.
   inputs?.addUntracked();
   const entry = await resolvePlugin(tx, id);
   if (entry === undefined) return unregistered(await withPin(tx, id));
   return whyNotInstalled({ inputs }, target, entry);
 }
 
+/** Returns why the file of a registered plugin cannot be used, or undefined if it can. */
 export async function whyNotInstalled(
   { inputs }: Pick<Attempt, 'inputs'>,
   target: TargetPlugins | undefined,

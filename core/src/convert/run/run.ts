@@ -1,6 +1,8 @@
 /**
  * One pass of a conversion over a Vault or OpenBao snapshot (the source): the defaults, the mount tables, the entries of each
- * mount, then what is kept closed (stored unconverted, granting nothing).
+ * mount, then what is kept closed (stored unconverted, granting nothing). A converter declares sections: groups of entries that
+ * one function converts. An entry that no section claims is unknown data. A blocker is an entry that cannot be converted, and
+ * stops the restore. For a warm standby, the journal records the inputs of each item, so that unchanged ones are skipped.
  *
  * Each step is an item, and items run in the order of their ranks. A rank is a sort key made of the source's own names, so it is
  * the same in every run, whatever is added or moved. An item depends only on lower ranks, so one pass brings all up to date.
@@ -55,9 +57,9 @@ const PHASES = ['system', 'others', 'identity', 'token', 'cubbyhole'];
 const RANK_DIGITS = 4;
 
 const SYSTEM: ReportedMount = { path: 'sys/', type: 'system' };
-/** In a namespace, each has one folder for each UUID. */
+/** The folders of a namespace that have one subfolder for each mount or child namespace, named by its UUID. */
 const OWNED_FOLDERS = ['logical/', 'auth/', 'namespaces/'];
-/** Other names may be hashes or IDs of credentials. */
+/** Matches the names that a report may show. Other names may be hashes or IDs of credentials. */
 const PLAIN_NAME = /^(?!.*[0-9A-Za-z]{24})(?!.*[0-9a-f]{12})[\w.-]{1,64}\/?$/;
 /** The cache size for the few source entries that many items read, such as salts. */
 const CACHED_ENTRIES_MAX = 256;

@@ -90,6 +90,7 @@ export class TablesIndex {
   }
 }
 
+/** Wraps a namespace so that reading its `mounts` is recorded as an input. */
 function watched(one: SourceNamespace, inputs: Inputs | undefined): SourceNamespace {
   if (inputs === undefined) return one;
   return {

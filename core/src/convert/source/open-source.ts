@@ -1,6 +1,8 @@
 /**
  * Read access to a Vault or OpenBao snapshot (the source) whose keys are known. An entry is decrypted when it is read, and only
- * in memory. Of `core/keyring` it shows only the settings.
+ * in memory. Of `core/keyring` it shows only the settings. The spool is the file that holds the snapshot's encrypted entries.
+ * Entries below the barrier are those of the seal and the keyring themselves. A closed namespace is one of OpenBao's with its own
+ * seal, whose keys are not known yet.
  */
 
 import type { Spool } from '../../backup/spool.ts';

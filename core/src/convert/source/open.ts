@@ -17,7 +17,7 @@ import { keyringUnder, unsealShamir } from './unseal.ts';
 
 export type SourceKeys = {
   readonly unsealKey?: Bytes | undefined;
-  /** Each of the source's type is tried, the disabled ones too. */
+  /** The configured auto seals. Each of the source's type is tried, the disabled ones too. */
   readonly wrappers?: readonly KeyWrapper[] | undefined;
   readonly signal?: Signal | undefined;
   /** The cluster ID of the snapshot that these keys opened before. */
@@ -43,7 +43,7 @@ type Unsealed = { readonly keyring: Keyring; unwrap(blob: Blob): Promise<Bytes |
 
 const SEALED_SUMS = 'SHA256SUMS.sealed';
 
-/** Throws NotOpened, or another Refusal for a snapshot that no key will open. */
+/** Opens the snapshot. Throws NotOpened if these keys do not open it, or another Refusal for a snapshot that no key will open. */
 export async function openSource(env: Env, snapshot: SourceSnapshot, keys: SourceKeys): Promise<OpenSource> {
   const { seal, spool, sums, sealedSums } = snapshot;
   if (keys.clusterId !== undefined && keys.clusterId !== snapshot.clusterId)

@@ -52,6 +52,7 @@ export function namespacePrefixOf(key: string): string {
   return key.startsWith(NAMESPACES) ? key.slice(0, key.indexOf('/', NAMESPACES.length) + 1) : '';
 }
 
+/** Parses a stored seal or recovery configuration. Throws Refusal 400 if it is malformed. */
 export function sealConfigOf(key: string, value: Bytes | undefined): SourceSeal {
   const config = jsonIn(key, value);
   if (!isObject(config)) throw damaged(key);

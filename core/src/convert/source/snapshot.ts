@@ -1,4 +1,8 @@
-/** Receives a snapshot of Vault or OpenBao. Only a whole file with matching checksums yields one. It needs no key. */
+/**
+ * Receives a snapshot of Vault or OpenBao. Only a whole file with matching checksums yields one. It needs no key. The encrypted
+ * entries are written to a spool, a scratch file in which they can be looked up. `sums` is the snapshot's list of checksums, and
+ * `sealedSums` the copy of it that the seal has encrypted.
+ */
 import type { BackupEdge } from '../../backup/deps.ts';
 import { Spool } from '../../backup/spool.ts';
 import { type Bytes, toHex } from '../../base/bytes.ts';

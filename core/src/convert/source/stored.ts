@@ -134,6 +134,7 @@ export class Stored {
     return this.#fields;
   }
 
+  /** Throws Unconvertible if a field is set and was never taken, here or in a nested object. */
   mustBeTaken(): void {
     const left = this.#left();
     if (left.length > 0)

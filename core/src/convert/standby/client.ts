@@ -1,5 +1,6 @@
 /**
- * A warm standby's HTTP client for the Vault or OpenBao cluster that it follows (the source).
+ * A warm standby's HTTP client for the Vault or OpenBao cluster that it follows (the source). `Stopped` is the error that says
+ * why the standby cannot pull a snapshot.
  *
  * Invariant: the credential goes only to a node whose sys/health has named the source's cluster, with the configured TLS trust,
  * and never over a redirect from https to http.
@@ -91,7 +92,10 @@ export class SourceClient {
     return seen;
   }
 
-  /** The address of the active node, and the index at or below which every acknowledged write is, as far as `node` reports. */
+  /**
+   * Asks `node` for the address of the active node, and for its applied Raft index, at or below which every acknowledged write
+   * is, as far as that node knows.
+   */
   async leadership(
     node: SourceNode,
     signal: Signal,
@@ -245,6 +249,7 @@ export class SourceClient {
   }
 }
 
+/** Returns the node if it is an unsealed node of the source, and otherwise throws Stopped. */
 export function mustBeUnsealed(seen: ObservedNode): SourceNode {
   if (isUnsealed(seen)) return seen;
   throw new Stopped(seen.kind === 'sealed' ? 'unreachable' : seen.kind, seen.reason);

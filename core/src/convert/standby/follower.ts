@@ -1,7 +1,9 @@
 /**
  * The background loops of a warm standby, which follows a Vault or OpenBao cluster (the source). One pulls a snapshot at each
  * interval, and has `Mirror` convert and apply it. One sends heartbeats, renews the credential and, during a cut-over (a planned
- * move off the source), watches the source's Raft index. One discovers the source's other nodes.
+ * move off the source), watches the source's Raft index. One discovers the source's other nodes. The host is the DR secondary
+ * role that runs this follower, and stores its settings and its last applied snapshot. `Stopped` is the error that says why a
+ * snapshot cannot be applied.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -105,6 +107,7 @@ export class Follower implements SourceFollower {
     };
   }
 
+  /** Runs the heartbeats, and the discovery of the source's nodes (the survey), until `signal` is aborted. */
   async watch(signal: Signal): Promise<void> {
     await Promise.all([this.#sendHeartbeats(signal), this.#survey(signal)]);
   }
@@ -124,6 +127,7 @@ export class Follower implements SourceFollower {
     }
   }
 
+  /** Performs the initial sync: it pulls until a snapshot has been converted into a new staged ledger, and returns that. */
   fill(stage: () => Promise<Ledger>, rootKey: Bytes, signal: Signal): Promise<Ledger> {
     return this.#pullUntil(signal, async () => {
       const staged = await stage();
@@ -134,8 +138,9 @@ export class Follower implements SourceFollower {
     });
   }
 
+  /** Pulls and applies a snapshot at each interval, until `signal` is aborted. */
   async follow(signal: Signal): Promise<void> {
-    // So `recover` also restores what a forced reindex has dropped.
+    // Compare all data once, so that a restart of replication also restores what a forced reindex has dropped.
     if (!this.#isJustFilled) this.#mirror.compareAllNext();
     for (;;) {
       const changes = this.#isJustFilled
@@ -150,6 +155,7 @@ export class Follower implements SourceFollower {
     }
   }
 
+  /** Records why the last pull failed, for the status and the log. */
   failed(error: unknown): void {
     const {
       state,
@@ -168,6 +174,7 @@ export class Follower implements SourceFollower {
     this.#update({ state, error: message, cause: messageOf(cause) });
   }
 
+  /** Starts a new session after the source's settings have changed, and retries at once. */
   reconfigured(): void {
     this.#session = new SourceSession(this.#deps, this.#host.access());
     this.#retry();
@@ -210,6 +217,7 @@ export class Follower implements SourceFollower {
     return seen;
   }
 
+  /** Submits a key share of the source, or with undefined discards those submitted so far. */
   async submitKey(share: Bytes | undefined, from: string, signal: Signal): Promise<SourceKeyProgress> {
     for (let waited = 0; this.#status.state === 'starting'; waited += PAUSE_MS_MIN) {
       if (waited >= KEY_WAIT_MS_MAX)
@@ -230,6 +238,7 @@ export class Follower implements SourceFollower {
     return progress;
   }
 
+  /** Starts or extends a cut-over, during which every write of the source triggers a pull. */
   cutOver(): void {
     const now = this.#deps.env.clock.now();
     if (this.#cutOver === undefined || this.#cutOver.snapshots === 0) this.#pulls.wake();
@@ -331,6 +340,10 @@ export class Follower implements SourceFollower {
     if (state === 'following' && activity === 'waiting' && (hasMoved || before.isBusy)) this.#pulls.wake();
   }
 
+  /**
+   * Counts a snapshot that was applied during a cut-over. The source is busy if it has changes that this standby's own logins and
+   * renewals do not explain.
+   */
   #countForCutOver(requested: number, changes: number): void {
     const before = this.#cutOver;
     if (before === undefined || requested < before.since) return;

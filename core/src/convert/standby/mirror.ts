@@ -1,6 +1,7 @@
 /**
  * Opens and converts the snapshots that a warm standby pulls from Vault or OpenBao (the source), and makes this cluster's data
- * equal to the result.
+ * equal to the result. The output is the converted data in scratch storage. `Stopped` is the error that says why a snapshot
+ * cannot be applied.
  *
  * Invariants
  *   - It holds two snapshots: the latest, and the one that was converted last, from which the changes count.
@@ -91,11 +92,15 @@ export class Mirror {
     return this.#latest !== undefined && this.#latest.requested !== this.#host.applied()?.requested;
   }
 
+  /** Makes the next `apply` compare the whole output with this cluster's data. */
   compareAllNext(): void {
     this.#isInStep = false;
   }
 
-  /** A download that fails leaves the latest snapshot in place. */
+  /**
+   * Stores a download as the latest snapshot, and opens it with the auto seal or the stored key shares. A download that fails
+   * leaves the previous one in place.
+   */
   async receive({ bytes, requested }: Download, signal: Signal): Promise<void> {
     const { env, edge, seals, barrier } = this.#deps;
     const snapshot = await receiveSnapshot(this.#deps, edge.unpack(bytes), { signal });
@@ -145,6 +150,7 @@ export class Mirror {
       throw new Stopped('blocked', 'the snapshot has data that cannot be converted');
   }
 
+  /** Writes the whole output into a new staged ledger, for the initial sync. */
   async fill(staged: Ledger, rootKey: Bytes, signal: Signal): Promise<void> {
     const { conversion, pulled } = this.#result();
     const last = this.#lastWrites(pulled, rootKey);
@@ -180,6 +186,10 @@ export class Mirror {
     return to === from ? 0 : changes;
   }
 
+  /**
+   * Submits a key share for the latest snapshot, or with undefined discards those submitted so far. A quorum that opens it is
+   * stored.
+   */
   submitKey(share: Bytes | undefined): Promise<SourceKeyProgress> {
     return this.#keysLock.run(async () => {
       const keys = this.#latest?.keys;
@@ -214,7 +224,7 @@ export class Mirror {
     });
   }
 
-  /** The version gate, for a snapshot that starts a feature during a rolling upgrade. */
+  /** Throws Stopped if the snapshot needs a storage feature that another node lacks, as during a rolling upgrade. */
   async #mustSuitAllNodes(conversion: Conversion): Promise<void> {
     const { barrier, otherNodes } = this.#deps;
     for (const feature of unsupported(FEATURES, barrier.ledger.features())) {

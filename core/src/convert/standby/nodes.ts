@@ -24,6 +24,10 @@ export class SourceNodes {
     this.#host = host;
   }
 
+  /**
+   * Returns the addresses to watch, and how long they must all be down until the source counts as stopped. That takes longer if
+   * the voters that were never reached could form a quorum (`mayHideQuorum`).
+   */
   view(): NonNullable<FollowerView['nodes']> {
     const { addresses } = this.#host.access().source;
     const voters = this.#host.applied()?.voters.length ?? 1;
@@ -37,6 +41,7 @@ export class SourceNodes {
     };
   }
 
+  /** Returns every address at which a node of the source may be. */
   candidates(): readonly string[] {
     return [...new Set([...this.#host.access().source.addresses, ...this.#ofVoters(), ...this.#leaders])];
   }

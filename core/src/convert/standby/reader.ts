@@ -1,4 +1,8 @@
-/** The source reader that the node provides to DR replication for a warm standby. */
+/**
+ * Creates the interface through which DR replication runs a warm standby of a Vault or OpenBao cluster (the source). `probe`
+ * tests an address and a credential by starting a snapshot download. It returns the node that it has seen, and the problem, if
+ * any.
+ */
 
 import { createScope } from '../../base/scope.ts';
 import { isUnsealed, type SourceReader } from '../../replication/dr/source/follower.ts';

@@ -1,4 +1,7 @@
-/** A warm standby's session with its Vault or OpenBao source: it keeps a token alive, and requests snapshots with it. */
+/**
+ * A warm standby's session with its Vault or OpenBao source: it keeps a token alive, and requests snapshots with it. `Stopped` is
+ * the error that says why the standby cannot pull a snapshot.
+ */
 import { isObject } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Clock, Signal } from '../../base/env.ts';
@@ -48,7 +51,7 @@ export class SourceSession {
     });
   }
 
-  /** Abort `signal` to end the download. Throws Stopped. */
+  /** Requests a snapshot from the source's active node. Abort `signal` to end the download. Throws Stopped. */
   async download(seen: SourceNode, signal: Signal): Promise<Download> {
     const { connection, ...node } = await this.client.leaderOf(seen, signal);
     const earlier = this.#issued;
@@ -58,7 +61,7 @@ export class SourceSession {
     if (status === 200) return { requested, bytes: body };
     if (status === 403) {
       this.#issued = undefined;
-      // A restore of the source forgets the token of a later login.
+      // Log in again if the token came from an earlier login: a restore of the source may have dropped it.
       if (token === earlier) return this.download(node, signal);
       throw new Stopped('denied', `the source denies the credential access to ${SNAPSHOT_PATH}`);
     }

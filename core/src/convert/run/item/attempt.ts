@@ -34,7 +34,10 @@ export class Attempt {
   readonly tx: ItemTx;
   readonly inputs: Inputs | undefined;
   readonly findings: Findings = noFindings();
-  /** The blockers that the converter has closed by itself, each with the accessors of the mounts that close too. */
+  /**
+   * The blockers for which the converter has written a substitute that grants nothing (closed items), each with the accessors of
+   * the mounts that must be disabled too.
+   */
   readonly substituted: Map<Finding, readonly string[]> = new Map();
   /** The source keys that were read. */
   readonly keysRead: string[] = [];
@@ -99,6 +102,7 @@ export class Attempt {
     return false;
   }
 
+  /** Records a blocker for which the converter has written a substitute. */
   close(finding: Finding, accessors: readonly string[] = []): void {
     this.findings.blockers.push(finding);
     this.substituted.set(finding, accessors);
@@ -110,6 +114,7 @@ export class Attempt {
     return value !== undefined;
   }
 
+  /** Returns the item's entry as JSON. Every field that is set must have been read when the current `failureOf` ends. */
   stored(value: Bytes): Stored {
     this.#stored ??= new Stored(jsonOf(value));
     return this.#stored;
@@ -123,6 +128,7 @@ export class Attempt {
     }
   }
 
+  /** Returns the source's storage below `prefix`. Its reads are recorded as inputs. */
   sourceAt(prefix: string): SourceStorage {
     return {
       get: (key) => {
@@ -160,8 +166,9 @@ export class Attempt {
 }
 
 /**
- * HMAC-SHA-256 in counter mode, under a secret of the new barrier. An item gets the same bytes in every run, so a salt or an ID that it
- * generates is stable. They are not for nonces: the output is encrypted with the server's own entropy.
+ * Returns the entropy of the item at `rank`, its position in the run. It is HMAC-SHA-256 in counter mode, under a secret of the
+ * new barrier. An item gets the same bytes in every run, so a salt or an ID that it generates is stable. They are not for nonces:
+ * the output is encrypted with the server's own entropy.
  */
 function entropyOf(seed: MacKey, rank: string): Entropy {
   let counter = 0;

@@ -1,6 +1,7 @@
 /**
  * The transaction in which one Vault or OpenBao entry (an item) is converted. It buffers the item's writes, and reads the output
- * of the items before it, as ordered by `rank`.
+ * of the items before it, as ordered by `rank`. Keys below LINKS are temporary indexes for later items, and never reach the
+ * ledger.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
@@ -28,12 +29,16 @@ const REPLICATED = /^(?:shared|local)\//;
 const KEY_CHARACTERS_MAX = 2 * PATH_BYTES_MAX;
 
 export class ItemTx implements Tx {
+  /** Converted data has never been in a performance replication set, so the reads that check for one are skipped. */
   readonly isOutsideSet = true;
   readonly writes: Map<string, Bytes | undefined> = new Map();
   readonly #deps: ItemTxDeps;
   /** For each open savepoint, what its keys had in `writes` before. */
   readonly #savepoints: Map<string, Bytes | undefined | 'unwritten'>[] = [];
-  /** Own writes that were parsed. The tables look up each of thousands of mounts in what they have just written. */
+  /**
+   * A cache of this item's writes after parsing. The conversion of the mount tables looks up each of thousands of mounts in what
+   * it has just written.
+   */
   #parsed: Map<string, Omit<Version, 'rank'>> | undefined;
 
   constructor(deps: ItemTxDeps) {

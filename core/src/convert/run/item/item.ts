@@ -1,6 +1,8 @@
 /**
  * Builds the `Item` that a converter receives for one Vault or OpenBao entry. Everything that it reads through the item is
- * recorded as an input, so that a later run knows whether to convert it again.
+ * recorded as an input, so that a later run knows whether to convert it again. `contract/converter.ts` documents each member. An
+ * attempt holds the transaction, inputs and findings of the entry. A closed item is one that cannot be converted, and is kept in
+ * a form that grants nothing. A part is a piece of an item with its own API path.
  */
 
 import type { Bytes } from '../../../base/bytes.ts';

@@ -46,6 +46,7 @@ export type Write = {
   /** Relative to `mount`. */
   readonly path: string;
   readonly given: Json;
+  /** Replaces the handler's call to an external system. It gets the prepared request, and returns the response. */
   readonly offline: ((prepared: unknown) => unknown) | undefined;
   readonly note: (text: string) => void;
 };
@@ -87,6 +88,10 @@ export class Writer {
     return storeFirstUse({ env: this.#featureEnv, config: this.#core.config }, tx, feature);
   }
 
+  /**
+   * Runs the update handler at `path` with the body `given`, and returns the data of its response. Throws Unconvertible if the
+   * handler would call an external system.
+   */
   async write(attempt: Attempt, { mount, path, given, offline, note }: Write): Promise<Json> {
     const target = this.#targetOf(mount, path);
     const { body, notes, refusal } = importedSettings(target.route.endpoint, Object.entries(given));

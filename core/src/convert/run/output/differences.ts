@@ -13,8 +13,8 @@ const PAGE_ENTRIES_MAX = 512;
 const PAGE_BYTES = 256 * 1024;
 
 /**
- * Compares the output with the barrier's entries, and yields undefined for each that is equal. One that the barrier cannot
- * decrypt differs.
+ * Yields the writes that make the barrier's entries equal to the output, except for existing keys for which `isKept` is true. It
+ * yields undefined for each entry that needs no write. One that the barrier cannot decrypt differs.
  */
 export async function* compared(
   output: Output,
@@ -43,6 +43,7 @@ export async function* compared(
   for (; !theirs.done; theirs = await stored.next()) yield surplus(theirs.value);
 }
 
+/** Groups the differences into pages that fit into one transaction. */
 export async function* inPages(
   differences: AsyncIterable<Difference | undefined>,
   pace: Pace,

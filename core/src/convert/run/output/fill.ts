@@ -1,6 +1,7 @@
 /**
  * Writes the output of a conversion into a staged ledger, with a new keyring and a first epoch, so that it can replace the
- * cluster's data.
+ * cluster's data. The entries are written as a repair, the ledger's mode for writes without WAL entries, and `settle` ends that
+ * at a given head.
  */
 
 import { assert } from '../../../base/assert.ts';

@@ -50,11 +50,12 @@ export class OutputKeys {
     return plaintext;
   }
 
-  /** Returns the same MAC as `lineageMac` of a barrier with this keyring. */
+  /** Returns a MAC under a key that never changes with rotations. It equals `lineageMac` of a barrier with this keyring. */
   lineageMac(message: Bytes): Bytes {
     return this.#opened().lineage.mac(message);
   }
 
+  /** Returns the keyring encrypted under `rootKey`, as the barrier stores it. */
   storedKeyring(rootKey: Bytes): Bytes {
     this.#opened();
     return sealKeyring(this.#keyring, rootKey, this.#env.crypto, this.#env.entropy);
