@@ -1,4 +1,7 @@
-/** The backends of all external secrets engines and auth methods. A mount's row names its plugin. */
+/**
+ * The backends of all external secrets engines and auth methods. Each mount's entry in the mount table names its plugin. These
+ * backends have no routes of their own: `delegate` passes every request to that plugin.
+ */
 import type { Backend } from '../../model/logical/backend.ts';
 import { EXTERNAL } from '../../model/mounts/external-plugins.ts';
 import { delegate } from './delegate.ts';

@@ -19,7 +19,10 @@ import { needsPrimary } from './secondary.ts';
 import { inSession, type Session } from './session.ts';
 import { accessAt, isAmong, type PluginAccess } from './special-paths.ts';
 
-/** A request prepared for a plugin. `access` is what the kernel has enforced. */
+/**
+ * A request prepared for a plugin. `access` is the access level that the server has already enforced for its path: token, sudo,
+ * login or unauthenticated.
+ */
 export type PreparedCall = {
   readonly mount: MountEntry;
   readonly access: PluginAccess;
@@ -59,7 +62,11 @@ export function probe(
   });
 }
 
-/** Sends the request to the plugin, and returns its successful reply. After a failure, any secret in the reply is revoked. */
+/**
+ * Sends the request to the plugin, and returns its successful reply. After a failure, `abandon` revokes any secret in the reply.
+ * The call also fails if the secondaries have not confirmed one of the plugin's writes (`unconfirmed`). On paths that need a
+ * token (`isFramed`), a plugin's error is formatted as Vault's error list.
+ */
 export function call(prepared: PreparedCall, external: ExternalContext): Promise<CallResult> {
   const { instance, signal } = external;
   const { access } = prepared;

@@ -34,8 +34,9 @@ const ROUTES: Readonly<Record<PluginAccess, Route>> = {
 };
 
 /**
- * The hooks through which the request kernel reaches a plugin. The casts are safe: the kernel passes back only the prepared calls
- * and results of these routes.
+ * The hooks through which the server's request pipeline (the kernel) reaches a plugin. `probe` asks, before authorization,
+ * whether a request would create an item. `abandon` and `abandonIssued` revoke a secret that will reach no client. The casts are
+ * safe: the kernel passes back only the prepared calls and results of these routes.
  */
 export const delegate: Delegate = {
   routeOf(instance, mount, request) {

@@ -1,6 +1,7 @@
 /**
  * The server's callbacks for one mount's plugin: storage, identity lookups, password policies, response wrapping and events. None
- * takes a mount or a namespace as an argument, so a plugin reaches only its own. Each write is a transaction of its own.
+ * takes a mount or a namespace as an argument, so a plugin reaches only its own. Each write is a transaction of its own. Write
+ * admission is the check that this primary may still write.
  */
 import type { Signal } from '../../base/env.ts';
 import { CALLS_DRAIN_MS_MAX, DURATION_MS_MAX } from '../../base/limits.ts';

@@ -21,6 +21,10 @@ import { handleLease, revokesOnPrimary } from './secondary.ts';
 import { hostingOf, inSession, mountFields } from './session.ts';
 import { boundedMs, secretIn, storedSecret } from './stored.ts';
 
+/**
+ * The lease callbacks of a plugin's mount: `revoke` revokes a secret, and `extend` renews it. `isUntraceable` says that a
+ * plugin's secrets cannot be searched for if a failover loses their leases.
+ */
 export const secrets: NonNullable<Backend['secrets']> = {
   async revoke(internal, { instance, signal }, { id, issueTime }) {
     // The AWS plugin treats a missing user as revoked unless the lease is recent.

@@ -13,6 +13,10 @@ import { type PluginAccess, pathBelow } from './special-paths.ts';
 
 type Call = Pick<Context, 'request' | 'mount' | 'caller' | 'env' | 'creates'>;
 
+/**
+ * Builds the request of the plugin protocol. The client's token is replaced by a hash that differs for each mount. A forwarded
+ * request carries the headers, token hash and certificates of the original client.
+ */
 export async function pluginRequest(call: Call, access: PluginAccess): Promise<PluginRequest> {
   const { request, mount, env } = call;
   const unauthenticated = access === 'login' || access === 'unauthenticated';

@@ -1,4 +1,4 @@
-/** Converts a plugin's successful reply to the response of the request kernel. */
+/** Converts a plugin's successful reply to the server's own response type. The envelope is Vault's standard JSON response body. */
 import { EMPTY, fromBase64, utf8 } from '../../base/bytes.ts';
 import type { PluginResponse } from '../../base/plugins.ts';
 import { notFound } from '../../base/refusal.ts';
@@ -28,6 +28,7 @@ const RAW_HEADERS = {
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
+/** Builds the client's response. Throws if the plugin grants a token or issues a lease on a path that may not do so. */
 export function responseOf(context: Context, { access, response, role }: PluginResult): Response {
   const { mount, request } = context;
   if (response === undefined) {

@@ -109,10 +109,12 @@ export class Invalidations {
     });
   }
 
+  /** Supplies the plugin's backend once it is set up. Changed keys are queued until then. */
   start(backend: PluginBackend): void {
     this.#backend.resolve(backend);
   }
 
+  /** Resolves when the plugin has been notified of all changes so far. */
   done(): Promise<void> {
     return this.#last;
   }

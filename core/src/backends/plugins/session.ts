@@ -28,7 +28,10 @@ export type Session = {
   readonly writes: () => number;
   /** Set by a write that the secondaries have not confirmed. The plugin may have cached it, so the session serves no more calls. */
   readonly unconfirmed: () => Refusal | undefined;
-  /** Only on a performance secondary. */
+  /**
+   * Notifies the plugin of the keys that the performance primary has changed. Set only for a shared mount on a performance
+   * secondary.
+   */
   readonly invalidations: Invalidations | undefined;
   isInitialized: boolean;
   /** The number of calls that are still running after their deadline. */
@@ -40,6 +43,7 @@ export type Session = {
 
 const LATEST: Slot<{ session?: Session }> = { create: () => ({}) };
 
+/** Returns the mount's open session, or undefined. It does not start one. */
 export function runningSession(instance: MountInstance): Session | undefined {
   const { session } = instance.memory(LATEST);
   return session?.until.aborted ? undefined : session;

@@ -60,6 +60,7 @@ export class PluginEntries {
     return !sameJson(before, this.#paths);
   }
 
+  /** Stores the declared paths, unless this cluster cannot write the mount's shared data. */
   async storePaths(tx: Tx): Promise<void> {
     if (await isWritable(tx, this.#instance)) putJson(await this.#instance.view(tx), PATHS_KEY, this.#paths);
   }

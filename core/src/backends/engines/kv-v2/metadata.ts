@@ -62,8 +62,8 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
 }
 
 /**
- * Returns OpenBao's metadata check-and-set fields. They are normally hidden when the server presents the API of an older Vault
- * (`apiLevel`), but are always shown while check-and-set is required, because a client then needs the version.
+ * Returns OpenBao's metadata check-and-set fields. A server that is pinned to the API level of Holdfast 0.3.0 (`apiLevel`) omits
+ * them, but shows them while check-and-set is required, because a client then needs the version.
  */
 async function metadataCasJson(call: Pick<Context, 'view' | 'apiLevel'>, history: History): Promise<Json> {
   const { metadataVersion = 0, metadataCasRequired = false } = history;

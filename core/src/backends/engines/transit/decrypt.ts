@@ -1,4 +1,7 @@
-/** <mount>/decrypt/{name}. */
+/**
+ * Handles <mount>/decrypt/{name}. A `Ring` is a key with the versions that a request needs. A recovered key is material that a
+ * former primary generated under the same version number. It is tried if this cluster's own version fails.
+ */
 import { transitDecrypt } from '@holdfast/api/endpoints/transit';
 import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -62,7 +65,10 @@ export function decryptsSlowly(ring: Ring, items: readonly Item[]): boolean {
   return hasRecovered(ring) || (KEY_TYPES[type].cipher ? isLarge(items) : usesPrivateKeyLong(type, items));
 }
 
-/** The key with the versions that the ciphertexts name. */
+/**
+ * Loads the key with the versions that the ciphertexts name. A nonzero `recoveredKey` selects that recovered key of the version
+ * instead.
+ */
 export async function decryptionRing(
   view: ReadTx,
   key: Key,

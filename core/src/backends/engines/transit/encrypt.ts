@@ -1,4 +1,7 @@
-/** <mount>/encrypt/{name}. An unknown key is created if the policy allows "create" on this path. */
+/**
+ * Handles <mount>/encrypt/{name}. An unknown key is created if the policy allows "create" on this path. A `Ring` is a key with
+ * the versions that a request needs.
+ */
 
 import { transitEncrypt } from '@holdfast/api/endpoints/transit';
 import { mapPaced, paceOf } from '../../../base/pace.ts';
@@ -126,7 +129,7 @@ export function requireSameContext(items: readonly Item[]): void {
   }
 }
 
-/** The key with the versions that `items` ask for. */
+/** Loads the key with the versions that `items` ask for. */
 export async function encryptionRing(view: ReadTx, key: Key, items: readonly Item[]): Promise<Ring> {
   const requested = items.map(({ keyVersion }) => keyVersion || key.latestVersion);
   const existing = requested.filter((number) => number > 0 && number <= key.latestVersion);
@@ -151,7 +154,8 @@ async function newKey({ env, tx, view, mount, fields }: Call, items: readonly It
   const problems = await mapPaced(items, paceOf(env), read);
   const [first] = problems;
   if (first instanceof ItemFailure && problems.every((one) => one instanceof ItemFailure)) throw first;
-  // Checked now, since a request that has started its slow work is not forwarded.
+  // On a performance secondary, `SharedWrite` forwards the request to the primary. This is checked now, since a request that has
+  // started its slow work is not forwarded.
   if (!(await isWritable(tx, mount))) throw new SharedWrite();
   return { name, type, derived, convergent };
 }

@@ -91,7 +91,10 @@ async function macsOf(
 
 type ParsedHmac = { readonly mac: Bytes; readonly secret: Bytes; readonly input: Bytes };
 
-/** Checks each item's `hmac` against its `input`. */
+/**
+ * Checks each item's `hmac` against its `input`. A failed check is retried with the version's recovered keys: material that a
+ * former primary generated under the same version number.
+ */
 export async function verifyHmacs(
   view: ReadTx,
   name: string,
@@ -123,6 +126,7 @@ export async function verifyHmacs(
   };
 }
 
+/** Whether an item's result is a successful verification. */
 export function isValid(result: { readonly valid?: boolean } | ItemFailure): boolean {
   return !(result instanceof ItemFailure) && result.valid === true;
 }

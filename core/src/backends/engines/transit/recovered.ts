@@ -1,6 +1,7 @@
 /**
  * Recovered keys. Two clusters may each generate the same version of a key, or the same key. Put-back then stores the lost
- * material inside the entry of this cluster's version, where it decrypts and verifies, and is used for nothing else.
+ * material inside the entry of this cluster's version, where it decrypts and verifies, and is used for nothing else. A `Ring` is
+ * a key with the versions that a request has loaded.
  */
 import type { Response } from '../../../model/logical/request.ts';
 import type { Item } from './batch.ts';

@@ -1,4 +1,8 @@
-/** <mount>/rewrap/{name}: decrypts and encrypts again, and shows no plaintext. */
+/**
+ * Handles <mount>/rewrap/{name}: decrypts ciphertexts and encrypts them again, without showing the plaintext. A `Ring` is a key
+ * with the versions that a request needs. Decryption also tries recovered keys: material that a former primary generated under
+ * the same version number.
+ */
 import { transitRewrap } from '@holdfast/api/endpoints/transit';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { batchItems, inSteps, itemsResponse, single } from './batch.ts';

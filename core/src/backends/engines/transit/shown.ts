@@ -1,4 +1,7 @@
-/** A key as clients see it: settings, and what is public of its usable versions. */
+/**
+ * Formats a key for responses: its settings, and the public parts of its usable versions. A recovered key is material that a
+ * former primary generated under the same version number.
+ */
 
 import { displayTime } from '../../../base/as-migrated.ts';
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';

@@ -7,7 +7,7 @@ import { transitPutBack } from './put-back.ts';
 import { recoverKey } from './recovery.ts';
 
 export const transitKeys: KeyTable = keyTable([
-  // Its minimum versions revoke the older ones.
+  // The settings of a key. They count as a credential, because their minimum versions revoke the older versions.
   { keys: KEYS, class: 'credential', putBack: [transitPutBack], recover: recoverKey },
   {
     keys: 'version/',

@@ -24,7 +24,8 @@ async function verify({ env, view, fields }: Call): Promise<Work> {
   const options = signatureOptions(fields);
   const key = await requireKey(view, fields.name, 'signature verification key not found');
   const ring = { key, versions: await getVersions(view, key.name, versionsNamed(key, items, 'signature')) };
-  // A recovered key may be of another type.
+  // A recovered key is material that a former primary generated under the same version number. It may be of another type, so this
+  // early check is skipped if there is one.
   if (!hasRecovered(ring)) checkOptions(key, options, 'verification');
   return {
     isLong: isLarge(items),
