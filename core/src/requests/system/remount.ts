@@ -118,7 +118,7 @@ async function revokeFirst(
   return true;
 }
 
-/** Releases the leases, and returns those whose secrets must be revoked anyway. */
+/** Removes the leases of secrets that stay valid after the move, without revoking them. Returns those that must be revoked anyway. */
 async function releaseLeases(
   core: Core,
   tx: Tx,

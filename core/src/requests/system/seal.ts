@@ -1,3 +1,4 @@
+/** sys/seal: seals this node, after its calls to external systems have finished (the drain). */
 import { sysSeal } from '@holdfast/api/endpoints/sys-seal';
 import { NO_CONTENT } from '../../model/logical/request.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';

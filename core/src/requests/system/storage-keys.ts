@@ -16,6 +16,8 @@ const KEYRING = {
 /**
  * The key table of `sys/`. Each row has a key or prefix, its class, and how a stranded write to it is handled. With `putBack:
  * 'kernel'` a built-in rule puts it back. Otherwise it is reported under `path`, and `staysLost` tells the operator what to do.
+ * The class `grant` is for entries that give access, `setting` for configuration, `ephemeral` for entries that expire, and
+ * `cluster` for the cluster's own state.
  */
 export const systemKeys: KeyTable = keyTable([
   { keys: 'shared/core/policy/acl/', class: 'grant', putBack: 'kernel' },

@@ -22,13 +22,14 @@ import type { RateDecision } from '../kernel/quotas/rate-limits.ts';
 import type { RingMark } from './change-ring.ts';
 import type { Channel } from './channel.ts';
 
-/** The facts that stay constant during a session. The writer begins a new session when any of them changes. */
+/** The keys and settings that stay constant during a worker's session. The writer begins a new session when any of them changes. */
 export type SessionFacts = {
   /** In shared memory, so that no message holds a copy that cannot be wiped. */
   readonly rootKey: Bytes;
   readonly node: 'active' | 'standby';
   /** Where the worker begins to read the change ring. */
   readonly start: RingMark;
+  /** Whether the storage may be ahead of this node, as on a standby node with shared storage. */
   readonly trailsStorage: boolean;
   readonly config: CoreConfig;
   readonly entryBytesMax: number | undefined;
@@ -36,6 +37,7 @@ export type SessionFacts = {
   readonly head: Head;
   readonly epochs: readonly EpochStart[];
   readonly drMode: DrMode;
+  /** Whether every write needs the write lease or the confirmation of DR secondaries. */
   readonly guardsAll: boolean;
   readonly performanceMode: ReturnType<Core['replication']['performance']['mode']>;
   readonly setId: string;
@@ -53,7 +55,10 @@ export type WriterCalls = {
   /** Renews the grant, or withdraws it. */
   renew(): Promise<void>;
   get(key: Key): Promise<Bytes | undefined>;
-  /** This call and the next forward to `WriterAccess`. */
+  /**
+   * Returns the pages of the Merkle index, if the writer can share them. The worker then fetches rows with `getUnchecked`, and
+   * verifies them itself.
+   */
   sharedIndex(): Promise<SharedIndex | undefined>;
   getUnchecked(key: Key): Promise<Bytes | undefined>;
   /** The keys of `range`, as a transaction with `writes` sees them. */
@@ -72,23 +77,30 @@ export type WriterCalls = {
   settled(): Promise<void>;
   /** For a worker whose grant has lapsed: rejects as the writer would before sending its own response. */
   confirmServing(path: string, hasCommitted: boolean): Promise<void>;
-  /** On a standby node: as in `ReadSource`. The ring has every change that the catch-up has brought. */
+  /**
+   * On a standby node: catches up with the active node for `cohort.reads` requests. Afterwards the ring has every change that
+   * this has brought.
+   */
   catchUp(cohort: { readonly reads: number }): Promise<void>;
+  /** On a standby node: rejects if one of these storage keys may hold key material that the DR secondaries have not confirmed. */
   confirmRead(read: readonly Key[]): Promise<void>;
   /** With `trailsStorage`: resolves when the ring has every change that `keys` has shown. */
   follow(): Promise<void>;
   /** The value of X-Vault-Index for a write that has ended. */
   indexHeader(): Promise<string | undefined>;
-  /** As `AuditBroker.writeRelayed`. */
+  /** Writes lines to an audit device, and reports which of them it accepted. */
   audit(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   countRequest(charges: readonly Charge[]): Promise<RateDecision>;
-  /** As `LeaseQuotas.reserve`, for leases that use no quota. */
+  /** Checks that the lease count quotas have free capacity, for leases that use none, such as batch tokens. */
   checkLeases(leases: readonly NewLease[], path: string): Promise<void>;
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** This call and the next forward to `WriteGuard`, which enforces write durability. */
   admit(demands: readonly DurabilityDemand[]): Promise<void>;
   confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined>;
-  /** This call and the next forward to `KeyGuard`. */
+  /**
+   * Waits until the DR secondaries have confirmed any new key material among these storage keys. `unprotected` names what they
+   * have not confirmed, without waiting.
+   */
   beforeUse(read: readonly Key[], demand: DurabilityDemand): Promise<void>;
   unprotected(read: readonly Key[]): Promise<readonly string[]>;
 };

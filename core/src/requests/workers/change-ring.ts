@@ -1,13 +1,14 @@
 /**
- * The keys that the writer changes, in shared memory. There is one writer, which never waits for a reader.
+ * A ring buffer in shared memory with the storage keys that the main thread (the writer) changes, each with the sequence number
+ * of its commit. Request workers read it to keep their caches current. There is one writer, which never waits for a reader.
  *
  * Invariants
  *   -  A key is in the ring before the storage shows its new value.
  *   -  The durable sequence number is raised before the write is acknowledged.
- *   -  A reader gets every key, or is told that it was lapped.
+ *   -  A reader gets every key, or is told that it was lapped: entries were overwritten before it read them.
  *
- * Layout: 8 bytes position | 8 bytes durable sequence number | entries, in 16-bit units
- * Entry:  3 units sequence number | 1 unit length | the key in UTF-16
+ * Layout: 8 bytes position | 8 bytes durable sequence number | entries, in 16-bit units Entry:  3 units sequence number | 1 unit
+ * length | the key in UTF-16
  */
 import { assert } from '../../base/assert.ts';
 import type { Key } from '../../storage/engine/engine.ts';

@@ -1,4 +1,8 @@
-/** Serializes errors between threads. Cloning would lose the class of an error, on which the kernel's decisions depend. */
+/**
+ * Serializes errors between threads. Cloning would lose the class of an error, on which the kernel's decisions depend.
+ * `needs-writer` means that the main thread must run the request, and `uncovered` that the DR secondaries have not confirmed a
+ * write.
+ */
 
 import { messageOf } from '@holdfast/api/values';
 import { Fault, NeedsWriter, NotActive, Refusal } from '../../base/refusal.ts';

@@ -73,6 +73,7 @@ export class WorkerPool implements RequestWorkers {
     return [...this.#links].reduce((sum, link) => sum + link.takeFetches(), 0);
   }
 
+  /** Lets the workers serve requests for `node`, until it leaves its role. */
   serve(node: WriterNode): void {
     this.#serveWhileOpen(node).catch((failure: unknown) => {
       this.#env.log.named('core').write('error', 'the request workers stopped after an error', {
@@ -81,6 +82,7 @@ export class WorkerPool implements RequestWorkers {
     });
   }
 
+  /** Renews or withdraws the workers' time-limited permission to serve now, after a change that may affect it. */
   reviewGrant(): void {
     if (this.#state.kind === 'serving') this.#state.publisher.renew();
   }

@@ -1,4 +1,4 @@
-/** One end of the message channel between the writer and a request worker. The server gives a `MessagePort`. */
+/** One end of the message channel between the main thread and a request worker. The server implements it with a `MessagePort`. */
 export interface Port {
   /** Messages are cloned, and arrive in order. It does nothing once the other side has gone. */
   send(message: unknown): void;

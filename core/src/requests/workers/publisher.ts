@@ -5,7 +5,7 @@
  *
  * Invariants
  *   -   The grant ends no later than the leader lease and the write lease, and before a process pause would start a check for
- *       a newer epoch (R8). On a standby node it ends no later than the read grant.
+ *       a newer epoch (R8). On a standby node it ends no later than the active node's permission to serve reads.
  *   R8  It is withdrawn in the step in which the ledger is frozen for a fence.
  *   -   A change of a keyring or of a role ends the session before the storage shows it. So does the first commit that leaves
  *       a performance secondary with partial data. A standby node ends it again when it has loaded another role.

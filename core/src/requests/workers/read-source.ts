@@ -36,6 +36,10 @@ export class WorkerReadSource implements ReadSource {
     return this.#last.done;
   }
 
+  /**
+   * Checks, before the response, that the DR secondaries have confirmed any key material among the keys in `read`, and that this
+   * worker may still serve. Rejects otherwise.
+   */
   async confirm(read: readonly string[]): Promise<void> {
     const { backends, writer } = this.#deps;
     const material = read.filter((key) => mayBeKeyMaterial(backends, key));

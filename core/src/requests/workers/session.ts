@@ -1,7 +1,8 @@
 /**
  * A period in which a request worker serves with one root key and one set of node settings. It loads mounts and settings as a
  * performance standby node does. A new session begins with empty caches, so one is also started when the worker has missed
- * changes in the shared ring buffer (it was lapped).
+ * changes in the shared ring buffer (it was lapped). The writer is the main thread, which commits, and serves every request that
+ * a worker hands over.
  */
 
 import { wipe } from '../../base/bytes.ts';

@@ -10,7 +10,7 @@ const SLOTS = {
   grantedUntil: 0,
   /** The same on the wall clock, because the monotonic clock stops while the machine is suspended. */
   grantedUntilWall: 4,
-  /** The writer's steady clock minus the monotonic clock. */
+  /** The writer's wall clock minus the monotonic clock, so that a worker's time is never behind the writer's. */
   clockOffset: 5,
   /**
    * The writer's `StepBack`, which tracks a system clock that was set back: the first offset, when it ends, and the largest
@@ -19,7 +19,7 @@ const SLOTS = {
   stepBackOffset: 6,
   stepBackUntil: 7,
   stepBackOffsetMax: 8,
-  /** Raised whenever the keys or the facts of a session may have changed. */
+  /** The number of the current session. It is raised whenever the keys or settings that workers have loaded may have changed. */
   session: 1,
   /** 1 while there is key material that the DR secondaries have not confirmed. */
   hasUnconfirmedKeys: 2,

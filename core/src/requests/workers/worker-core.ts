@@ -34,7 +34,7 @@ export type WorkerCoreDeps = {
   readonly facts: SessionFacts;
   readonly ledger: WorkerLedger;
   mounts(): Mounts;
-  /** Reads the ring, and returns whether the session is still current. */
+  /** Reads the writer's latest changes, and returns whether the keys and settings in `facts` are still valid. */
   isCurrent(): boolean;
 };
 

@@ -41,7 +41,10 @@ export interface RequestWorker {
 
 type Attached = { readonly deps: SessionDeps; readonly inFlightCount: Int32Array };
 
-/** How often an idle worker reads the ring, so that it keeps no plaintext of a deleted secret, ms. */
+/**
+ * How often an idle worker reads the writer's list of changed keys (the ring), so that it keeps no plaintext of a deleted secret,
+ * ms.
+ */
 const HOUSEKEEPING_MS = 1000;
 
 export function createRequestWorker(deps: RequestWorkerDeps): RequestWorker {

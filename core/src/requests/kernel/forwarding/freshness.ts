@@ -32,7 +32,10 @@ type OwnWrites = Map<string, () => boolean>;
  */
 const WRITERS: Slot<{ byToken?: SharedCache<OwnWrites> }> = { create: () => ({}) };
 
-/** Whether each of the same writes has arrived, oldest first. They arrive in order, so the newest cover any that are dropped. */
+/**
+ * For each late write of any token, a function that says whether it has arrived, oldest first. Writes arrive in order, so the
+ * oldest can be dropped when the list is full.
+ */
 const LATE_WRITES: Slot<(() => boolean)[]> = { create: () => [] };
 
 /** Returns how long a request waits for a forwarded write to be replicated back here. */

@@ -1,4 +1,8 @@
-/** Code shared by both types of quota: their `path`, `role` and `inheritable`, and how they are stored. */
+/**
+ * Code shared by rate limit and lease count quotas: parsing their scope (`path`, `role` and `inheritable`), and storing them.
+ * Under performance replication a quota is shared by all clusters, unless it is local: one that a secondary has set for a local
+ * mount, and stores only for itself.
+ */
 
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -97,7 +101,10 @@ export function shownScope(tx: ReadTx, type: QuotaType, quota: Quota): Json {
   };
 }
 
-/** The fields that narrow the stored quota, and that a write leaves out. It would then cover more than its author expects. */
+/**
+ * Names the `path` and `role` of the stored quota if a write leaves them out, or returns undefined. The quota would then cover
+ * more than its author expects.
+ */
 export async function omittedScope(
   { tx, given, fields }: { tx: ReadTx; given: ReadonlySet<string>; fields: { readonly name: string } },
   type: QuotaType,
@@ -109,7 +116,10 @@ export async function omittedScope(
   return omitted.map(([name, value]) => `${name}=${quoted(value)}`).join(' ') || undefined;
 }
 
-/** Another quota of the same owner with the same path and role. A local one may replace a shared one. */
+/**
+ * Returns another quota of the same namespace with the same path and role, if any. A new local quota does not conflict with a
+ * shared one, which it overrides.
+ */
 export async function conflictingQuota(
   tx: ReadTx,
   type: QuotaType,

@@ -1,6 +1,7 @@
 /**
  * Recovers the policies, identities and token roles of a namespace from a loaded snapshot (`past`) into the live data (`now`).
- * The key table of each built-in mount says how each kind of entry is recovered.
+ * Each built-in mount declares its storage keys in a key table, in groups called families, and each family has a rule that
+ * recovers its entries.
  */
 
 import { putUse, USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
@@ -124,7 +125,10 @@ async function copyEntries(
   });
 }
 
-/** Replaces the accessors of its auth methods wherever they occur: in aliases, enforcements and templates. */
+/**
+ * Returns a function that replaces the accessors of the namespace's auth methods in a text with those that they get when
+ * recovered. They occur in aliases, MFA enforcements and policy templates.
+ */
 async function accessorRenaming(
   run: RecoveryRun,
   { past, now }: Pair<NamespaceEntry>,

@@ -1,6 +1,8 @@
 /**
  * Vault's way to recover one item from a loaded snapshot: a write to the item's own path with `recover_snapshot_id`. The pipeline
- * has already authorized the source and the destination path.
+ * has already authorized the source and the destination path. `prepare` finds the item (`order`), the external call reads the
+ * writes made since the snapshot (`later`) and checks the caller's rights, and `handle` stores the item. `past` refers to the
+ * snapshot, and `now` to the live data.
  */
 
 import { plainSecrets } from '../../../backends/engines/kv/recovery.ts';
@@ -76,7 +78,10 @@ async function prepare(call: SystemContext) {
   return { core, id: use.id, order, caller, request };
 }
 
-/** The right to read the metadata of a secret must not copy its data. */
+/**
+ * Returns the item's path below the mount. A versioned secret must be named by its `data/` path, so that the right to read its
+ * metadata cannot be used to copy its data.
+ */
 async function itemPath(comparison: Comparison, mount: MountEntry, path: string): Promise<string> {
   const below = await inSameMount(comparison, mount, path);
   if (mount.type === 'kv' && pathInNamespace(mount) + below !== path)

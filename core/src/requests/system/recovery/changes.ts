@@ -27,7 +27,7 @@ type Call = SystemContext<typeof sysRecoveryChanges>;
 
 type Paused = { readonly asker: JobOwner; readonly snapshotId: string; readonly differences: Differences };
 
-/** By cursor, oldest first. */
+/** The comparisons that wait for their next page request, by cursor, oldest first. */
 const PAUSED: Slot<Map<string, Paused>> = { create: () => new Map() };
 
 const PAUSED_MAX = 64;
@@ -93,6 +93,7 @@ function isDeletion({ change }: Pick<RecoveryChange, 'change'>): boolean {
   return change === 'deleted' || change === 'replaced';
 }
 
+/** Adds the time of each deletion, or the time of the snapshot as a lower bound if it is unknown. */
 async function dated(
   comparison: Comparison,
   changes: readonly RecoveryChange[],

@@ -26,7 +26,7 @@ export type Comparison = {
    */
   readonly past: Tx;
   readonly live: Tx;
-  /** Also throws when the work has to end. */
+  /** Yields to other work. It throws if the recovery was canceled or the snapshot was unloaded. */
   readonly pace: Pace;
 };
 
@@ -46,7 +46,7 @@ export function comparisonOf(
   return { core, snapshot, past: readsOf(snapshot.store), live: readsOf(core.store), pace };
 }
 
-/** Runs `work` in a transaction that stores nothing, so that its result and its refusals show. */
+/** Runs `work` in a transaction that is rolled back, and returns its result or throws its error. */
 export async function rolledBack<T>({ store }: Core, work: (tx: Tx) => Promise<T>): Promise<T> {
   let done: { readonly result: T } | undefined;
   try {
@@ -90,14 +90,15 @@ export async function* servedChildren(
 }
 
 /**
- * Describes a mount as the put-back rules expect it. With `isLocal`, it selects what a shared mount stores locally on this
- * cluster.
+ * Returns a mount with its backend and its storage prefix. With `isLocal`, the prefix is that of the data which a shared mount
+ * keeps only on this cluster.
  */
 export function ownerFor({ backends }: Core, mount: MountEntry, isLocal = false): KeyOwner {
   const prefix = SINGLETON_TYPES.has(mount.type) ? '' : (isLocal ? localPrefix : mountPrefix)(mount);
   return { mount, backend: backendAt(backends, mount), prefix };
 }
 
+/** Returns the storage of `mount` in `tx`. `isLocal` is as for `ownerFor`. */
 export function viewFor(core: Core, tx: Tx, mount: MountEntry, isLocal = false): Promise<Tx> {
   return viewOfOwner(inNamespace(tx, mount.namespace), ownerFor(core, mount, isLocal));
 }

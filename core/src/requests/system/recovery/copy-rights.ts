@@ -42,7 +42,10 @@ export async function refuseEscape(
   if (path !== undefined) throw escaping(from + path, to + path);
 }
 
-/** `refuseEscape` for the copy of a mount. `from` is a path that the original has had. */
+/**
+ * As `refuseEscape`, for the copy of a mount. `past` is the mount in the snapshot, `now` the copy, and `from` a path that the
+ * original has had.
+ */
 export async function refuseMountEscape(
   comparison: Comparison,
   permits: Permits,

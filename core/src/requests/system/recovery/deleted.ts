@@ -1,4 +1,7 @@
-/** sys/recovery/deleted: the deletions in the namespace and its descendants that the caller may know of. */
+/**
+ * sys/recovery/deleted: lists the recently deleted mounts and namespaces in the request's namespace and its descendants, as far
+ * as the caller may see them. Each namespace keeps its own list of deletions.
+ */
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
 import type { Deletion, Deletions } from '@holdfast/api/recovery';
 import { type Namespace, namespacePath, relativeTo } from '../../../base/namespace.ts';

@@ -1,7 +1,8 @@
 /**
  * Lists the differences between a snapshot and the live data, by API path. Ciphertexts are compared first, so an unchanged entry
  * costs little. A `Tenant` is one namespace, and a `Pair` one mount or namespace, as it is in the snapshot (`past`) and in the
- * live data (`now`).
+ * live data (`now`). Locals call the same two `then` and `here`. A family is a group of storage keys that a backend declares, and
+ * a task recovers one item, mount or namespace.
  */
 
 import type { RecoveryChange } from '@holdfast/api/recovery';

@@ -1,7 +1,8 @@
 /**
  * Recovers entities and groups from a snapshot, with their original IDs. A deletion also removed them from their groups, so they
  * rejoin the groups that the caller may recover. An alias that now belongs to another entity or group stays with it. `past` is
- * the value in the snapshot, and `here` the live value.
+ * the value in the snapshot, and `here` the live value. `later` has the writes since the snapshot. A remark is a line of the
+ * report: `regains` for access that works again, `kept` for something that stays as it is now.
  */
 
 import { lastMfaSecret, wasDisabledLater } from '../../../backends/engines/identity/recovery.ts';

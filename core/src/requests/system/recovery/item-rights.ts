@@ -42,7 +42,8 @@ const GENERATED = /^(?:metadata|modify_index|role_id|\w+_time)$/;
 
 /**
  * Checks the rights that an item needs beyond the capabilities `recover` and `read`, which are checked earlier. Throws Refusal
- * 403.
+ * 403. The item is named `from` in the snapshot and `to` in the live data, so it is a copy if they differ. `planIn` plans its
+ * recovery in a transaction.
  */
 export async function checkItemRights(
   requester: Requester,
@@ -130,7 +131,8 @@ async function isWritable(
       fields[name]?.in !== 'path' &&
       !(isEmpty(value) && isEmpty(present?.[name])),
   );
-  // No write can generate the same key again, so only the key's settings are checked.
+  // No write can generate the same key again, so for a key only the settings are checked: those that are required, or differ from
+  // their defaults.
   const isChosen = ([name, value]: [string, unknown]) =>
     constraints.requiredParameters.includes(name) ||
     (value !== fields[name]?.default && (Boolean(value) || fields[name]?.default === true));

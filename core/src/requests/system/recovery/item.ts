@@ -1,6 +1,8 @@
 /**
  * Recovers one item of an existing mount from a snapshot, in one transaction, by the recovery rule of its backend. A `Pair` holds
- * the mount as it is in the snapshot (`past`) and in the live data (`now`).
+ * the mount as it is in the snapshot (`past`) and in the live data (`now`). `later` has the writes since the snapshot, so that a
+ * rule can keep later revocations and rotations. A plan's `here` is the item's live value. A remark is a line of the report:
+ * `regains` for access that works again, `kept` for something that stays as it is now.
  */
 
 import { toBase64 } from '../../../base/bytes.ts';

@@ -1,6 +1,8 @@
 /**
  * A background job that runs a recovery from a snapshot, or its dry run, on the active node. It outlives its request, and ends
- * early if the snapshot is unloaded or the caller's token ends.
+ * early if the snapshot is unloaded or the caller's token ends. It runs a plan, a list of tasks that each recover one item, mount
+ * or namespace. If the plan `isWhole`, all other tasks depend on the first. The outcomes go into a report, whose remarks name the
+ * paths that grant access again (`regains`) or were left out.
  */
 
 import type { Recovery } from '@holdfast/api/recovery';

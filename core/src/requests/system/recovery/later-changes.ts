@@ -1,7 +1,9 @@
 /**
  * Reports how the recovery of a whole mount affects the changes made after the snapshot. It compares three values of each entry:
  * the snapshot's, the last one written, and the one that the recovery would store. So a recovery rule that undoes a restriction
- * is reported even if that is unintended. A remark with the effect `regains` means that some access works again.
+ * is reported even if that is unintended. A remark with the effect `regains` means that some access works again, `kept` that a
+ * later revocation stays in force, and `newer` that something created later is not recovered. `past` is the snapshot, `later` has
+ * the writes since, and a family is a group of storage keys that a backend declares.
  */
 
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';

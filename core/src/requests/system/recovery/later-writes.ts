@@ -1,7 +1,9 @@
 /**
  * Collects the writes made after a snapshot to the mounts that are being recovered, so that a recovery does not undo later
  * revocations and rotations. One pass over the WAL serves all mounts. A recovered mount gets a new UUID with the same prefix (its
- * stem), so writes after an earlier recovery are found too.
+ * stem), so writes after an earlier recovery are found too. A family is a group of storage keys that a backend declares;
+ * `needsLaterWrites` marks those whose recovery rule reads these writes. Writes made `elsewhere`, in another tenant's copy or in
+ * a stranded set, are not copied, but their revocations count.
  */
 
 import type { WalReader } from '../../../backup/wal-since.ts';
@@ -230,7 +232,10 @@ export class LaterWrites {
     );
   }
 
-  /** The keys and credentials among `later`, which `of` has returned for `mount`. */
+  /**
+   * Yields the later writes of keys and credentials that a recovery copies, with where their mount was at the time. `later` is
+   * what `of` returned for `mount`.
+   */
   *copiedWrites(mount: MountEntry, later: WritesSinceSnapshot): Generator<CopiedWrite> {
     const tracked = this.#tracked.get(trackingKeyOf(mount));
     for (const key of later.writes.keys()) {
@@ -254,7 +259,10 @@ export class LaterWrites {
     }
   }
 
-  /** The changes of the roles of `mount`, and of the policies, identities and logins that are recovered with it and govern it. */
+  /**
+   * Yields the later changes of the rules that govern `mount`: its roles, and the policies, identities and logins that are
+   * recovered with it.
+   */
   *ruleChanges(mount: MountEntry): Generator<RuleChange> {
     for (const { past, keys, writes } of new Set(this.#tracked.values())) {
       const isOfAccess = past.table === 'auth' || SINGLETON_TYPES.has(past.type);

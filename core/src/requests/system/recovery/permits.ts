@@ -99,7 +99,7 @@ export class Permits {
         permit.needs.every((operation) =>
           operation === 'sudo'
             ? acl.permissions(path)?.capabilities.has(operation)
-            : // No item has a response of its own, so a rule that demands wrapping refuses.
+            : // A recovered item has no response of its own that could be wrapped, so a policy rule that demands wrapping denies it.
               acl.decide({ ...path, operation, body: {}, wrapTtlMs: undefined }).allowed,
         ),
       );

@@ -1,4 +1,8 @@
-/** Plans the tasks of a recovery. Each difference in a folder gets a task, or is reported as left out. */
+/**
+ * Plans a recovery from a snapshot as a list of tasks, each of which recovers one item, mount or namespace. In a folder, each
+ * difference between the snapshot and the live data gets a task, or is reported as left out with the reason why it `stays`. Paths
+ * that the caller may not see are never named.
+ */
 
 import type { Recovery } from '@holdfast/api/recovery';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';

@@ -1,7 +1,8 @@
 /**
  * Authorization checks that keep a recovery from exposing data to anyone who could not access it where and when it was stored
  * (the provenance rule, see kernel/provenance.ts). Each `admit` function throws if the caller may not proceed. `lacks` describes
- * a restriction that protected the data and would not be in force after the recovery.
+ * a restriction that protected the data and would not be in force after the recovery. `past` refers to the snapshot and `now` to
+ * the live data. `later` has the writes since the snapshot: a recovery keeps the keys and credentials among them.
  */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';

@@ -16,7 +16,10 @@ import { conflictingQuota, storeQuota } from '../quotas/scope.ts';
 import { Permits } from './permits.ts';
 import type { RecoveryRun } from './task.ts';
 
-/** Recovers the quotas of `mounts`, or without it those of the namespace itself and of its built-in mounts. */
+/**
+ * Recovers the quotas of the mount in `mounts`, or without it those of the namespace `home` and of its built-in mounts. In both
+ * pairs, `past` is the state in the snapshot and `now` the recovered one.
+ */
 export async function recoverQuotas(
   run: RecoveryRun,
   tx: Tx,

@@ -1,4 +1,7 @@
-/** Computes what a recovery would store for one key, without storing it. */
+/**
+ * Computes what a recovery from a snapshot would store for one key, without storing it. A key family is a group of storage keys
+ * that a backend declares, with the rule that recovers them.
+ */
 
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';

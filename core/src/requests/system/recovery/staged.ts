@@ -48,7 +48,7 @@ export async function stage(
       if ((await layoutOf(tx)) !== layout)
         throw new Refusal(409, 'performance replication was enabled during the recovery; try again');
       const result = await work(tx);
-      // A role change clears `core.memory`, and with it the set of staged mounts.
+      // A role change clears `core.memory`, and with it the set of staged mounts that the purge must skip.
       if (core.memory.of(STAGED) !== staged) throw roleChangeRefusal();
       return result;
     });

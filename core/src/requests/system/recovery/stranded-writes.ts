@@ -19,7 +19,10 @@ const HOLDER_UNREACHABLE =
 const DROP =
   'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID" (with -dr-token on a DR secondary)';
 
-/** The stored keys of the writes after the WAL entry `index` that this cluster's restores have undone. */
+/**
+ * Yields the storage keys of the writes after the WAL entry `index` that this cluster's restores have undone. The background
+ * deletion of a disabled mount's data (a purge) does not count.
+ */
 export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenerator<string> {
   for (const set of await barrier.read(listStranded)) {
     if (set.cause !== 'restore') continue;

@@ -1,4 +1,7 @@
-/** The items below `sys/` that need a rule of their own: policies, and the settings of mounts. */
+/**
+ * The rules that recover policies and mount settings from a snapshot. A rule's `plan` compares the item in the snapshot (`past`,
+ * `then`) with the live one (`here`), and returns the `apply` function that writes it.
+ */
 
 import { utf8 } from '../../../base/bytes.ts';
 import { sameJson } from '../../../base/json.ts';
@@ -75,7 +78,8 @@ export function tuneRecoveryRule(core: Core, table: MountEntry['table']): Recove
   return {
     kind: 'tune',
     folder: `${table}/`,
-    // The plugin version and the options do not change, so the trial write needs no plugin to be started.
+    // The recovery is authorized by trying an equivalent tune and rolling it back. This stands in for the result of that tune's
+    // plugin test start, which is not needed because the plugin version and the options do not change.
     trialResult: {},
     async plan({ tx, past }, from, to) {
       requireSameName(from, to, 'it is a setting');

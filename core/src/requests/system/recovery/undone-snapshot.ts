@@ -1,6 +1,7 @@
 /**
  * Detects a snapshot that contains writes which a failover or a restore has since discarded. Such a snapshot may hold data whose
- * protecting restrictions were lost too.
+ * protecting restrictions were lost too. A restriction is a write that took access away, such as a revocation or a narrower
+ * policy.
  */
 
 import { legsFrom } from '../../../backup/wal-since.ts';
@@ -31,6 +32,10 @@ export async function findLostRestriction(comparison: Comparison): Promise<strin
   return undefined;
 }
 
+/**
+ * Whether the snapshot's last WAL entry was discarded, by a later epoch that began at or before it, or by a restore to an earlier
+ * point.
+ */
 async function isUndone({ core, snapshot: { epoch, index } }: Comparison): Promise<boolean> {
   const epochs = core.barrier.ledger.epochs();
   const next = epochs.find(({ counter }) => counter > epoch.counter);

@@ -1,7 +1,9 @@
 /**
  * Recovers a whole mount from a snapshot. The mount gets a new UUID, so no token, lease or purge of the former mount affects it,
  * on any cluster. If the original mount still exists, the result is a copy. Otherwise it keeps the prefix (stem) of its former
- * UUID, and its accessor, by which aliases, MFA enforcements and policies refer to it.
+ * UUID, and its accessor, by which aliases, MFA enforcements and policies refer to it. `past` is the mount in the snapshot, `now`
+ * the recovered one, and `later` has the writes since the snapshot. The data is staged: copied in small transactions before the
+ * mount enters the mount table.
  */
 
 import { isObject } from '@holdfast/api/values';

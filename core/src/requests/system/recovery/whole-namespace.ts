@@ -1,7 +1,8 @@
 /**
  * Recovers a whole namespace from a snapshot. It gets a new ID, because batch tokens are not stored and would work again under
  * the old one. One task restores it with its policies, identities and MFA enforcements. Its mounts and child namespaces follow as
- * separate tasks.
+ * separate tasks. `past` is the namespace in the snapshot, and `now` the recovered one. Its data is staged: copied in small
+ * transactions before the commit that creates the namespace.
  */
 
 import { base62 } from '../../../base/ids.ts';

@@ -1,3 +1,7 @@
+/**
+ * The endpoints that show, start and cancel a rekey of the unseal keys or the recovery keys. `atRekey` adapts a handler to
+ * Vault's paths, and `atRotate` to OpenBao's.
+ */
 import {
   sysRekeyInit,
   sysRekeyRecoveryKeyInit,

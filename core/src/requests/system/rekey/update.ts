@@ -1,3 +1,7 @@
+/**
+ * The endpoints that submit one key share to a running rekey. `atRekey` adapts a handler to Vault's paths, and `atRotate` to
+ * OpenBao's.
+ */
 import {
   sysRekeyRecoveryKeyUpdate,
   sysRekeyUpdate,

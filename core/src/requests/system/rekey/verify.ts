@@ -1,3 +1,7 @@
+/**
+ * The endpoints that verify a rekey: key holders submit their new shares before those take effect. `atRekey` adapts a handler to
+ * Vault's paths, and `atRotate` to OpenBao's.
+ */
 import {
   sysRekeyRecoveryKeyVerify,
   sysRekeyVerify,

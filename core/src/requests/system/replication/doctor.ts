@@ -1,3 +1,4 @@
+/** The doctor endpoints of DR and performance replication: they diagnose the connection from this cluster to a primary. */
 import { sysReplicationPerformanceDoctor } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrDoctor } from '@holdfast/api/endpoints/sys-replication-safety';
 import type { ReplicationKind } from '../../../replication/skeleton/kind.ts';

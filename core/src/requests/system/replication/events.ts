@@ -1,3 +1,4 @@
+/** The endpoints that list the latest events in the history of DR and of performance replication. */
 import { sysReplicationDrEvents } from '@holdfast/api/endpoints/sys-replication-history';
 import { sysReplicationPerformanceEvents } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import type { Events } from '@holdfast/api/history';

@@ -1,3 +1,4 @@
+/** The endpoints that return the replication lag of each secondary over a time window. */
 import { sysReplicationDrLag } from '@holdfast/api/endpoints/sys-replication-history';
 import { sysReplicationPerformanceLag } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import type { Lag } from '@holdfast/api/history';

@@ -1,7 +1,8 @@
 /**
  * The put-back endpoints: list the stranded sets, compare one with this cluster, and apply its lost writes. A restriction is a
  * lost write that took access away; later writes may have to wait until it is put back. A write's `mark` is the storage key that
- * records its put-back.
+ * records its put-back. Its `cas` is a check-and-set token for this cluster's current value, with which an operator overrides a
+ * conflict. Its state is `ready`, `same`, `conflict`, or `done` if it was put back and has changed since.
  */
 import {
   sysReplicationPerformancePutBack,
@@ -142,7 +143,7 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
     mounts,
     path: (path) => path.startsWith(fields.prefix),
     sees({ owner }, ruling) {
-      // A change without a put-back rule of its own returns only with a lost mount.
+      // A change without a put-back rule of its own is put back only as part of a mount that the lost writes created.
       if (ruling.way === 'none' && !owner?.isLost) skipped.count(ruling.rule, ruling.path);
     },
   });

@@ -1,3 +1,4 @@
+/** sys/replication/recover: restarts replication, to reset a connection that hangs. */
 import {
   sysReplicationDrSecondaryRecover,
   sysReplicationRecover,

@@ -1,7 +1,8 @@
 /**
  * Lists access that works on this cluster although a stranded write took it away: revoked credentials, and any other lost
  * restriction (invariant R21). The list is computed for each request, so an item disappears once it is revoked. A mark is a
- * storage key that records that a lost write was applied.
+ * storage key that records that a lost write was applied. A gap is a reason why the list may be incomplete. A write is collateral
+ * if it came with or after the lost disable of its mount. An underlying set holds earlier writes of the same lost history.
  */
 import { sysReplicationPerformanceRevived } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevived } from '@holdfast/api/endpoints/sys-replication-safety';
@@ -75,9 +76,9 @@ type SetFindings = {
   readonly noted: Map<string, SetFinding>;
   /** Lost overwrites, which are not listed because they take no access away. */
   readonly overwrites: LostRestriction[];
-  /** The writes of policies, logins and identities, which may also widen them. */
+  /** The lost writes of policies, logins and identities, which may also grant access. */
   readonly grants: LostWrite[];
-  /** See `MissingRestrictions`. */
+  /** The lost writes of ACL policies. */
   readonly policies: LostWrite[];
   readonly interim: InterimRules;
   readonly gaps: string[];
@@ -242,7 +243,7 @@ async function revivedInMount(
   if (certain !== undefined) return marked(certain);
   if (at.untouched || was === '' || (await at.view.get(key)) === undefined) return undefined;
   for (const mark of marks) if (await hasMark(tx, mark)) return undefined;
-  // An edit here may have left the credential as it was.
+  // This cluster has changed the entry, but that may have left the credential as it was. So report it with a doubt.
   const possible = await find({ ...at, untouched: true }, key, value);
   return possible && marked({ ...possible, changedSince: true, doubt: CHANGED });
 }
@@ -316,8 +317,8 @@ function backdateDisables({ noted }: SetFindings, writes: readonly LostWrite[]):
 }
 
 /**
- * Whether a write replaces an item by another of the same name. Every write of KV version 1 does, which matters only if the mount
- * moves.
+ * Whether a write replaces an item by another of the same name: it was deleted and written again. In a KV version 1 mount that
+ * the lost writes moved, every update counts.
  */
 function isOverwrite({ owner, changes }: LostWrite, isMoved: boolean): boolean {
   const isAny = isMoved && backendOf(owner.mount) === 'kv-v1';

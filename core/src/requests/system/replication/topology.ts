@@ -1,3 +1,4 @@
+/** sys/replication/topology: lists the clusters that this one knows, the replication links between them, and this cluster's nodes. */
 import { sysReplicationTopology } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { systemRoute } from '../../kernel/core.ts';
 import { ownNodes } from './dr/topology.ts';

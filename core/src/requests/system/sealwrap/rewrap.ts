@@ -3,7 +3,10 @@ import { NO_CONTENT } from '../../../model/logical/request.ts';
 import type { AutoSealHealth } from '../../../storage/seal/seal-health.ts';
 import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
 
-/** The seal protects one entry, the root key. */
+/**
+ * sys/sealwrap/rewrap: reports whether the stored root key is encrypted with the current seal. That is the only entry that the
+ * seal protects, so each count is 0 or 1.
+ */
 const read: SystemHandler<typeof sysSealwrapRewrap> = async ({ core }) => {
   const health = await core.seal.checkedHealth();
   const isDone = health.kind === 'shamir' || health.fullyWrapped;

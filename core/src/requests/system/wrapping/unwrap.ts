@@ -1,4 +1,7 @@
-/** sys/wrapping/unwrap. One transaction revokes the token and reads the response, so exactly one caller gets it. */
+/**
+ * sys/wrapping/unwrap. One transaction revokes the token and reads the response, so exactly one caller gets it. Unwrapping a
+ * secondary's activation token also goes through the replication code, which completes the response.
+ */
 
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { rawResponseIn } from '../../../model/wrapping/raw.ts';

@@ -1,3 +1,7 @@
+/**
+ * The doctor's checks of this node: replication, backups, plugins, and either the given on-call token or the caller's own.
+ * `token_is_portable` says whether the caller's token also works on a DR secondary.
+ */
 import type { NodeAddresses, NodeReport } from '@holdfast/api/doctor/report';
 import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
 import { Refusal } from '../../../../base/refusal.ts';

@@ -1,3 +1,4 @@
+/** The endpoints that show, configure, pause and resume automatic failover. */
 import { AUTO_FAILOVER_MODES, type AutoFailoverMode } from '@holdfast/api/auto-failover';
 import {
   sysReplicationDrAutoFailover,

@@ -1,3 +1,4 @@
+/** The endpoints that show and test hooks, which the active node runs after a replication role change. */
 import {
   sysReplicationDrHooks,
   sysReplicationDrHooksTest,

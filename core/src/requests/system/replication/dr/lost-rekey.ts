@@ -1,6 +1,7 @@
 /**
- * The endpoints for a rekey that a failover has lost: read its status, carry it over to the new primary, or confirm the key
- * shares that stay valid.
+ * The endpoints for a lost rekey: one that the former primary completed, but that a failover did not replicate. That cluster
+ * refuses to rejoin, because it would return to the retired key shares. The operator either carries the rekey over to the new
+ * primary, or confirms with a quorum of the new primary's shares that those still exist.
  */
 import {
   sysReplicationDrLostRekey,

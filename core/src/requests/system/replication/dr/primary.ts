@@ -1,4 +1,7 @@
-/** The commands of a DR primary. */
+/**
+ * The commands of a DR primary. With `carried-rekey` a former primary hands over a rekey that the failover lost, so that this
+ * cluster uses the same key shares.
+ */
 
 import {
   sysReplicationDrPrimaryDemote,

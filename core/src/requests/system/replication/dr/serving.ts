@@ -4,6 +4,7 @@ import { notFound } from '../../../../base/refusal.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { checkListener } from '../status.ts';
 
+/** Reports which cluster of the replication set is the active primary. It also works on a sealed node. */
 export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
   async read(context) {
     await checkListener(context);

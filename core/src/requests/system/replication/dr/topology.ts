@@ -1,3 +1,7 @@
+/**
+ * sys/replication/dr/topology: lists the clusters of the replication set and their nodes. With `health=true` and a valid token,
+ * it also probes each node.
+ */
 import { sysReplicationDrTopology } from '@holdfast/api/endpoints/sys-replication-history';
 import type { TopologyCluster, TopologyNode } from '@holdfast/api/history';
 import { apiAddressesOf } from '@holdfast/api/node-health';
@@ -45,6 +49,7 @@ async function ownApiAddresses(core: Core, active: string): Promise<readonly str
       );
 }
 
+/** Returns the address and state of each node of this cluster. */
 export async function ownNodes({ ha }: Core): Promise<readonly TopologyNode[]> {
   return (await ha.members()).map(({ clusterAddress, apiAddress, active, sealed }) => ({
     address: clusterAddress || apiAddress,

@@ -1,4 +1,4 @@
-/** The handlers that failover, switchover, failback and follow share. */
+/** The handlers that the DR workflows (failover, switchover, failback and follow) share. */
 
 import {
   sysReplicationDrFailback,
@@ -35,6 +35,7 @@ const UNSET = {
   client_key_pem: '',
 };
 
+/** Builds the handlers of one workflow. A read or a dry run returns its plan, and any other write runs it. */
 export function workflowHandlers(workflow: Workflow) {
   const plan = async ({ core, fields }: Call) => ({
     data: await core.replication.workflows.plan(workflow, fields.cluster ?? ''),

@@ -1,4 +1,7 @@
-/** The handlers of `paths-filter` and `mount-filter`, which differ only in their names for the two modes. */
+/**
+ * The handlers of `paths-filter` and `mount-filter`, which differ only in their names for the two modes. A filter selects the
+ * mounts that the primary replicates to one performance secondary.
+ */
 
 import type { sysReplicationPerformancePrimaryPathsFilter } from '@holdfast/api/endpoints/sys-replication-performance';
 import type { ShownFilter } from '@holdfast/api/paths-filter';
@@ -73,8 +76,8 @@ function mustBePrimary({ replication }: Core): void {
 }
 
 /**
- * Formats a filter for a response. `undecided` marks a filter that is provisionally narrowed, or whose link is paused, until an
- * operator decides.
+ * Formats a filter for a response. `undecided` is set if a failover may have lost a change of the filter. Until an operator
+ * decides, the filter is narrowed or replication to that secondary is paused.
  */
 function filterJson(
   { mode, paths, undecided }: FilterRule & Pick<PathsFilter, 'undecided'>,

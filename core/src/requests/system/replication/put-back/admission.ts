@@ -1,7 +1,9 @@
 /**
  * Decides whether a lost write may be put back, for `put-back` and for `revived`. Its data must not become accessible to anyone
  * who had no access when it was written (the provenance rule, see kernel/provenance.ts). So a write waits while its mount is at
- * another path, or while a restriction (a lost write that took access away) is not in force here.
+ * another path, or while a restriction (a lost write that took access away) is not in force here. Data is displaced if it would
+ * return at another location than where it was written, and `lacks` names a missing restriction. An administrator can override
+ * both by naming the write.
  */
 
 import { namespaceId, sameNamespace } from '../../../../base/namespace.ts';
@@ -39,6 +41,7 @@ export type Choice = {
   readonly isNamed: boolean;
   /** The path of the mount that the request names as the destination. */
   readonly to?: string | undefined;
+  /** The marks (put-back records) of the writes that are applied in the same transaction. */
   readonly together: CommitMarks;
 };
 
@@ -55,6 +58,7 @@ export type MissingRestrictions = {
    * last write of a name counts.
    */
   readonly policies: readonly LostWrite[];
+  /** The WAL range in which a policy or login had an intermediate version that put-back does not restore. */
   readonly interim: InterimRules;
   /** False when some are in a set that was dropped, or cannot be read. */
   readonly isKnown: boolean;
@@ -84,7 +88,8 @@ export class PutBackAdmission {
   ) {
     this.#core = core;
     this.#isKnown = isKnown;
-    // Entries that a repair has replaced are not history, so they restrict nothing.
+    // A set with the cause `damage` holds entries that a repair replaced. They are not lost writes of clients, so they restrict
+    // nothing.
     this.#prerequisites = new Prerequisites(
       core,
       stranded.set.cause === 'damage' ? [] : restrictions,

@@ -13,7 +13,10 @@ export class InterimRules {
   #from = Number.POSITIVE_INFINITY;
   #until = 0;
 
-  /** Records each operation of the set, in order. */
+  /**
+   * Records one operation of the stranded set. Call it for each, in WAL order. Only changes of policies and logins that are put
+   * back as whole entries count.
+   */
   see({ owner, record }: LostOp, ruling: RuleMatch): void {
     if (owner === undefined || record === undefined || ruling.way !== 'rows') return;
     const { kind } = ruling.rule;

@@ -1,7 +1,8 @@
 /**
  * Determines which items of a collection the lost writes changed. A collection stores many items in one storage entry, as a mount
  * table does. Until this cluster rewrites that entry, it holds the state before the lost writes, so the comparison is exact. The
- * first put-back rewrites it, and therefore saves the result of the comparison in storage.
+ * first put-back rewrites it, and therefore saves the result of the comparison in storage. `early` are the items after the first
+ * lost change, `late` those after the last, and `here` is this cluster's value. An owner is the mount that an entry belongs to.
  */
 
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -21,7 +22,7 @@ type ChangedItem = {
   readonly id: string;
   readonly path: string;
   readonly was: string | null;
-  /** This cluster had the entry from before the set. Otherwise the first lost change may have changed the item too. */
+  /** Whether the state before the lost writes is known exactly. If not, the first lost change may have changed the item too. */
   readonly isExact?: boolean;
 };
 
@@ -74,6 +75,7 @@ export class ItemChanges {
     this.#name = name;
   }
 
+  /** Records one lost change of the collection's entry. Call it in WAL order. */
   add(change: LostChange, record: LogRecord | undefined): void {
     const entry = this.#entries.get(change.key);
     const before = entry?.last.value;

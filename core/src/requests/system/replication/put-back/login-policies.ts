@@ -20,7 +20,7 @@ import { keyTableOf } from '../../storage-keys.ts';
 /** Policy names in one namespace, or 'any' if every policy must be assumed. */
 export type PolicyNames = readonly string[] | 'any';
 
-/** A key or a folder, and the policies that each of its entries leads to. */
+/** A storage key or folder, and a function that returns the policies that one of its entries grants. */
 type Source = {
   readonly from: ReadTx;
   readonly keys: string;
@@ -63,7 +63,7 @@ export async function policiesOfMethod(
   return policiesFrom([...entries, ...aliasesOf(tx, mount)], pace);
 }
 
-/** The policies that a login to an auth method can have beside the ones of its own role or user. */
+/** Returns the policies that a login to an auth method can get from entities and groups, besides those of its own role or user. */
 export function policiesOfAliases(whole: Tx, mount: MountEntry, pace: Pace): Promise<PolicyNames> {
   return policiesFrom(aliasesOf(inNamespace(whole, mount.namespace), mount), pace);
 }

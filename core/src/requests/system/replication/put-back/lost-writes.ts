@@ -1,7 +1,9 @@
 /**
  * Groups the storage changes of a stranded set into lost writes, one for each API path that clients wrote. plan.ts compares each
  * with this cluster. A lost mount is one that was created by the lost writes. A ruling is the put-back rule and API path found
- * for a storage key.
+ * for a storage key. Its `way` is `rows` if whole entries are put back, and `items` if single items of a collection are, an entry
+ * that holds many, such as a mount table. An owner is the mount that a key belongs to, and `origins` tracks where each mount was
+ * at each time.
  */
 
 import { builtinUuid, type Namespace } from '../../../../base/namespace.ts';
@@ -279,7 +281,10 @@ async function isMoveOfThisCluster(core: Core, origins: Origins, item: LostItem)
   return lost !== undefined && start !== undefined && sameLocation(start, lost);
 }
 
-/** This cluster's entry for a mount of the set, or the one with the UUID `id`. It is loaded into `origins`. */
+/**
+ * Returns this cluster's entry for a mount of the stranded set, or for the mount with the UUID `id`, and loads its move history
+ * into `origins`.
+ */
 async function mountHere(
   core: Core,
   origins: Origins,

@@ -1,6 +1,8 @@
 /**
  * Put-back of the paths filters of performance replication. A lost change that would replicate more mounts is a conflict, because
- * replicated data cannot be recalled. `lost` is the filter in the stranded set, and `here` this cluster's.
+ * replicated data cannot be recalled. `lost` is the filter in the stranded set, `here` this cluster's, and `merged` passes only
+ * what both pass. `isKnown` means that this cluster has already seen the lost revision, and `untouched` that it has not changed
+ * the filter since the failover. `restrictions` lists how the lost write takes access away.
  */
 
 import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';

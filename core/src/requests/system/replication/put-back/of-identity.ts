@@ -1,7 +1,8 @@
 /**
  * Put-back rules for entities and groups. They keep their IDs, and pass the same checks of names, aliases and members as a
  * client's write. A user whose entity was lost gets a new one at the next login: its successor. `lost` is the stranded value, and
- * `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
+ * `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not. `untouched` means
+ * that this cluster has not changed the entries since the failover, and `danger` explains a conflict.
  */
 
 import type { Bytes } from '../../../../base/bytes.ts';

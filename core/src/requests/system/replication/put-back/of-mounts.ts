@@ -1,7 +1,8 @@
 /**
  * Put-back rules for the mount tables: enables, disables, moves and tunes. A mount that the lost writes created is restored under
  * its old UUID and accessor, in one WAL entry with its settings, issuers and salts. `lost` is the stranded mount entry, and
- * `here` this cluster's.
+ * `here` this cluster's. A mount table is a collection, one entry with many items, so each `LostItem` is one changed mount.
+ * `danger` explains a conflict, and `restricts` says whether a change takes access away.
  */
 
 import { assert } from '../../../../base/assert.ts';
@@ -68,6 +69,7 @@ const TABLE = {
   },
 } satisfies Partial<Collection<MountEntry>>;
 
+/** Returns the rules for enables, disables and moves, for tunes, and for paths filters. */
 export function mountRules(core: Core): readonly LostRule[] {
   const locations: Collection<MountEntry> = {
     ...TABLE,

@@ -1,6 +1,8 @@
 /**
- * The put-back rule for a rekey that a failover lost. Release 0.1.0 rejoins without stopping at a lost rekey, so the stranded set
- * is then its only copy. `mine` is the lost seal configuration, and `theirs` this cluster's.
+ * The put-back rule for a lost rekey: one that the former primary completed, but that a failover did not replicate. Later
+ * releases refuse to rejoin until the key holders have dealt with it. Release 0.1.0 rejoins anyway, so the stranded set is then
+ * its only copy, and put-back can install its key shares here. `mine` is the lost seal configuration, and `theirs` this
+ * cluster's.
  */
 
 import { copyRows, type PutBack } from '../../../../model/logical/lost-writes.ts';

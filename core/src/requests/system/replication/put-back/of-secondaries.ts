@@ -1,6 +1,7 @@
 /**
  * The put-back rule for lost revocations of performance secondaries. A lost enrolment is not put back. `restrictions` returns
- * `[{}]` because every revocation takes access away.
+ * `[{}]` because every revocation takes access away. `isNew` means that the lost writes created the entry, and `untouched` that
+ * this cluster has not changed it since the failover. `otherwise` is the operator's message when `plan` returns undefined.
  */
 
 import { namedRows, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
@@ -23,7 +24,7 @@ export function revokedSecondaries({ replication }: Core): PutBack {
     otherwise:
       'A performance secondary was added, or the performance role changed. Compare "known_secondaries" with what you expect, and repeat the command.',
     async plan({ tx, related, isNew, untouched }, rows) {
-      // A demotion deletes these rows too.
+      // A demotion deletes these entries too, so nothing is put back if the lost writes changed the performance role.
       if (isNew || related.has(ROLE_KEY)) return undefined;
       const [key, lost] = onlyRow(rows);
       const here = await getJson<KnownSecondary>(tx, key);

@@ -1,6 +1,7 @@
 /**
  * Put-back rules for tokens, leases and user lockouts. Tokens are never put back; their rules only give the reason. `lost` is the
  * stranded value, and `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
+ * `untouched` means that this cluster has not changed the entry since the failover.
  */
 
 import { takeoverBy } from '../../../../backends/accounts/found-users.ts';
@@ -110,6 +111,11 @@ function lockRule({ lockout }: Core): PutBack {
   };
 }
 
+/**
+ * Plans the put-back of a secret's lease. After a failover, this cluster searches external systems for users that have no lease
+ * (orphans), and gives each a lease of its own. A takeover replaces that lease with the lost one, unless the user was already
+ * deleted.
+ */
 async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { tx, untouched, env } = at;
   const [stored] = rows.values();

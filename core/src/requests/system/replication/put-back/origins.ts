@@ -112,7 +112,7 @@ export class Origins {
     return this.#isStartKnown ? this.#starts.get(uuid)?.location : undefined;
   }
 
-  /** Whether either history has had it at another location. */
+  /** Whether the mount has been at another location than its current one, in the lost history or on this cluster. */
   hasMoved(mount: MountEntry, uuid: string): boolean {
     return this.of(mount, uuid).some((origin) => !sameLocation(origin, mount));
   }

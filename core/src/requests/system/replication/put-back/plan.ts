@@ -1,7 +1,7 @@
 /**
  * Compares one lost write with this cluster, and plans its put-back. A plan is `ready`, `same`, `conflict` (with the reason in
  * `danger`) or `done`. Its restrictions are the ways in which the write takes access away; `[{}]` means that the whole write
- * does.
+ * does. A write's `owner` is the mount that its keys belong to, and is `isLost` if the lost writes created that mount.
  */
 
 import { toHex, utf8 } from '../../../../base/bytes.ts';
@@ -44,8 +44,11 @@ export type LostWrite = {
   /** The put-back rule. */
   readonly how: Omit<PutBack, 'pathOf'>;
   readonly changes: LostChange[];
+  /** Set if the write changed one item of an entry that holds many, such as a mount in a mount table. */
   readonly item?: LostItem;
+  /** Other lost entries of the mount that its rule needs to read. */
   readonly related: RelatedRows;
+  /** The point at which the stranded set diverged from this cluster's WAL, if known. */
   readonly fork: Fork | undefined;
   /** The storage key of the mark that records its put-back. */
   readonly mark: string;

@@ -1,5 +1,6 @@
 /**
- * Which lost restrictions a lost write has to wait for. The former primary made the write under all of its earlier restrictions.
+ * Determines which lost restrictions a lost write has to wait for before it is put back. A restriction is a write that took
+ * access away, and a grant is one that gave access. The former primary made the write under all of its earlier restrictions.
  * While one of them is not in force here, the write could give somebody what they never had.
  *
  * | The write                | Waits for an earlier                                                                   |
@@ -15,8 +16,9 @@
  * | is in an auth method     | also: MFA enforcement, and restriction of its role, its secret IDs or the settings     |
  *
  * Each also waits for the disable of its mount, and for the deletion or the lock of its namespace, whenever those came. For a
- * grant, the later restrictions of policies, tokens and logins count too: its holders never had what this cluster has written since.
- * They and a later move also count for data that interim rules may have governed, which is safe only under the last ones.
+ * grant, the later restrictions of policies, tokens and logins count too: its holders never had what this cluster has written
+ * since. They and a later move also count for data that was written under an intermediate version of a policy or login (an
+ * interim rule). Put-back never restores such a version, so that data is safe only under the last one.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -110,7 +112,10 @@ export class Prerequisites {
     );
   }
 
-  /** The restrictions that `write` waits for, as `tx` sees them. `mount` is where it would take effect. */
+  /**
+   * Yields the restrictions that `write` waits for and that are not in force in `tx`. `mount` is where it would take effect.
+   * `together` identifies the writes that are applied in the same transaction, which do not count.
+   */
   async *missing(tx: Tx, write: LostWrite, mount: MountEntry, together?: CommitMarks): Restrictions {
     if (this.#all.length === 0 || (await isHarmless(tx, write))) return;
     for await (const restriction of this.#before(tx, write, mount)) {

@@ -12,7 +12,10 @@ import { isHarmless, KEYS } from './prerequisites.ts';
 /** Kinds whose use is governed by the roles of their mount. */
 const UNDER_ROLES = [...KEYS, 'secret-id'];
 
-/** Says why a recovery may have undone the rules that governed a write, if so. See `ReturningData.lacks`. */
+/**
+ * Returns a message if a recovery may have undone the rules that governed a lost write, or else undefined. Such a write is put
+ * back only if an administrator confirms it.
+ */
 export async function undoneByRecovery(tx: ReadTx, write: LostWrite): Promise<string | undefined> {
   const { owner, how, changes, item } = write;
   const { mount, backend } = owner;

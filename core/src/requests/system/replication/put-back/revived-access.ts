@@ -1,6 +1,7 @@
 /**
  * Computes who has access on this cluster, and to which paths, because a lost restriction is not in force. A restriction is a
- * stranded write that took access away, and a grant is one that gave access. The results err on the side of too much access.
+ * stranded write that took access away, and a grant is one that gave access. The results err on the side of too much access. A
+ * login stands for an auth method or the identity store, and a path range for the paths that a policy rule may match.
  */
 
 import { isWithin, type Namespace, namespacePath, sameNamespace } from '../../../../base/namespace.ts';
@@ -67,7 +68,7 @@ type LostGrants = {
 const OF_IDENTITY = /^(?:entity|group|member|mfa-)/;
 const TOKENS = ['token', 'token-uses'];
 
-/** Whether it concerns a policy, a token or a login. */
+/** Whether a restriction concerns a policy, a token or a login. */
 export function restrictsAccess(restriction: LostRestriction): boolean {
   return (
     TOKENS.includes(restriction.kind) || (policyOf(restriction.source) ?? loginOf(restriction)) !== undefined
@@ -122,7 +123,10 @@ export class RevivedAccess {
     return found.flat();
   }
 
-  /** The policies that a lost write to an auth method or to the identity store leads to. `mount` is where it would take effect. */
+  /**
+   * Returns the policies that a login may get through a lost write to an auth method or to the identity store. `mount` is where
+   * the write would take effect.
+   */
   async policiesOfWrite(home: ReadTx, write: LostWrite, mount: MountEntry): Promise<PolicyNames> {
     const { how, changes } = write;
     const named = changes.flatMap(({ value }) => policiesIn(value));
@@ -142,7 +146,10 @@ export class RevivedAccess {
     return [...named, ...unnamed, ...ofLostRoles];
   }
 
-  /** What the lost grants would add to a login with these policies. They may be put back after it. */
+  /**
+   * Returns the paths that the lost grants would add to a login with the policies `held`. They count because they may be put back
+   * later.
+   */
   async grantedTo({ namespace }: MountEntry, held: PolicyNames): Promise<readonly PathRange[]> {
     const home = (await this.#grantsByNamespace()).get(namespacePath(namespace));
     return home ? this.#addedBy(home, held, [...home.ofIdentity]) : [];
@@ -209,7 +216,7 @@ export class RevivedAccess {
     return (below) => overlapsAny(ranges, { stem: path + below, matches: 'stem' });
   }
 
-  /** The policies of `namespace` that the token or the login which it restricts may have. */
+  /** Returns the policies of `namespace` that the restricted token or login may have. */
   async policiesIn(restriction: LostRestriction, namespace: Namespace | undefined): Promise<PolicyNames> {
     if (TOKENS.includes(restriction.kind)) {
       const caller = await this.#callerOf(restriction, namespace);
@@ -240,7 +247,10 @@ export class RevivedAccess {
     });
   }
 
-  /** For the restriction of a policy or a login: its paths, relative to the root namespace, as far as they concern `namespace`. */
+  /**
+   * Returns the paths, relative to the root namespace, that stay accessible while the restriction of a policy or a login is
+   * missing, as far as they concern `namespace`.
+   */
   async rangesIn(
     restriction: LostRestriction,
     namespace: Namespace | undefined,

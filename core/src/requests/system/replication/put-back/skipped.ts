@@ -1,4 +1,7 @@
-/** The changes of a set that are not put back: their paths, why, and what the operator does instead. */
+/**
+ * Collects the changes of a stranded set that put-back does not apply: their paths, the reason, and what the operator can do
+ * instead.
+ */
 import type { Json } from '../../../../model/logical/request.ts';
 
 /** Maximum number of paths listed for one reason. `stranded` lists the others. */

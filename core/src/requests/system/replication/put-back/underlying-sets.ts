@@ -22,7 +22,8 @@ export async function underlyingSets(
   const undoing = links.filter(
     ({ restored }, at) =>
       restored.index < set.from - 1 &&
-      // The links are newest first, so this leaves out the restores up to the one that stranded the set.
+      // Each link records one restore: where the WAL `ended`, and the entry that it was `restored` to. They are newest first, so
+      // this leaves out the restore that stranded the set, and all earlier ones.
       !links.slice(0, at + 1).some(({ ended }) => ended.hash === set.head.hash),
   );
   const ofLinks = undoing.map(({ ended }) => later.find((other) => other.set.head.hash === ended.hash));

@@ -38,7 +38,10 @@ export class Endings {
   readonly #byLease = new Map<string, Ending>();
   /** Tokens that were revoked without their children. */
   readonly #orphaning = new Set<string>();
-  /** By token, whether its first lost change was a use. A renewal or the loss of its parent changes other keys of it too. */
+  /**
+   * By token ID: whether its first lost change only spent a use. A renewal or the loss of its parent also changes other keys of
+   * the token.
+   */
   readonly #spending = new Map<string, boolean>();
 
   constructor(deps: TokenDeps) {
@@ -75,7 +78,10 @@ export class Endings {
     }
   }
 
-  /** Returns the credential that a lost change revives, if any. `mark` is set once the spent uses of a token are subtracted here. */
+  /**
+   * Returns the token or lease that is valid here although `change` ended it, or spent some of its uses. `mark` is the storage
+   * key that records that those uses were subtracted here.
+   */
   async revived(tx: Tx, change: LostChange, mark: string): Promise<RevivedCredential | undefined> {
     const { key, value, time } = change;
     if (key.startsWith(LEASE_PREFIX)) return this.#lease(tx, key.slice(LEASE_PREFIX.length));

@@ -1,4 +1,8 @@
-/** sys/replication/{dr,performance}/revived/revoke: repeats lost revocations and restrictions, selected by ID or with `all`. */
+/**
+ * sys/replication/{dr,performance}/revived/revoke: repeats lost revocations and restrictions, selected by ID or with `all`. A
+ * restriction is any lost write that took access away. With `all`, an item that has a `doubt` is skipped, and so is one that must
+ * wait for another lost restriction.
+ */
 import { sysReplicationPerformanceRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-performance-operations';
 import { sysReplicationDrRevivedRevoke } from '@holdfast/api/endpoints/sys-replication-safety';
 import { mapPaced, paceOf } from '../../../../base/pace.ts';

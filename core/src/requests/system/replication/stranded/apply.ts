@@ -71,7 +71,8 @@ export async function applyEach<T extends { readonly owner: KeyOwner; readonly i
       ...(await store.transact((tx) => apply(tx, item, new Set())).catch(failed)),
     });
     const tried: (ApplyOutcome & { readonly item: T })[] = [];
-    // Items of a collection share their entry, and others depend on them: they are applied first, one by one.
+    // A change of one item in a shared entry, such as a mount in a mount table, conflicts with others of that entry, and other
+    // changes depend on it. So those are applied first, one by one.
     for (const one of open.filter(({ item }) => item !== undefined)) tried.push(await attempt(one));
     for (const outcome of await inBatches(
       env,

@@ -1,4 +1,8 @@
-/** Folds a stranded set into one change for each key: its state before the lost writes, and after them. */
+/**
+ * Folds a stranded set into one change for each key: its state before the lost writes, and after them. A set holds WAL entries,
+ * and may also hold single entries that a Merkle sync or a repair replaced. A purge is the background deletion of a disabled
+ * mount's data.
+ */
 
 import { ROLES as TOKEN_ROLES } from '../../../../backends/auth/token/role.ts';
 import { type Bytes, toHex } from '../../../../base/bytes.ts';
@@ -175,8 +179,9 @@ export async function viewOfOwner(tx: Tx, { mount, backend, prefix }: KeyOwner):
 }
 
 /**
- * Returns the lost writes of a WAL entry. The migration to another layout changes no data, so its WAL entries hold no lost write.
- * Another write at that time deletes an entry at its old place while it stores it at the new one, and counts as one change.
+ * Returns the lost writes of a WAL entry. The migration that moves a mount's local data to its own storage prefix changes no
+ * data, so its WAL entries hold none. During it, a client's write deletes an entry at its old key and stores it at the new one,
+ * which counts as one change.
  */
 function writesIn({ ops }: LogRecord): LogRecord['ops'] {
   if (ops.some(({ key, was }) => key === MIGRATION_KEY && was !== undefined)) return [];
@@ -260,9 +265,10 @@ async function folded(
   }
   const followsSet = core.replication.performance.mode() === 'secondary';
   for await (const entry of replacedIn(rows, set)) {
-    // These came from the performance primary.
+    // Shared entries on a performance secondary came from its primary, so they are not lost writes of this cluster.
     if (followsSet && isSetKey(entry.key)) continue;
-    // A resync also replaces what is damaged, or what another branch's keys encrypted.
+    // A repair also replaces entries that are damaged, or encrypted with keys of another history. They cannot be decrypted, and
+    // are skipped.
     if (set.cause === 'damage' && open !== undefined && open(entry.key, entry.value) === undefined) continue;
     if (!changes.has(entry.key)) await foldOperation(entry, undefined);
   }

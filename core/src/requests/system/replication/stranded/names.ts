@@ -1,4 +1,7 @@
-/** Maps each storage change in one of this cluster's stranded sets to an API path and a kind, for listings. */
+/**
+ * Maps each storage change in one of this cluster's stranded sets to an API path and a kind, for listings. The name comes from
+ * the key's put-back rule (its ruling). A bookkeeping entry, such as an index, gets the path of the main change in its WAL entry.
+ */
 
 import type { Slot } from '../../../../base/memory.ts';
 import { Refusal } from '../../../../base/refusal.ts';

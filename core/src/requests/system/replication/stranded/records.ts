@@ -1,3 +1,4 @@
+/** The endpoints that export the writes of a stranded set, page by page. */
 import {
   sysReplicationDrSecondaryStrandedRecords,
   sysReplicationDrStrandedRecords,
@@ -15,7 +16,10 @@ import { secretLocator } from './stored-places.ts';
 
 const RECORDS_MAX = 1000;
 
-/** The writes of one set with the values of key-value mounts. Refusal 404 for an unknown id. */
+/**
+ * Returns one page of a set's writes. Values are decrypted only for keys that hold a client's secret. Throws Refusal 404 for an
+ * unknown ID.
+ */
 async function exportSet(core: Core, id: string, from: number, limit: number): Promise<Response> {
   if (from < 0 || limit < 1 || limit > RECORDS_MAX)
     throw badRequest(`limit must be between 1 and ${RECORDS_MAX}`);

@@ -16,7 +16,7 @@ export async function secretLocator(
   core: Core,
   changes: readonly Keyed[],
 ): Promise<(key: string) => SecretLocation | undefined> {
-  // A secondary caches nothing, and would parse a list anew for each look-up.
+  // Read a small mount table once: a secondary caches nothing, and would parse it again for each lookup.
   const mounts = (await core.store.read((tx) => smallTable(tx, 'mounts'))) ?? (await mountsOf(core, changes));
   const byPrefix = new Map(mounts.map((mount) => [mountPrefix(mount), mount]));
   return (key) => {

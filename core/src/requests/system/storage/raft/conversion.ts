@@ -1,3 +1,7 @@
+/**
+ * sys/storage/raft/conversion: shows the restore or dry run of a Vault or OpenBao snapshot, submits a key share for it, or
+ * cancels it.
+ */
 import { sysStorageRaftConversion } from '@holdfast/api/endpoints/sys-storage-raft';
 import { wipe } from '../../../../base/bytes.ts';
 import { notFound } from '../../../../base/refusal.ts';

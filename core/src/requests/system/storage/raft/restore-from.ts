@@ -15,6 +15,7 @@ const NEEDS_FORCE =
 const NOT_FOREIGN =
   'only a snapshot of Vault or OpenBao has a dry run and exclusions, and this file is not one. Nothing was restored';
 
+/** Restores the uploaded snapshot. A foreign one needs `force`. With `keepsKeys` the cluster keeps its current key shares. */
 export async function restoreFrom(
   core: Core,
   request: Request,

@@ -1,3 +1,7 @@
+/**
+ * Restores an uploaded Vault or OpenBao snapshot. With `keep_closed`, items that cannot be converted are stored as unusable,
+ * instead of blocking the restore.
+ */
 import { sysStorageRaftSnapshotConvert } from '@holdfast/api/endpoints/sys-storage-raft';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { systemRoute } from '../../../kernel/core.ts';

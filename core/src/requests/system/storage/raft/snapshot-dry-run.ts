@@ -1,3 +1,4 @@
+/** Reports what the restore of an uploaded Vault or OpenBao snapshot would convert, without changing anything. */
 import { sysStorageRaftSnapshotDryRun } from '@holdfast/api/endpoints/sys-storage-raft';
 import { systemRoute } from '../../../kernel/core.ts';
 import { convertFrom } from './restore-from.ts';

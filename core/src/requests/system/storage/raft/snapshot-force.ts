@@ -1,3 +1,4 @@
+/** sys/storage/raft/snapshot-force: restores an uploaded snapshot with `force`, which a snapshot of Vault or OpenBao needs. */
 import { sysStorageRaftSnapshotForce } from '@holdfast/api/endpoints/sys-storage-raft';
 import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';

@@ -1,3 +1,4 @@
+/** sys/replication/dr/safety/resume: enforces the write lease and synchronous replication again after a suspension. */
 import { sysReplicationDrSafetyResume } from '@holdfast/api/endpoints/sys-replication-safety';
 import { systemRoute } from '../../../../kernel/core.ts';
 import { showSafety } from '../safety.ts';

@@ -1,3 +1,7 @@
+/**
+ * sys/replication/dr/safety/suspend: lets a primary accept writes without its secondaries, by suspending the write lease and
+ * synchronous replication for some mounts or for all.
+ */
 import { sysReplicationDrSafetySuspend } from '@holdfast/api/endpoints/sys-replication-safety';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { mountPath, quoted } from '../../../../../model/mounts/mount-path.ts';

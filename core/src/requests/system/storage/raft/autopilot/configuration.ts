@@ -1,3 +1,7 @@
+/**
+ * sys/storage/raft/autopilot/configuration: reads and changes the autopilot settings. A cluster that serves clients also
+ * publishes a change to its replicated storage.
+ */
 import { sysStorageRaftAutopilotConfiguration } from '@holdfast/api/endpoints/sys-storage-raft';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { goDuration } from '../../../../../base/time.ts';
@@ -29,7 +33,7 @@ async function show(core: Core): Promise<Response> {
   };
 }
 
-/** On a DR secondary no transaction is open. */
+/** The handler opens its own transaction, because a request on a DR secondary has none. */
 const read: SystemHandler<Autopilot> = async ({ core }) => {
   requireRaft(core);
   return show(core);

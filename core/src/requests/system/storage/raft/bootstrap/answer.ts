@@ -1,3 +1,7 @@
+/**
+ * The second step of a Raft join. The joining node answers the challenge with a MAC that proves that it can unseal this cluster,
+ * and gets a `grant` that admits it.
+ */
 import { sysStorageRaftBootstrapAnswer } from '@holdfast/api/endpoints/sys-storage-raft';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { systemRoute } from '../../../../kernel/core.ts';

@@ -1,3 +1,7 @@
+/**
+ * The first step of a Raft join. It returns a challenge, with the seal configuration and the encrypted seal entries that the
+ * joining node needs to answer it.
+ */
 import { sysStorageRaftBootstrapChallenge } from '@holdfast/api/endpoints/sys-storage-raft';
 import { toBase64 } from '../../../../../base/bytes.ts';
 import { badRequest, Fault } from '../../../../../base/refusal.ts';
