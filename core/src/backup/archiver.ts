@@ -1,11 +1,9 @@
 /**
  * Writes the files of one backup. The destination is the only record of its progress: after a start or a failover the archiver
- * continues from the newest point there that its own WAL contains.
- *
- * An incremental backup ends at the head of every full backup, so the incremental backups form a chain without gaps. ¶  ¶ The
- * destination is a directory or bucket, and the catalog lists its files. A point is a WAL index with its hash, and the head is
- * the cluster's newest point. Only the files of this cluster's lineage count: those of the clusters that descend from the same
- * initialization.
+ * continues from the newest point there that its own WAL contains. An incremental backup ends at the head of every full backup,
+ * so the incremental backups form a chain without gaps. The destination is a directory or bucket, and the catalog lists its
+ * files. A point is a WAL index with its hash, and the head is the cluster's newest point. Only the files of this cluster's
+ * lineage count: those of the clusters that descend from the same initialization.
  */
 
 import { messageOf } from '@holdfast/api/values';

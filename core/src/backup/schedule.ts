@@ -1,8 +1,8 @@
 /**
  * Schedules the tasks of one backup while this cluster is active. Full backups and restore tests run one at a time, and
- * incremental backups run concurrently with them. ¶  ¶ The archiver writes and lists the files at the destination. Its `tip` is
- * the newest backed-up WAL position, and its `shortfall` says why the newest stored state cannot be restored. A loss is a period
- * that has dropped out of the recovery window. `proof` is the result of a restore test.
+ * incremental backups run concurrently with them. The archiver writes and lists the files at the destination. Its `tip` is the
+ * newest backed-up WAL position, and its `shortfall` says why the newest stored state cannot be restored. A loss is a period that
+ * has dropped out of the recovery window. `proof` is the result of a restore test.
  */
 
 import type { BackupRow, BackupTask, DestinationState } from '@holdfast/api/backup';

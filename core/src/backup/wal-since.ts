@@ -1,8 +1,8 @@
 /**
  * Reads the WAL entries since a snapshot: from incremental backups where this cluster has truncated them, then from its own WAL.
- * ¶  ¶ A restore breaks the WAL's hash chain, so the cluster stores a link for each: where the old WAL `ended`, the point that
- * was `restored`, and where the WAL `resumed`. The reader follows the old entries up to the restore point, and continues where
- * the WAL resumed. If the restore went back to before the snapshot, it follows them to their end instead.
+ * A restore breaks the WAL's hash chain, so the cluster stores a link for each: where the old WAL `ended`, the point that was
+ * `restored`, and where the WAL `resumed`. The reader follows the old entries up to the restore point, and continues where the
+ * WAL resumed. If the restore went back to before the snapshot, it follows them to their end instead.
  */
 
 import { messageOf } from '@holdfast/api/values';

@@ -1,11 +1,9 @@
 /**
- * Plans autopilot's next membership changes. Pure.
- *
- * `voter` means that a server votes now, `wantsVote` that it votes or is being promoted, and `nonVoter` that it is configured
- * never to vote. Each redundancy zone gets one voter. An upgrade moves the votes to nodes of a newer version: it is 'awaiting'
- * until enough of them have joined, and then 'migrating'. ¶  ¶ A replacement is promoted before the voter that it replaces is
- * demoted, and a round takes away at most one vote. The active node is never demoted or removed: it steps down, and its successor
- * decides.
+ * Plans autopilot's next membership changes. Pure. `voter` means that a server votes now, `wantsVote` that it votes or is being
+ * promoted, and `nonVoter` that it is configured never to vote. Each redundancy zone gets one voter. An upgrade moves the votes
+ * to nodes of a newer version: it is 'awaiting' until enough of them have joined, and then 'migrating'. A replacement is promoted
+ * before the voter that it replaces is demoted, and a round takes away at most one vote. The active node is never demoted or
+ * removed: it steps down, and its successor decides.
  */
 
 import { type AutopilotSettings, STABILIZATION_MS_DEFAULT } from '../../model/ha/autopilot-settings.ts';

@@ -1,10 +1,9 @@
 /**
- * A transaction over the durable state. It records what it read and when, and buffers its writes.
- *
- * A read is dated with the number of the last durable commit when it began. The engine may already show a newer commit. The read
- * then counts as changed, which costs a needless retry but never gives a wrong result. ¶  ¶ Replicated values are verified
- * against the Merkle index as they are read; entries below `own/` are not replicated and have no hash there. `machine.reads` and
- * `machine.catchUp` are set on a node that follows another node's commits.
+ * A transaction over the durable state. It records what it read and when, and buffers its writes. A read is dated with the number
+ * of the last durable commit when it began. The engine may already show a newer commit. The read then counts as changed, which
+ * costs a needless retry but never gives a wrong result. Replicated values are verified against the Merkle index as they are
+ * read; entries below `own/` are not replicated and have no hash there. `machine.reads` and `machine.catchUp` are set on a node
+ * that follows another node's commits.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Bytes, equalConstantTime, toHex, utf8 } from '../../../base/bytes.ts';

@@ -1,11 +1,9 @@
 /**
- * Rekey: a threshold of key holders replaces all key shares, as Vault's sys/rekey does.
- *
- * The same commit replaces the root key (`../root-rotation.ts`), so the old shares open nothing that is written afterwards.
- *
- * Under an auto seal the shares are recovery keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no shares, and
- * replaces only the root key. ¶  ¶ `rekeyGuard` checks before and after the commit that the secondaries are reachable and have
- * the new keys. Shares are `unissued` on a cluster that initialized itself, where nobody holds any yet.
+ * Rekey: a threshold of key holders replaces all key shares, as Vault's sys/rekey does. The same commit replaces the root key
+ * (`../root-rotation.ts`), so the old shares open nothing that is written afterwards. Under an auto seal the shares are recovery
+ * keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no shares, and replaces only the root key. `rekeyGuard`
+ * checks before and after the commit that the secondaries are reachable and have the new keys. Shares are `unissued` on a cluster
+ * that initialized itself, where nobody holds any yet.
  */
 
 import { messageOf } from '@holdfast/api/values';
