@@ -55,8 +55,8 @@ export type Welcomed<F extends AnyFrame, Welcome> = {
 };
 
 /**
- * Returns the peer's pin: the SHA-256 of the public key info in its certificate, in hex. Peers are identified by it, not by a
- * name (R23).
+ * Returns the peer's pin: the SHA-256 of the public key info in its certificate, in hex. A peer is accepted by its pin and not by
+ * its CA alone, so that a revoked secondary gets nothing more (R23).
  */
 export function peerPin(env: Env, connection: Connection): string {
   return toHex(env.crypto.spkiFingerprint(connection.peerCertificate));

@@ -24,7 +24,10 @@ export type PrimaryLink = {
   readonly primaryClusterName?: string | undefined;
   /** The replication set's CA certificate, base64 DER. */
   readonly authority: string;
-  /** SHA-256 of the primary's public key info, hex. The secondary accepts only a peer with this key as its primary (R23). */
+  /**
+   * SHA-256 of the primary's public key info, hex. The secondary accepts only a peer with this key as its primary, because the
+   * same CA has also signed every secondary, even a revoked one (R23).
+   */
   readonly primaryPin: string;
   /** The client certificate of this secondary. */
   readonly identity: StoredCertificate;

@@ -53,7 +53,10 @@ export class FormerPeers {
     );
   }
 
-  /** One bounded round of calls to the other secondaries of the former primary. Fences this one if it is outranked. */
+  /**
+   * One bounded round of calls to the other secondaries of the former primary. Fences this cluster if one of them was promoted to
+   * an epoch that outranks its own.
+   */
   async askSiblings(): Promise<void> {
     const { deps, store } = this.#parts;
     const { ledger } = deps.barrier;

@@ -87,7 +87,7 @@ export class WriteGuard {
   #promotable: readonly string[] | undefined;
   /** A suspension ahead of maintenance lasts until the secondaries have disconnected and returned. */
   #awaitsOutage = false;
-  /** Renewals at the witness go on during such a maintenance, so they do not end its suspension. */
+  /** During such maintenance the witness keeps renewing the lease, so only grants from the secondaries end the suspension. */
   #awaitsGrants = false;
   /** The level at which the present shortage was reported. */
   #reported: 'warn' | 'error' | undefined;

@@ -13,7 +13,10 @@ import { ENROLL_TEXT } from './texts.ts';
 
 export type EnrolledSecondary = {
   readonly id: string;
-  /** The pin of its certificate: the SHA-256 of the public key info, in hex. The primary identifies the secondary by it (R23). */
+  /**
+   * The pin of its certificate: the SHA-256 of the public key info, in hex. The primary identifies the secondary by it, so
+   * deleting this row shuts out a revoked secondary (R23).
+   */
   readonly pin: string;
   /** Unix time, ms. */
   readonly created: number;

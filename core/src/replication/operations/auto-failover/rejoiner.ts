@@ -8,7 +8,8 @@
  *   fenced primary ─▶ asks its successor, with the agreed credentials ──────────┬▶ follow: stranded set, catch-up
  *   secondary ─▶ finds the successor ─▶ asks it for credentials (readmission.ts) ┘
  *
- * The successor decides. It refuses after a manual promotion, and once an operator has revoked this cluster there.
+ * The successor decides. It refuses after a manual promotion, and once an operator has revoked this cluster there: a revoked
+ * secondary receives nothing more (R23).
  */
 
 import type { RejoinStatus } from '@holdfast/api/auto-failover';
