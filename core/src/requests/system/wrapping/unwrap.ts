@@ -1,6 +1,6 @@
 /**
- * sys/wrapping/unwrap. One transaction revokes the token and reads the response, so exactly one caller gets it. Unwrapping a
- * secondary's activation token also goes through the replication code, which completes the response.
+ * sys/wrapping/unwrap. One transaction revokes the token and reads the response, so exactly one caller gets it. A secondary's
+ * activation token gets a new certificate here if it predates a rekey.
  */
 
 import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
