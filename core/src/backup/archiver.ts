@@ -21,7 +21,7 @@ import { writeIncrementalBackup, writeState } from '../storage/archive/write.ts'
 import type { Head } from '../storage/ledger/ledger.ts';
 import { archiveOf } from './archive-of.ts';
 import { Catalog } from './catalog.ts';
-import { type BackupDeps, DeleteDenied, type Destination, edgeOf, type StoredFile } from './deps.ts';
+import { type BackupDeps, DeleteDenied, type Destination, requireBackupIo, type StoredFile } from './deps.ts';
 import {
   type BackupFile,
   type FileNameInfo,
@@ -103,7 +103,7 @@ export class Archiver {
 
   async destination(): Promise<Destination> {
     if (this.#signal.aborted) throw this.#signal.reason;
-    return edgeOf(this.#deps).destination(this.#settings, this.#signal);
+    return requireBackupIo(this.#deps).destination(this.#settings, this.#signal);
   }
 
   /** Lists the destination, and rebuilds the catalog from it. */
@@ -239,7 +239,7 @@ export class Archiver {
 
   async #store(archive: Archive, ended: () => Promise<Omit<FileNameInfo, 'lineage'>>): Promise<BackupFile> {
     const { storage_type, local_max_space, file_prefix } = this.#settings;
-    const packed = await edgeOf(this.#deps).pack(archive);
+    const packed = await requireBackupIo(this.#deps).pack(archive);
     try {
       const facts = { ...(await ended()), lineage: lineageOf(this.#deps.barrier) };
       const needed = this.catalog.bytes + packed.length;

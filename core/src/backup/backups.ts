@@ -30,7 +30,7 @@ import { putJson } from '../storage/barrier/json-entry.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type Archiver, deleteDeniedText } from './archiver.ts';
 import { rankBackups, withAnyBackup, withCause } from './choice.ts';
-import { type BackupDeps, DeleteDenied, type Destination, edgeOf } from './deps.ts';
+import { type BackupDeps, DeleteDenied, type Destination, requireBackupIo } from './deps.ts';
 import { accessCheck, NO_BACKUP, scheduleCheck } from './doctor-checks.ts';
 import { indexOf, lineageOf } from './file-name.ts';
 import { fillLedger } from './fill.ts';
@@ -149,7 +149,7 @@ export class Backups {
     const schedule = this.#schedules.get(name);
     if (schedule !== undefined) return schedule;
     // In an isolated copy this throws the refusal that says it runs no backups.
-    if (this.#deps.config.isIsolatedCopy) edgeOf(this.#deps);
+    if (this.#deps.config.isIsolatedCopy) requireBackupIo(this.#deps);
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw new Refusal(404, `no backup has this name; this cluster has: ${names}`);
   }

@@ -106,7 +106,7 @@ export type BackupDeps = {
 };
 
 /** Returns the server's I/O for backups and drills. Throws Refusal 400 in an isolated copy, which has none. */
-export function edgeOf({ edge }: BackupDeps): BackupEdge {
+export function requireBackupIo({ edge }: BackupDeps): BackupEdge {
   if (edge === undefined)
     throw new Refusal(400, 'this server is an isolated copy: it has no backups and no drills');
   return edge;

@@ -15,7 +15,7 @@ import { readMessages, readState, type StateRead } from '../storage/archive/read
 import { IncrementalReplay } from '../storage/archive/replay.ts';
 import { entriesIn } from '../storage/archive/write.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
-import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
 import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, partialRestoreHint } from './gap.ts';
@@ -94,7 +94,12 @@ export async function readPlan(
     time = Math.max(time, file.time);
     const rotation = source.force ? undefined : await rotationAt(deps.barrier, time);
     try {
-      const result = verifiedFile(deps, file, rotation, await edgeOf(deps).unpack(fetched(file)).read(take));
+      const result = verifiedFile(
+        deps,
+        file,
+        rotation,
+        await requireBackupIo(deps).unpack(fetched(file)).read(take),
+      );
       lastGood = file;
       source.onRead?.(file);
       keys.add(result.taken);

@@ -14,7 +14,7 @@ import { quorumOf } from '../storage/seal/sealed-root-key.ts';
 import { SHARES_MAX } from '../storage/seal/shamir/split.ts';
 import { checkShareLength, decodeShare } from '../storage/seal/share-text.ts';
 import { decodeCopies } from '../storage/seal/wrapped-root-key.ts';
-import { type BackupDeps, edgeOf } from './deps.ts';
+import { type BackupDeps, requireBackupIo } from './deps.ts';
 import type { RestoreRequest } from './source.ts';
 
 const NOT_OPENED =
@@ -61,7 +61,7 @@ async function byStaticKey(
     .filter(({ type }) => type === 'static');
   for (const { ciphertext } of copies) {
     for (const key of keys) {
-      const rootKey = edgeOf(deps).unwrapStatic?.(key, ciphertext);
+      const rootKey = requireBackupIo(deps).unwrapStatic?.(key, ciphertext);
       if (rootKey === undefined) continue;
       if (await deps.barrier.over(staged).verifyRootKey(rootKey)) return rootKey;
       wipe(rootKey);

@@ -8,7 +8,7 @@ import { toHex, utf8 } from '../base/bytes.ts';
 import type { Env, Signal } from '../base/env.ts';
 import { createScope, orAborted } from '../base/scope.ts';
 import type { BackupAccess, Member } from '../model/ha/nodes.ts';
-import { type BackupDeps, edgeOf } from './deps.ts';
+import { type BackupDeps, requireBackupIo } from './deps.ts';
 import { readBackups, type StoredBackup } from './rows.ts';
 import { type Settings, urlOf } from './settings.ts';
 
@@ -142,7 +142,7 @@ export class AccessProbes {
   }
 
   async #find(settings: Settings, names: readonly string[], signal: Signal): Promise<Access> {
-    const destination = await edgeOf(this.#deps).destination(settings, signal);
+    const destination = await requireBackupIo(this.#deps).destination(settings, signal);
     for (const name of names) {
       if (!(await destination.list(name)).some((file) => file.name === name && file.bytes > 0))
         return 'missing';

@@ -6,7 +6,7 @@ import { BEGIN_NAME, INCREMENTAL_NAME, type StateSink } from '../storage/archive
 import { readMessages } from '../storage/archive/read.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import { entriesOf } from '../storage/ledger/wal/record.ts';
-import { type BackupDeps, edgeOf } from './deps.ts';
+import { type BackupDeps, requireBackupIo } from './deps.ts';
 import { lineageOf, listFiles } from './file-name.ts';
 import type { Settings } from './settings.ts';
 
@@ -22,7 +22,7 @@ export async function repairFromBackup(
   const { env, barrier } = deps;
   const { ledger } = barrier;
   const pace = paceOf(env);
-  const destination = await edgeOf(deps).destination(settings, signal);
+  const destination = await requireBackupIo(deps).destination(settings, signal);
   const own = lineageOf(barrier);
   let repaired = 0;
   const take = async (entries: readonly Entry[]) => {
@@ -43,7 +43,7 @@ export async function repairFromBackup(
       end: async () => undefined,
     };
     try {
-      await edgeOf(deps)
+      await requireBackupIo(deps)
         .unpack(destination.get(file))
         .read((state) => readMessages(state, (message) => env.crypto.sha256(message), sink));
       if (isFull) break;

@@ -9,7 +9,7 @@ import { createRootToken } from '../model/tokens/create.ts';
 import type { StorageEngine, Write } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { openLedger } from '../storage/ledger/open.ts';
-import { type BackupDeps, edgeOf, type IsolatedCopy } from './deps.ts';
+import { type BackupDeps, type IsolatedCopy, requireBackupIo } from './deps.ts';
 import { isolationOf } from './isolation.ts';
 
 /** The approximate rate at which a scratch server writes or verifies rows. */
@@ -42,7 +42,7 @@ export async function withScratch<T>(
   work: (scratch: Scratch) => Promise<T>,
 ): Promise<T> {
   const isolation = isolationOf(deps.env, blocked);
-  const storage = await edgeOf(deps).scratch(bytes);
+  const storage = await requireBackupIo(deps).scratch(bytes);
   let ledger: Ledger | undefined;
   let copy: IsolatedCopy | undefined;
   let isOver = false;
@@ -90,7 +90,7 @@ export async function mustServe(deps: BackupDeps, copy: IsolatedCopy): Promise<v
   const value = uuid(env.entropy);
   const send = async (method: string, body = EMPTY) => {
     const request = { method, target: '/v1/cubbyhole/probe', headers: { 'x-vault-token': token }, body };
-    const response = await copy.handleUnlimited(await edgeOf(deps).readRequest(request, undefined));
+    const response = await copy.handleUnlimited(await requireBackupIo(deps).readRequest(request, undefined));
     if (response.status >= 300) throw new Fault(`the copy refuses to serve: ${text(response.body).trim()}`);
     return text(response.body);
   };

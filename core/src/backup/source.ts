@@ -13,7 +13,7 @@ import { badRequest, Refusal } from '../base/refusal.ts';
 import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import { Catalog, type RestorePlan } from './catalog.ts';
-import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
 import { type BackupFile, indexOf, lineageOf, listFiles, type Tip } from './file-name.ts';
 import type { ReadListener } from './fill.ts';
 import { formatGap, missingText, partialRestoreHint } from './gap.ts';
@@ -40,7 +40,7 @@ export async function atDestination<T>(
   work: (destination: Destination) => Promise<T>,
   statusOf: (failure: unknown) => number = statusForFailure,
 ): Promise<T> {
-  const edge = edgeOf(deps);
+  const edge = requireBackupIo(deps);
   try {
     return await work(await edge.destination(settings, createScope().signal));
   } catch (error) {

@@ -15,7 +15,7 @@ import { INCREMENTAL_NAME, type StateSink } from '../storage/archive/archive.ts'
 import { readMessages } from '../storage/archive/read.ts';
 import type { EncodedRecord, LogRecord, Reading } from '../storage/ledger/ledger.ts';
 import { decodeRecord } from '../storage/ledger/wal/record.ts';
-import { type BackupDeps, type Destination, edgeOf } from './deps.ts';
+import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
 import { type BackupFile, indexOf, lineageOf, type Point, pointOf } from './file-name.ts';
 import type { Source } from './source.ts';
 
@@ -117,7 +117,7 @@ export async function readIncrementalBackup(
       throw new Refusal(503, `could not read the backup file ${file.name}: ${messageOf(error)}`);
     }
   }
-  await edgeOf(deps)
+  await requireBackupIo(deps)
     .unpack(fetched())
     .read((state) => readMessages(state, sha256, sink));
 }

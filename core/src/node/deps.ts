@@ -13,7 +13,7 @@ import type { Core, CoreConfig, Loggers } from '../requests/kernel/core.ts';
 import type { HandlerSource } from '../requests/kernel/routing/handler-table.ts';
 import type { RequestWorkers } from '../requests/serving/request-workers.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
-import type { KeyProofs } from '../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../storage/seal/key-proofs.ts';
 import type { SealDeps } from '../storage/seal/seal.ts';
 import type { HaMode } from './ha-mode.ts';
 
@@ -57,7 +57,7 @@ export type VaultDeps = SealDeps & {
   /** Present on every server with Raft storage, lone or not. */
   readonly raftLifecycle?: RaftLifecycle;
   /** Shared by the successive vaults of one process, so that they know when a quorum of unseal keys was last seen. */
-  readonly keyProofs?: KeyProofs;
+  readonly keyProofs?: QuorumSubmissions;
   /** Why an uninitialized Raft node cannot join its cluster. */
   readonly joinProblem?: () => string | undefined;
 };

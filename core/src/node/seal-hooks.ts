@@ -7,13 +7,13 @@ import type { Core } from '../requests/kernel/core.ts';
 import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { recordVersion } from '../requests/system/version-history.ts';
 import type { SealHooks } from '../storage/seal/control.ts';
-import type { KeyProofs } from '../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../storage/seal/key-proofs.ts';
 import type { Node } from './node.ts';
 
 /** The core and the node are built after the seal, so `parts` is called only when a hook runs. */
 export function sealHooks(
   parts: () => { readonly core: Core; readonly node: Node },
-  keyProofs: KeyProofs,
+  keyProofs: QuorumSubmissions,
 ): SealHooks {
   return {
     async prepare(tx) {

@@ -42,7 +42,7 @@ import { pluginsInUse } from '../requests/system/plugins/usage.ts';
 import { sealStatusRoute } from '../requests/system/seal-status.ts';
 import { createBarrier } from '../storage/barrier/aes-gcm-barrier.ts';
 import { createCeremonies } from '../storage/seal/ceremonies/token-ceremonies.ts';
-import { KeyProofs } from '../storage/seal/key-proofs.ts';
+import { QuorumSubmissions } from '../storage/seal/key-proofs.ts';
 import { readMarker } from '../storage/seal/restore-marker.ts';
 import { Seal } from '../storage/seal/seal.ts';
 import { SealMemory } from '../storage/seal/seal-memory.ts';
@@ -86,7 +86,14 @@ const PROBES: readonly Route[] = [healthRoute, initRoute, leaderRoute, sealStatu
 
 /** Builds a sealed vault over an open ledger. */
 export async function createVault(deps: VaultDeps): Promise<NodeVault> {
-  const { ledger, config, outside, workers, ha = singleNodeMode(deps), keyProofs = new KeyProofs() } = deps;
+  const {
+    ledger,
+    config,
+    outside,
+    workers,
+    ha = singleNodeMode(deps),
+    keyProofs = new QuorumSubmissions(),
+  } = deps;
   // TTLs are measured on this clock, which notices when the system time is set back, so that this cannot extend them (R26).
   const env: Env = { ...deps.env, clock: steadyClock(deps.env.clock, deps.env.log.named('core')) };
   // A point-in-time recovery compares the times of WAL entries with those of deletions, audit entries and backup files.

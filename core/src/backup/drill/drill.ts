@@ -16,7 +16,13 @@ import { readState } from '../../storage/archive/read.ts';
 import { entriesIn, estimatedBytes, writeState } from '../../storage/archive/write.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
-import { type BackupDeps, type CopyRequest, type CopyResponse, edgeOf, type IsolatedCopy } from '../deps.ts';
+import {
+  type BackupDeps,
+  type CopyRequest,
+  type CopyResponse,
+  type IsolatedCopy,
+  requireBackupIo,
+} from '../deps.ts';
 import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
 import { DrillAudit } from './audit.ts';
@@ -192,7 +198,7 @@ export class Drill {
   async #send(copy: IsolatedCopy, copyRequest: CopyRequest, from: Request): Promise<CopyResponse> {
     if (this.cancelledFor !== undefined) throw badRequest(this.cancelledFor);
     try {
-      const request = await edgeOf(this.#deps).readRequest(copyRequest, from);
+      const request = await requireBackupIo(this.#deps).readRequest(copyRequest, from);
       const { operation, path, remoteAddress } = request;
       const fields = { drill: this.id, operation, path, remote_address: remoteAddress };
       this.#deps.env.log.named('backup').write('info', 'the copy of a drill takes a request', fields);

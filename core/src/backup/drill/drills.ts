@@ -4,7 +4,7 @@ import { toBase64 } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
-import { type BackupDeps, type CopyRequest, type CopyResponse, edgeOf } from '../deps.ts';
+import { type BackupDeps, type CopyRequest, type CopyResponse, requireBackupIo } from '../deps.ts';
 import { Drill, type DrillOptions } from './drill.ts';
 import { listRecords, publicKeyOf, storeRecord } from './records.ts';
 
@@ -26,7 +26,7 @@ export class Drills {
   /** Starts a drill, and returns its ID. */
   start(options: DrillOptions): string {
     const { replication, barrier } = this.#deps;
-    edgeOf(this.#deps);
+    requireBackupIo(this.#deps);
     if (replication.drMode() !== 'secondary' || barrier.ledger.repairing()) {
       throw badRequest('a drill needs a DR secondary that has all its data');
     }

@@ -16,7 +16,7 @@ import { rfc3339 } from '../../base/time.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
-import { type BackupDeps, edgeOf } from '../deps.ts';
+import { type BackupDeps, requireBackupIo } from '../deps.ts';
 import { formatMoment } from '../moment.ts';
 import { SnapshotLoader } from './loader.ts';
 import { Rows, UNLOADED } from './rows.ts';
@@ -135,7 +135,7 @@ export class LoadedSnapshots {
 
   #begin(source: LoadSource, settled: (load: Load) => void): Load {
     const { clock, entropy } = this.#deps.env;
-    const edge = edgeOf(this.#deps);
+    const edge = requireBackupIo(this.#deps);
     if (!this.#isActive()) throw new Refusal(503, 'this node is changing its role: load the snapshot again');
     this.#ensureCapacity(source);
     const scope = createScope();

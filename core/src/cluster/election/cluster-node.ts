@@ -12,7 +12,7 @@ import type { NodeInfo } from '../../model/ha/nodes.ts';
 import { createVault, type Vault, type VaultDeps } from '../../node/vault.ts';
 import { leasedNetwork } from '../../replication/link/leased-network.ts';
 import type { StandbyLedger } from '../../storage/ledger/standby-ledger.ts';
-import { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { Autopilot } from '../autopilot/autopilot.ts';
 import type { Leaser } from '../lease/lease.ts';
@@ -90,7 +90,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
   };
   const parts: ClusterParts = { ...common, candidacy: new Candidacy(common, () => loop.state) };
   const election = new Election(parts);
-  const { keyProofs = new KeyProofs(), sealMemory = new SealMemory() } = deps.vault;
+  const { keyProofs = new QuorumSubmissions(), sealMemory = new SealMemory() } = deps.vault;
 
   async function openInstance(signal: Signal, previous?: StandbyLedger): Promise<VaultInstance> {
     const ledger = await storage.openLedger(signal, previous);

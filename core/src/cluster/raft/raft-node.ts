@@ -11,7 +11,7 @@ import type { Request } from '../../model/logical/request.ts';
 import type { Vault } from '../../node/vault.ts';
 import type { ForwardTarget, HttpResult, RequestHead } from '../../requests/kernel/answer.ts';
 import type { StorageEngine } from '../../storage/engine/engine.ts';
-import { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import { SealMemory } from '../../storage/seal/seal-memory.ts';
 import { EmbeddedStore } from './embedded-store.ts';
 import { firstState } from './first-state.ts';
@@ -52,7 +52,7 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
     upgradeStatus: () => life?.upgradeStatus(),
   };
   const vault: LocalVaultDeps = {
-    keyProofs: new KeyProofs(),
+    keyProofs: new QuorumSubmissions(),
     sealMemory: new SealMemory(),
     ...deps.vault,
     raftLifecycle,

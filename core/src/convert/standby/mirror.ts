@@ -27,7 +27,7 @@ import type { Core } from '../../requests/kernel/core.ts';
 import { jsonEntry } from '../../storage/barrier/json-entry.ts';
 import { FEATURES, featureKey, unsupported } from '../../storage/ledger/features.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
-import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import type { SealSettings } from '../../storage/seal/key-wrapper.ts';
 import { fingerprint } from '../../storage/seal/seal-config.ts';
 import { unsealKeyOf } from '../../storage/seal/sealed-root-key.ts';
@@ -51,7 +51,7 @@ export type MirrorDeps = Pick<Core, 'env' | 'config' | 'barrier' | 'seal'> &
   Pick<JobDeps, 'otherNodes' | 'pluginFiles'> & {
     readonly edge: Pick<BackupEdge, 'unpack' | 'scratch' | 'scratchFile'>;
     readonly seals: (() => SealSettings) | undefined;
-    readonly keyProofs: KeyProofs;
+    readonly keyProofs: QuorumSubmissions;
   };
 
 type Pulled = { readonly snapshot: SourceSnapshot; readonly keys: SourceKeys; readonly requested: number };

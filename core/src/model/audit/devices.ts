@@ -235,18 +235,18 @@ class Broker implements AuditBroker {
   }
 
   /**
-   * Waits for a device call that writes `length` characters. `isSpare` says whether the request can do without this device, and
+   * Waits for a device call that writes `length` characters. `canDoWithout` says whether the request can do without this device, and
    * so may stop waiting if it hangs. A request worker just calls, because the writer watches for hangs on its behalf.
    */
   #waitFor<T>(
     opened: OpenedDevice,
     call: () => Promise<T>,
-    isSpare: () => boolean,
+    canDoWithout: () => boolean,
     length?: number,
   ): Promise<T> {
     if (this.#deps.relay !== undefined) return call();
     const { watch } = opened;
-    const mayGiveUp = () => opened.closed || this.#deps.isStopping?.() === true || isSpare();
+    const mayGiveUp = () => opened.closed || this.#deps.isStopping?.() === true || canDoWithout();
     if (watch.isHung && mayGiveUp() && (length === undefined || !watch.reserve(length)))
       return Promise.reject(new Hung());
     return watch.wait(call(), mayGiveUp);
@@ -298,13 +298,13 @@ class Broker implements AuditBroker {
   async #writeOfWorker(opened: OpenedDevice, text: string): Promise<void> {
     let { device } = opened;
     // Which devices the worker has chosen is unknown here.
-    const isSpare = () =>
+    const canDoWithout = () =>
       [...this.#opened.values()].some(
         (other) => works(other) && !other.selection.filter && !other.selection.isFallback,
       );
     try {
-      device ??= await this.#waitFor(opened, () => this.#open(opened), isSpare);
-      await this.#waitFor(opened, device.write.bind(device, text), isSpare, text.length);
+      device ??= await this.#waitFor(opened, () => this.#open(opened), canDoWithout);
+      await this.#waitFor(opened, device.write.bind(device, text), canDoWithout, text.length);
     } catch (error) {
       this.#dropUnreachable(opened, device, error);
       const hasOther = [...this.#opened.values()].some((other) => other !== opened && !other.failing);
@@ -508,11 +508,11 @@ class Broker implements AuditBroker {
     const devices = this.#devicesFor(record);
     if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
     const failures: [OpenedDevice, unknown][] = [];
-    const isSpare = () => ABOUT_DEVICES.test(record.request.path) || devices.some(works);
+    const canDoWithout = () => ABOUT_DEVICES.test(record.request.path) || devices.some(works);
     const writes = devices.map(async (opened) => {
       let { device } = opened;
       try {
-        device ??= await this.#waitFor(opened, () => this.#open(opened), isSpare);
+        device ??= await this.#waitFor(opened, () => this.#open(opened), canDoWithout);
         const style = this.#styleOf(opened);
         const pace = paceOf(this.#deps.env);
         const data = dataOf(record, knownHead(record, style, now) === undefined);
@@ -524,7 +524,7 @@ class Broker implements AuditBroker {
           line = await runPaced(lineFor(opened, auditLine(type, record, style, now)), pace);
           await pace();
         }
-        await this.#waitFor(opened, device.write.bind(device, line), isSpare, line.length);
+        await this.#waitFor(opened, device.write.bind(device, line), canDoWithout, line.length);
         this.#noteSuccess(opened);
         if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
       } catch (error) {

@@ -451,7 +451,7 @@ async function groupsOf(tx: ReadTx, ids: readonly string[]): Promise<readonly Gr
 
 type Change = Readonly<Record<'before' | 'after' | 'joined' | 'left', readonly string[]>>;
 
-type Storing = {
+type StoreGroupOptions = {
   readonly entities: Change;
   /** How many more rows of member entities fit in the WAL entry. */
   readonly capacity: number;
@@ -474,7 +474,10 @@ function rowsOf({ joined, left }: Change): number {
  * Whether the group's members must move into shards. The feature `large-groups` starts only with a write that cannot fit
  * otherwise, so no write that 0.3.0 accepts needs the version gate.
  */
-async function needsShards(tx: ReadTx, { entities, capacity, sharding }: Storing): Promise<boolean> {
+async function needsShards(
+  tx: ReadTx,
+  { entities, capacity, sharding }: StoreGroupOptions,
+): Promise<boolean> {
   const spare = sharding?.isUnbounded ? Number.POSITIVE_INFINITY : Math.max(0, capacity) - rowsOf(entities);
   if (spare < 0) return true;
   const isLarge = spare < OTHER_WRITES_MAX || entities.after.length > RECORD_OPS_MAX;
@@ -483,7 +486,7 @@ async function needsShards(tx: ReadTx, { entities, capacity, sharding }: Storing
   );
 }
 
-async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<void> {
+async function storeUnsharded(tx: Tx, group: Group, storing: StoreGroupOptions): Promise<void> {
   const { entities, pace, sharding } = storing;
   if (sharding === undefined || group.type === 'external') putJson(tx, groupKey(group.id), group);
   else if ((await needsShards(tx, storing)) || !putIfItFits(tx, group)) {
@@ -498,7 +501,7 @@ async function storeUnsharded(tx: Tx, group: Group, storing: Storing): Promise<v
 async function storeSharded(
   tx: Tx,
   group: Group,
-  { entities, capacity, pace, sharding }: Storing,
+  { entities, capacity, pace, sharding }: StoreGroupOptions,
 ): Promise<void> {
   const isSmall = entities.after.length <= UNSHARDED_MEMBERS_MAX && capacity >= 2 * UNSHARDED_MEMBERS_MAX;
   if (sharding && isSmall && !(await hasPendingMemberships(tx, group.id)) && putIfItFits(tx, group)) {

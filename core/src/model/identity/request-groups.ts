@@ -30,7 +30,7 @@ import { surveyMemberships } from './group-survey.ts';
 import { GROUP_SOURCES, OPEN_GROUPS } from './keys.ts';
 import { isAnyMode } from './policy-mode.ts';
 
-const WITHHELD =
+const NAMESPACE_WITHHELD_MESSAGE =
   'permission denied: a paths filter withholds a namespace from this cluster whose groups may apply to this request';
 
 /**
@@ -79,7 +79,8 @@ async function membershipsInAnyMode(
   const { sources, lacksOne } = await namespacesToSearch(tx, pace);
   // A paths filter withholds a relevant namespace from this cluster. The membership index is replicated in full, so a listing of
   // all memberships shows whether the entity has groups there.
-  if (lacksOne && !(await surveyMemberships(tx, identity, pace)).isComplete) throw new Refusal(403, WITHHELD);
+  if (lacksOne && !(await surveyMemberships(tx, identity, pace)).isComplete)
+    throw new Refusal(403, NAMESPACE_WITHHELD_MESSAGE);
   let found: readonly Membership[] = [];
   if (sources.length === 0) return found;
   for (let pass = 0; pass <= CROSSINGS_MAX; pass++) {

@@ -43,7 +43,7 @@ export function createPostdatedExpiry(
     do {
       const page = await readUnvalidated(store, async (tx) => {
         const leases = await dueLeases(tx, Number.POSITIVE_INFINITY, EXPIRED_PER_BATCH_MAX, after);
-        return Promise.all(leases.map((lease) => withBeginning(tx, lease)));
+        return Promise.all(leases.map((lease) => withStartTime(tx, lease)));
       });
       const postdated = page.filter(({ begun }) => nowFor(clock, begun) > clock.now());
       const due = postdated.filter(({ begun, expireTime }) => expireTime <= nowFor(clock, begun));
@@ -63,7 +63,7 @@ export function createPostdatedExpiry(
  * Adds `begun` to a lease: the time of its issue, last renewal or last revocation attempt, which tells by which clock its expiry
  * was set.
  */
-async function withBeginning(tx: ReadTx, lease: DueLease) {
+async function withStartTime(tx: ReadTx, lease: DueLease) {
   const row = await getJson<LeaseRow>(tx, leaseKey(lease.id));
   if (row?.kind === 'secret') {
     const begun = Math.max(

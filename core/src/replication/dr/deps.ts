@@ -8,7 +8,7 @@ import type { Backend } from '../../model/logical/backend.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
-import type { KeyProofs } from '../../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { WalFollower } from '../sync/retention.ts';
 import type { SiteBinaries } from './protocol/heartbeat.ts';
@@ -41,7 +41,7 @@ export type ReplicationDeps = SkeletonDeps & {
   /** The backends, which declare which of their entries are key material. Absent without a kernel. */
   readonly backends?: () => readonly Backend[];
   /** Tracks when a quorum of key holders last used the key shares. */
-  readonly keyProofs?: KeyProofs | undefined;
+  readonly keyProofs?: QuorumSubmissions | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
   readonly witness?: WitnessStore | undefined;
   readonly raft?: Pick<RaftCluster, 'lastRecovery' | 'nodesLackingSpace'> | undefined;

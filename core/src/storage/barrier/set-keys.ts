@@ -42,8 +42,9 @@ const PER_CLUSTER_KEYS: readonly string[] = [
 ];
 
 /** The keys of `PER_CLUSTER_KEYS`, as key ranges. */
-export const RANGES_OF_EACH_CLUSTER: readonly { readonly from: Key; readonly to: Key }[] =
-  PER_CLUSTER_KEYS.map((from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }));
+export const PER_CLUSTER_RANGES: readonly { readonly from: Key; readonly to: Key }[] = PER_CLUSTER_KEYS.map(
+  (from) => ({ from, to: from.endsWith('/') ? prefixEnd(from) : keyAfter(from) }),
+);
 
 /** Whether `key` belongs to the replication set, rather than to one cluster. */
 export function isSetKey(key: Key): boolean {

@@ -4,24 +4,27 @@
  */
 
 /** One submission by a quorum. `nonce` names the set of shares, as in the seal's configuration. `time` is ms since 1970. */
-export type KeyProof = { readonly nonce: string; readonly time: number };
+export type QuorumSubmission = { readonly nonce: string; readonly time: number };
 
 /** Several sets of shares are remembered, because a restore may bring an earlier one back. */
 const SETS_MAX = 8;
 
-export class KeyProofs {
-  #proofs: readonly KeyProof[] = [];
+export class QuorumSubmissions {
+  #submissions: readonly QuorumSubmission[] = [];
 
-  note(proof: KeyProof): void {
-    if (proof.time <= (this.timeOf(proof.nonce) ?? -1)) return;
-    this.#proofs = [proof, ...this.#proofs.filter(({ nonce }) => nonce !== proof.nonce)].slice(0, SETS_MAX);
+  note(submission: QuorumSubmission): void {
+    if (submission.time <= (this.timeOf(submission.nonce) ?? -1)) return;
+    this.#submissions = [
+      submission,
+      ...this.#submissions.filter(({ nonce }) => nonce !== submission.nonce),
+    ].slice(0, SETS_MAX);
   }
 
   timeOf(nonce: string): number | undefined {
-    return this.#proofs.find((proof) => proof.nonce === nonce)?.time;
+    return this.#submissions.find((submission) => submission.nonce === nonce)?.time;
   }
 
-  latest(): KeyProof | undefined {
-    return this.#proofs[0];
+  latest(): QuorumSubmission | undefined {
+    return this.#submissions[0];
   }
 }

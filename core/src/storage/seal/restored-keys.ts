@@ -16,7 +16,7 @@ import { putShareEntries, resealed, type ShareEntries, sealedShares } from './se
  * `present` still holds. This re-encrypts `restored` under the current root key. `shares` says whose key shares open it
  * afterwards. Call it before any other write to `restored`, while `present` accepts no writes.
  */
-export async function bringUnderPresentKey(
+export async function reencryptUnderCurrentKey(
   env: Env,
   present: BarrierControl,
   restored: BarrierControl,

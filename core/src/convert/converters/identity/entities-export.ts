@@ -1,6 +1,6 @@
 /**
  * Exports entities and their aliases to Vault or OpenBao (the target). A user whose entity is missing would get a new,
- * unrestricted one, so a failure stops the export. The target stores entities in 256 buckets, to which `pack` appends. `ownId`
+ * unrestricted one, so a failure stops the export. The target stores entities in 256 buckets, to which `pack` appends. `checkedTargetId`
  * and `idInTarget` give an ID as the target needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what
  * is omitted along with an entry that cannot be exported: everything, which stops the export.
  */
@@ -18,7 +18,7 @@ import { encodeMessage, pairMessages } from '../../source/protobuf.ts';
 import { bucketKey, pack } from './buckets-export.ts';
 import { ENTITY, LOCAL_ALIASES } from './messages.ts';
 import { exportSecrets } from './mfa-export.ts';
-import { idInTarget, metadataFields, ownId, timeDecisions, uniqueName } from './names-export.ts';
+import { checkedTargetId, idInTarget, metadataFields, timeDecisions, uniqueName } from './names-export.ts';
 import { policyUsesOf } from './policy-uses-export.ts';
 
 export const ENTITY_EXPORT: ExportSection = {
@@ -48,7 +48,7 @@ export function aliasOwnerFields(item: ExportItem, canonicalId: string, mountAcc
 async function exportEntity(item: ExportItem): Promise<void> {
   const entity = await withLocalAliases(item.tx, item.json<Entity>());
   const path = `entity/id/${entity.id}`;
-  const id = await ownId(item, entity.id);
+  const id = await checkedTargetId(item, entity.id);
   const name = await uniqueName(item, entity.name, entity.id, entityNameKey);
   const aliases: Json[] = [];
   for (const alias of entity.aliases)
@@ -94,7 +94,7 @@ async function isAliasExported(
 }
 
 async function aliasFields(item: ExportItem, entity: Entity, alias: Alias): Promise<Json> {
-  const [id, canonicalId] = [await ownId(item, alias.id), idInTarget(item, entity.id)];
+  const [id, canonicalId] = [await checkedTargetId(item, alias.id), idInTarget(item, entity.id)];
   const name = await uniqueName(item, alias.name, entity.id, (one) => factorKey(alias.mountAccessor, one));
   return fieldsOf(alias, {
     id: () => ({ id }),

@@ -1,7 +1,7 @@
 /**
  * Exports identity groups to Vault or OpenBao (the target). A group may restrict its members by its policies, its name and login
  * enforcements, so a failure stops the export. The target stores groups in 256 buckets, to which `pack` appends.
- * `ancestorMembers` are the members from other namespaces (foreign members). `ownId` and `idInTarget` give an ID as the target
+ * `ancestorMembers` are the members from other namespaces (foreign members). `checkedTargetId` and `idInTarget` give an ID as the target
  * needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what is omitted along with an entry that cannot
  * be exported: everything, which stops the export.
  */
@@ -30,7 +30,7 @@ import { Unconvertible } from '../../source/storage.ts';
 import { bucketKey, pack } from './buckets-export.ts';
 import { aliasOwnerFields, isLeftOutMount } from './entities-export.ts';
 import { GROUP } from './messages.ts';
-import { idInTarget, metadataFields, ownId, timeDecisions, uniqueName } from './names-export.ts';
+import { checkedTargetId, idInTarget, metadataFields, timeDecisions, uniqueName } from './names-export.ts';
 import { policyUsesOf } from './policy-uses-export.ts';
 
 export const GROUP_EXPORT: ExportSection = {
@@ -47,7 +47,7 @@ async function exportGroup(item: ExportItem): Promise<void> {
   const group =
     'shardedCount' in stored ? withMembers(stored, await readShards(tx, stored.id, pace)) : stored;
   const path = `group/id/${group.id}`;
-  const id = await ownId(item, group.id);
+  const id = await checkedTargetId(item, group.id);
   const name = await uniqueName(item, group.name, group.id, groupNameKey);
   const [members, parents] = [await memberEntityIds(tx, group), await parentIds(tx, group.id)];
   const alias = group.alias && (await aliasFields(item, group, group.alias, members.length > 0));
@@ -94,7 +94,7 @@ async function aliasFields(
     );
     if (!hasMembers) return undefined;
   }
-  const id = await ownId(item, alias.id);
+  const id = await checkedTargetId(item, alias.id);
   const name = await uniqueName(item, alias.name, group.id, (one) =>
     groupFactorKey(alias.mountAccessor, one),
   );

@@ -28,7 +28,7 @@ export function idInTarget({ mount }: Pick<ExportItem, 'mount'>, id: string): st
  * Returns the target's ID for the entity, group or alias `id`. Throws Unconvertible if the ID changes, and a policy that
  * restricts by it would no longer apply.
  */
-export async function ownId(item: ExportItem, id: string): Promise<string> {
+export async function checkedTargetId(item: ExportItem, id: string): Promise<string> {
   const renamed = idInTarget(item, id);
   if (renamed === id) return id;
   const policy = await policyNaming(item, id);

@@ -54,7 +54,7 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
     item.note(path, `the target has no option ${dropped.join(', ')}, so the device logs every entry whole`);
   if (boolOption(entry.options, 'log_raw', false))
     item.warn(path, 'it has log_raw, so on both servers it logs the secrets that the verification reads');
-  const own = await ownDevice(item, entry.path);
+  const own = await deviceInTarget(item, entry.path);
   if (own !== undefined) item.put(`audit/${own.text('uuid')}/salt`, entry.salt);
   else if (!item.target.has('audit', entry.type))
     throw new Unconvertible(
@@ -65,7 +65,7 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
 }
 
 /** Returns the row of the audit device that the target already has at `path`. */
-async function ownDevice({ env, target }: ExportItem, path: string): Promise<Stored | undefined> {
+async function deviceInTarget({ env, target }: ExportItem, path: string): Promise<Stored | undefined> {
   for (const key of ['core/audit', 'core/local-audit']) {
     const table = await target.initial.get(key);
     const row = table && (await rowsOfTable(env, table)).find((one) => one.text('path') === path);

@@ -29,7 +29,7 @@ import { copyInKeyOrder } from '../../../storage/ledger/copy/by-rows.ts';
 import { EPOCHS_KEY, encodeEpochs } from '../../../storage/ledger/epochs.ts';
 import { isExported } from '../../../storage/ledger/features.ts';
 import type { Ledger } from '../../../storage/ledger/ledger.ts';
-import { bringUnderPresentKey } from '../../../storage/seal/restored-keys.ts';
+import { reencryptUnderCurrentKey } from '../../../storage/seal/restored-keys.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
 import { storeFirstUse } from '../../link/first-use.ts';
 import { rotationOf } from '../../link/rotation.ts';
@@ -309,7 +309,7 @@ async function restoreInPlace(
       const missing = await strandMissingWrites(dr, staged, setId);
       stranded = missing.newSetId;
       await continueAfter(env, ledger, staged.ledger);
-      await bringUnderPresentKey(env, barrier, stagedBarrier, shares);
+      await reencryptUnderCurrentKey(env, barrier, stagedBarrier, shares);
       await copyOwnEntries(ledger, staged.ledger);
       await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
       await options.hooks.preserve(stagedBarrier);

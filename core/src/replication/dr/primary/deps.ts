@@ -5,7 +5,7 @@
 
 import type { Env } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
-import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../../../storage/seal/key-proofs.ts';
 import type { AlternateIdentity, ReplicationNetwork } from '../../link/network.ts';
 import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
 import type { Threat } from '../fencing/threat.ts';
@@ -28,7 +28,7 @@ export type PrimaryDeps = {
   /** Returns what the next heartbeat reply requests of a secondary, such as a grant of the write lease. */
   readonly ask: PrimarySide['pongRequest'];
   readonly keys: Pick<KeyGuard, 'wake'>;
-  readonly keyProofs?: KeyProofs | undefined;
+  readonly keyProofs?: QuorumSubmissions | undefined;
   readonly sealReport: () => SealReport | undefined;
   /** Recovery keys cannot open the data of this replication set. */
   readonly isStrict: () => boolean;

@@ -14,7 +14,7 @@ import { Fault } from '../../../base/refusal.ts';
 import { createScope, orAborted } from '../../../base/scope.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
 import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/ledger.ts';
-import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../../../storage/seal/key-proofs.ts';
 import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
 import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
@@ -71,7 +71,7 @@ export type WalSenderDeps = {
   readonly ask: (to: SessionView) => PongRequest;
   /** When the write lease that this secondary last granted, in its previous session, was requested. */
   readonly leaseAsked: LeaseRequest | undefined;
-  readonly keyProofs?: KeyProofs | undefined;
+  readonly keyProofs?: QuorumSubmissions | undefined;
   readonly isStrict: () => boolean;
   readonly sealReport: () => SealReport | undefined;
   readonly connected: () => void;

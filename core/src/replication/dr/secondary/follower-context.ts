@@ -5,7 +5,7 @@
 
 import type { Env, Log } from '../../../base/env.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
-import type { KeyProofs } from '../../../storage/seal/key-proofs.ts';
+import type { QuorumSubmissions } from '../../../storage/seal/key-proofs.ts';
 import type { Identity } from '../../link/identity.ts';
 import type { ReplicationNetwork } from '../../link/network.ts';
 import type { OwnSeal } from '../../skeleton/own-seal.ts';
@@ -38,7 +38,7 @@ export type FollowerDeps = {
   readonly syncBytesPerSecond: number;
   readonly grantor: Pick<LeaseGrantor, 'grant' | 'release'>;
   readonly witness: Pick<SecondarySide, 'onPong' | 'report' | 'disarm'>;
-  readonly keyProofs?: KeyProofs | undefined;
+  readonly keyProofs?: QuorumSubmissions | undefined;
   readonly seal: OwnSeal | undefined;
   readonly recordEvent: LostRotationDeps['recordEvent'];
   readonly sealReport: () => SealReport | undefined;

@@ -51,10 +51,10 @@ export class DamageRepairer {
     const { integrity } = deps.barrier.ledger;
     const signal = state.signal();
     let total = 0;
-    for (const [source, heal] of sources) {
+    for (const [source, repair] of sources) {
       if (integrity.count === 0 || integrity.isIndexLost || signal.aborted) break;
       try {
-        const repaired = (await heal()) ?? 0;
+        const repaired = (await repair()) ?? 0;
         reportRepaired(deps.env, repaired, source);
         total += repaired;
       } catch (error) {
@@ -85,8 +85,8 @@ export class DamageRepairer {
 
   #fromStorage(): Promise<number> {
     let set: StrandedSet | undefined;
-    return this.#dr.deps.barrier.ledger.salvage(async (strays) => {
-      set = await this.#saveUnindexed(strays, set);
+    return this.#dr.deps.barrier.ledger.salvage(async (unindexed) => {
+      set = await this.#saveUnindexed(unindexed, set);
     });
   }
 
@@ -95,14 +95,16 @@ export class DamageRepairer {
    * Entries that do not decrypt are not saved.
    */
   async #saveUnindexed(
-    strays: readonly Entry[],
+    unindexed: readonly Entry[],
     known: StrandedSet | undefined,
   ): Promise<StrandedSet | undefined> {
     const { deps, log, state, stranded } = this.#dr;
     const { env, barrier } = deps;
     const keyring = await barrier.transact((tx) => keyringOf(barrier, tx));
     const open = keyring && barrier.openerOf(keyring);
-    const readable = strays.filter(({ key, value }) => open === undefined || open(key, value) !== undefined);
+    const readable = unindexed.filter(
+      ({ key, value }) => open === undefined || open(key, value) !== undefined,
+    );
     if (readable.length === 0) return known;
     const row = state.row();
     const set =

@@ -132,7 +132,7 @@ export class Scrubber {
     const { ledger } = barrier;
     const started = env.clock.monotonic();
     const isCopy = copy.progress() !== undefined;
-    const passed = ledger.integrity.beginCheck();
+    const reportCheckPassed = ledger.integrity.beginCheck();
     const pace = scrubPace({ ...env, log }, () => this.#isAwaited(), signal);
     const step: CheckStep = async (checked, total) => {
       if (signal.aborted) throw signal.reason;
@@ -149,7 +149,7 @@ export class Scrubber {
     this.#endedAt = env.clock.monotonic();
     if (this.#endedAt >= this.#dueAt) this.#dueAt = this.#endedAt + pace.pauseMs();
     if (ledger.integrity.isDamaged) return;
-    passed({ adoptedAt: await barrier.read(adoptedAt) });
+    reportCheckPassed({ adoptedAt: await barrier.read(adoptedAt) });
     const ms = Math.round(this.#endedAt - started);
     if (isCopy) log.write('info', 'verified the copied data', { ms });
     else log.write(ms < PROGRESS_LOG_MS ? 'debug' : 'info', 'scrub finished: the data is intact', { ms });

@@ -54,10 +54,10 @@ export async function enroll(
   request: WorkflowRequest,
   signal: Signal,
 ): Promise<Link> {
-  const agreed = request.automatic?.link;
+  const prearrangedLink = request.automatic?.link;
   const previousRow = dr.state.row();
-  if (agreed !== undefined && previousRow.mode !== 'disabled')
-    return verifyLink(dr, previousRow, agreed, undefined);
+  if (prearrangedLink !== undefined && previousRow.mode !== 'disabled')
+    return verifyLink(dr, previousRow, prearrangedLink, undefined);
   const token = request.connect.token || (await requestActivationToken(dr, peers, request, signal));
   const { setId, link } = await resolveToken(dr, { ...request.connect, token });
   const row = dr.state.row();

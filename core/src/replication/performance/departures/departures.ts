@@ -114,9 +114,10 @@ export class Departures {
     if (sameMounts(held, change.held)) return;
     this.#isVerified &&= sameMounts(held, intersection(held, change.held));
     const returning = difference(change.held, held);
-    const unordered = await barrier.read((tx) => droppedUnintentionally(tx, change));
+    const unintendedDrops = await barrier.read((tx) => droppedUnintentionally(tx, change));
     const step: Step = async (tx, departure) => {
-      if (includesMount(unordered, departure.uuid)) storeDeparture(tx, { ...departure, isUnordered: true });
+      if (includesMount(unintendedDrops, departure.uuid))
+        storeDeparture(tx, { ...departure, isUnordered: true });
       // A mount must not return while its local data is half deleted.
       return departure.stage === 'deleting' && includesMount(returning, departure.uuid)
         ? deleteLocalStep(tx, departure)

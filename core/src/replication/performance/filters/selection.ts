@@ -1,7 +1,7 @@
 /** Turns a set of mounts into a key filter (`Selection`) that includes all shared entries except the data of other mounts. */
 
 import { type MountSet, membership } from '../../../model/mounts/mount-set.ts';
-import { isSetKey, RANGES_OF_EACH_CLUSTER } from '../../../storage/barrier/set-keys.ts';
+import { isSetKey, PER_CLUSTER_RANGES } from '../../../storage/barrier/set-keys.ts';
 import { type Entry, prefixEnd } from '../../../storage/engine/engine.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import type { Reading } from '../../../storage/ledger/ledger.ts';
@@ -17,7 +17,7 @@ export function selectionOf(mounts: MountSet): Selection {
       const uuid = mountOfKey(key);
       return uuid === undefined ? isSetKey(key) : isSelected(uuid);
     },
-    excluded: [...RANGES_OF_EACH_CLUSTER, ...MOUNT_ROOTS.flatMap((root) => excludedBelow(root, mounts))],
+    excluded: [...PER_CLUSTER_RANGES, ...MOUNT_ROOTS.flatMap((root) => excludedBelow(root, mounts))],
   };
 }
 

@@ -46,7 +46,8 @@ export async function markDeleted(
 }
 
 async function knowsStrandedWrites(tx: Tx): Promise<boolean> {
-  const [ofDr, inSet] = [await lastPromotion(tx), await loadPromotion(tx)];
-  if ((ofDr && strandedKept(ofDr)) || (inSet?.hasRejoined && inSet.loss.kind !== 'nothing')) return true;
+  const [ofDr, ofPerformance] = [await lastPromotion(tx), await loadPromotion(tx)];
+  if ((ofDr && strandedKept(ofDr)) || (ofPerformance?.hasRejoined && ofPerformance.loss.kind !== 'nothing'))
+    return true;
   return (await listStranded(tx)).length > 0;
 }

@@ -47,7 +47,7 @@ export type RecoverySelection =
   | { readonly kind: 'whole'; readonly tasks: AsyncIterable<Task> | Iterable<Task> }
   | { readonly kind: 'folder'; readonly differences: Differences };
 
-const ADMINISTRATIVE = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)(?!.+\/tune$)/;
+const SYS_PATH_PREFIX = /^sys\/(?:mounts\/|namespaces\/|(?=auth\/))(?=.)(?!.+\/tune$)/;
 
 /** Validates a path. Throws Refusal 400 for one that no request could have. */
 export function checkedPath(field: string, given: string): string {
@@ -69,7 +69,7 @@ export async function selectRecovery(
   typed: string,
   typedTo: string,
 ): Promise<RecoverySelection> {
-  const [path, to] = [typed.replace(ADMINISTRATIVE, ''), typedTo.replace(ADMINISTRATIVE, '')];
+  const [path, to] = [typed.replace(SYS_PATH_PREFIX, ''), typedTo.replace(SYS_PATH_PREFIX, '')];
   const [name = ''] = path.split('/');
   const past = isNamespaceName(name) ? await childNamespace(comparison.past, tenant.past, name) : undefined;
   if (past === undefined || !(await isServed(comparison.past, past)))

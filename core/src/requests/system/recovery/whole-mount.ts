@@ -150,7 +150,7 @@ function builtinsIfRecovered({ namespace }: MountEntry, home: Namespace | undefi
   return BUILTIN_TYPES.map((type) => builtinMount(namespace, type));
 }
 
-function needsLater({ backends }: Core, mount: MountEntry): boolean {
+function hasKeysNeedingLaterWrites({ backends }: Core, mount: MountEntry): boolean {
   return (
     keyTableOf(backends, mount)?.families.some(({ needsLaterWrites: isFollowed }) => isFollowed) === true
   );
@@ -164,7 +164,10 @@ async function prepare(run: RecoveryRun, past: MountEntry, target: MountEntry): 
   if (!(await isWritable(live, past))) throw new SharedWrite();
   const original = await relativeOf(live, past);
   if (original !== undefined) await checkCopyAllowed(run, past, original, recovery);
-  else if (needsLater(core, past) && (await needsStorage(live, mountPrefix(past), mountRequestPath(past))))
+  else if (
+    hasKeysNeedingLaterWrites(core, past) &&
+    (await needsStorage(live, mountPrefix(past), mountRequestPath(past)))
+  )
     throw new Refusal(
       409,
       'the leases of the disabled mount are not revoked yet: try again, or remove them with sys/leases/revoke-force',

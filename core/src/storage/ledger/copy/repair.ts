@@ -27,7 +27,7 @@ export async function beginRepair(machine: StateMachine): Promise<void> {
 export async function settle(machine: StateMachine, head: Head, own: readonly Write[] = []): Promise<void> {
   const { content } = machine;
   assert(content.repairing, 'settle: no repair is under way');
-  mustBeAt(content, head);
+  assertMatchesHead(content, head);
   const draft = machine.draft();
   draft.need = 'urgent';
   for (const { key, value } of own) draft.write(key, value);
@@ -39,7 +39,7 @@ export async function settle(machine: StateMachine, head: Head, own: readonly Wr
 }
 
 /** Throws Divergence unless `content` has the Merkle roots and the epoch of `head`. */
-export function mustBeAt(content: Content, head: Head): void {
+export function assertMatchesHead(content: Content, head: Head): void {
   if (
     !sameRoot(content.head.sharedRoot, head.sharedRoot) ||
     !sameRoot(content.head.localRoot, head.localRoot)

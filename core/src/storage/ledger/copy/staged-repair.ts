@@ -37,7 +37,7 @@ import { trieNode } from '../merkle/trie-node.ts';
 import type { StateMachine } from '../state-machine.ts';
 import { decodeRecord, encodeRecord } from '../wal/record.ts';
 import { fetchEntries } from './fetch.ts';
-import { mustBeAt, settle } from './repair.ts';
+import { assertMatchesHead, settle } from './repair.ts';
 
 export const PLAN_KEY: Key = 'own/replication/sync/plan';
 export const DIFFERENCES_PREFIX: Key = 'own/replication/sync/differences/';
@@ -136,7 +136,7 @@ export class Differences implements StagedRepair {
    */
   async commit(head: Head, first: Parameters<StagedRepair['commit']>[1]): Promise<void> {
     const machine = this.#machine;
-    mustBeAt(this.#index.content(), head);
+    assertMatchesHead(this.#index.content(), head);
     const staged = await Promise.all(first.keys.map((key) => this.#stagedAt(rowOf(machine, key))));
     const writes = staged.filter((each) => each !== undefined);
     await first.adopt(writes, (own) =>

@@ -61,12 +61,12 @@ type Holders = {
   readonly withEntity: LostRestriction[];
 };
 
-const CLOSING = ['mount', 'namespace', 'namespace-lock'];
+const CLOSING_KINDS = ['mount', 'namespace', 'namespace-lock'];
 /** The kinds of writes that hold key material. */
 export const KEYS = ['key', 'issuer'];
-const RULES = ['role', 'config'];
+const RULE_KINDS = ['role', 'config'];
 /** These record that something was revoked, spent or issued, and give nobody access. */
-const RECORDS = ['revocation', 'code', 'certificate', 'one-time-password', 'check-out'];
+const RECORD_KINDS = ['revocation', 'code', 'certificate', 'one-time-password', 'check-out'];
 /** With more restrictions than this on one mount, each is assumed to concern all of its secrets. */
 const COMPARED_BY_PATH_MAX = 1000;
 
@@ -160,7 +160,11 @@ export class Prerequisites {
       if (this.#inForce.has(restriction)) governing.delete(restriction);
       else if (!isByPath || covers(below)) yield restriction;
     }
-    yield* this.#inMount(write, mount, KEYS.includes(how.kind) ? RULES : how.kind === 'role' ? KEYS : []);
+    yield* this.#inMount(
+      write,
+      mount,
+      KEYS.includes(how.kind) ? RULE_KINDS : how.kind === 'role' ? KEYS : [],
+    );
   }
 
   async *#beforePolicy(tx: Tx, write: LostWrite): Restrictions {
@@ -195,7 +199,7 @@ export class Prerequisites {
     }
     if (mount.table !== 'auth') return;
     // A role also waits for restrictions of its secret IDs, because it determines what they allow.
-    const kinds = write.how.kind === 'role' ? ['config', 'secret-id'] : RULES;
+    const kinds = write.how.kind === 'role' ? ['config', 'secret-id'] : RULE_KINDS;
     for (const restriction of this.#inMount(write, mount, kinds)) {
       const { kind, path } = restriction;
       if (kind === 'config' || write.path.startsWith(`${path}/`) || path.startsWith(`${write.path}/`))
@@ -207,7 +211,7 @@ export class Prerequisites {
 
   /** The disable of a mount, and the deletion or the lock of its namespaces. They also govern what was written before them. */
   *#enclosing(mount: MountEntry): Generator<LostRestriction> {
-    for (const restriction of CLOSING.flatMap((kind) => this.#byKind.get(kind) ?? [])) {
+    for (const restriction of CLOSING_KINDS.flatMap((kind) => this.#byKind.get(kind) ?? [])) {
       const { source, closedMount, closedNamespace } = restriction;
       const isDisabled = closedMount?.uuid === mount.uuid && !('item' in source && movedTo(source.item));
       if (isDisabled || (closedNamespace && namespacePath(mount.namespace).startsWith(closedNamespace)))
@@ -217,7 +221,7 @@ export class Prerequisites {
 
   /** The earlier restrictions of the namespaces, mounts, secrets, keys and roles that are within `ranges`. */
   *#opened(write: LostWrite, ranges: readonly PathRange[]): Generator<LostRestriction> {
-    for (const restriction of earlier(write, ...CLOSING.map((kind) => this.#byKind.get(kind)))) {
+    for (const restriction of earlier(write, ...CLOSING_KINDS.map((kind) => this.#byKind.get(kind)))) {
       const { closedMount, closedNamespace } = restriction;
       const path = closedMount ? mountRequestPath(closedMount) : closedNamespace;
       if (path !== undefined && overlapsAny(ranges, folderRange(path))) yield restriction;
@@ -304,11 +308,11 @@ function isEngine({ table, type }: MountEntry): boolean {
 }
 
 /**
- * Whether a write grants nothing: it only records an event in a secrets engine (`RECORDS`), or it is a role or a user that
+ * Whether a write grants nothing: it only records an event in a secrets engine (`RECORD_KINDS`), or it is a role or a user that
  * certainly allows nothing new.
  */
 export async function isHarmless(tx: ReadTx, { how, owner, changes }: LostWrite): Promise<boolean> {
-  if (isEngine(owner.mount) && RECORDS.includes(how.kind)) return true;
+  if (isEngine(owner.mount) && RECORD_KINDS.includes(how.kind)) return true;
   const [change, another] = changes;
   if (!['role', 'user'].includes(how.kind) || change?.value === undefined || another) return false;
   const here = await getJson<unknown>(tx, keyOfOwner(owner, change.key));

@@ -18,13 +18,17 @@ type Change = { readonly index: number | undefined; readonly key: string };
 type NameOf = (change: Change) => Name;
 
 /** The names found by one read of the stranded set `id`. `covers` says whether it reached a change. */
-type Pass = { readonly id: string; readonly nameOf: NameOf; readonly covers: (change: Change) => boolean };
+type NameScan = {
+  readonly id: string;
+  readonly nameOf: NameOf;
+  readonly covers: (change: Change) => boolean;
+};
 
 /** Maximum number of changes that one pass names: ten of the largest pages. */
 const NAMED_MAX = 100_000;
 
 /** A name may depend on any WAL entry of the set, so the pages of one reader share a pass over it. */
-const LAST_PASS: Slot<{ pass: Pass | undefined }> = { create: () => ({ pass: undefined }) };
+const LAST_PASS: Slot<{ pass: NameScan | undefined }> = { create: () => ({ pass: undefined }) };
 
 /** Returns the API paths for one page of changes. The first page reads the set again, and the last one frees the names. */
 export async function namesOf(
@@ -40,7 +44,7 @@ export async function namesOf(
   return pass.nameOf;
 }
 
-async function readNames(core: Core, id: string, first: Change | undefined): Promise<Pass> {
+async function readNames(core: Core, id: string, first: Change | undefined): Promise<NameScan> {
   let named = 0;
   const records = new Map<number | undefined, Map<string, Name>>();
   /**

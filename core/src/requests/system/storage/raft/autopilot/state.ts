@@ -8,7 +8,7 @@ import { thisNode } from '../this-node.ts';
 const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }) => {
   const { optimistic_failure_tolerance, ...state } = core.autopilot
     ? await core.autopilot.state(core.config.apiLevel)
-    : loneState(core);
+    : singleNodeState(core);
   return {
     data: {
       ...state,
@@ -18,7 +18,7 @@ const show: SystemHandler<typeof sysStorageRaftAutopilotState> = async ({ core }
 };
 
 /** A lone node has no Raft log. Its epoch and WAL index stand for term and index. */
-function loneState(core: Core): RaftState {
+function singleNodeState(core: Core): RaftState {
   const { id, address } = thisNode(core);
   const { ledger } = core.barrier;
   const since = core.activeSince();
