@@ -26,6 +26,8 @@ const MEASURE =
   /^(?!max_|min_|default_).*(?:(?:^|_)(?:index|wal|ms|seconds|bytes|entries|files|encryptions|port|code)(?:$|_)|(?:Index|Size|Count)(?:KV)?$)/;
 /** Messages, samples over time, and catalogs that grow with each version. */
 const NOT_COMPARED = /\.(?:errors|warnings|points|available)$/;
+/** The types in the plugin catalog. Each is a value of its own, so the list may gain items but lose none. */
+const TYPE_LIST = /^(?:\.data)?\.(?:secret|auth)$/;
 /** Events of a state that passes. The server samples its state by a timer, so a run may lack them by chance. */
 const SAMPLED_EVENT = /^(?:verdict-changed|copying|synchronizing|(?:primary|secondary)-silent)$/;
 const COUNTDOWN = /\b(?:ttl|lease_duration|token_duration)$/;
@@ -42,7 +44,8 @@ export function valuesOf(document: unknown, isFixed = false): Values {
     if (path.endsWith('.events[]') && isObject(value) && SAMPLED_EVENT.test(String(value['kind']))) return;
     if (Array.isArray(value)) {
       // The order of a list may follow its random IDs.
-      if (!value.some(isObject)) add(path, `[${value.map((item) => shown(item, name)).sort()}]`);
+      if (!value.some(isObject) && !TYPE_LIST.test(path))
+        add(path, `[${value.map((item) => shown(item, name)).sort()}]`);
       else for (const item of value) visit(item, `${path}[]`, name);
     } else if (isObject(value)) {
       for (const [key, child] of Object.entries(value))

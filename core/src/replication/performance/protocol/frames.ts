@@ -1,6 +1,8 @@
 /**
  * The protocol between a performance secondary and its primary (docs/formats/performance-replication.md). It has no frame for the
- * WAL or for `local/`, so a secondary cannot ask for them. ¶  ¶ A *set epoch* is the period of one performance primary, and a
+ * WAL or for `local/`, so a secondary cannot ask for them.
+ *
+ * A *set epoch* is the period of one performance primary, and a
  * *WAL epoch* lasts until the next DR failover of a cluster. The *set keyring* encrypts the shared data. The *bulk lane* splits
  * large frames so that heartbeats can overtake them. `defaulted` and `appended` fields were added in later releases.
  */
