@@ -11,7 +11,7 @@ export function drStatusIn(secret: Secret | undefined): ReportedStatus {
   return JSON.parse(compactJson(secret?.data ?? {}));
 }
 
-/** Whether the listener shows the status only to a valid token, and the request had none. */
+/** Whether `error` is the 404 of a hardened listener, which shows the status only to a valid token. */
 export function isStatusClosed(error: unknown): boolean {
   return error instanceof ApiError && error.status === 404 && error.message.includes(STATUS_CLOSED);
 }

@@ -1,4 +1,4 @@
-/** The namespace of a request, and what it means for commands that apply to the whole cluster. */
+/** Normalizes namespace paths, and identifies the commands that work only in the root namespace or ignore the namespace. */
 
 export const NAMESPACE_HEADER = 'X-Vault-Namespace';
 

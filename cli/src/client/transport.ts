@@ -71,7 +71,7 @@ export async function exchange(
   }
 }
 
-/** `retry` counts from 0. */
+/** Waits before a retry, longer for each one and with jitter. `retry` counts from 0. */
 export function pauseBeforeRetry(settings: TransportSettings, retry: number): Promise<void> {
   return settings.pause(jittered(RETRY_WAIT_MS * (retry + 1), Math.random()));
 }

@@ -1,5 +1,6 @@
 /**
- * Several addresses of one replication set. Requests go to the serving cluster with the highest epoch.
+ * Routes the CLI's requests when it is given several addresses of one replication set. Each address is first probed, without a
+ * token, for its state and epoch. Requests then go to the serving cluster with the highest epoch.
  *
  * Invariants
  *   -  A request goes only to a listed address, and only after a probe of it. A redirect starts a new probe.
@@ -97,6 +98,10 @@ export class AddressList {
     }
   }
 
+  /**
+   * Records `node` as the one in use. Throws if it belongs to another replication set than the previous one, or has a later epoch
+   * after this command has written.
+   */
   #use(node: OpenNode): void {
     const before = this.#used ?? node;
     const [from, to] = [before, node].map(({ address }) => addressLabel(address));

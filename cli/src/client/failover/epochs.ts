@@ -27,6 +27,10 @@ export function highestOf(epochs: readonly Epoch[]): Epoch {
   return epochs.reduce((highest, epoch) => (isLower(highest, epoch) ? epoch : highest), NO_EPOCH);
 }
 
+/**
+ * The highest epoch seen for each replication set, in memory and in the user's cache folder. `note` records an epoch if it is
+ * higher.
+ */
 export class SeenEpochs {
   readonly #host: Host;
   /** Applies to this command even if nothing can be stored. */

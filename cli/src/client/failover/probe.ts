@@ -24,13 +24,13 @@ export type OpenNode = {
   readonly fencedBy: Epoch;
   readonly isStandby: boolean;
   readonly isPerformanceSecondary: boolean;
-  /** No other cluster can have been promoted. */
+  /** It holds a write lease that rules out the promotion of any other cluster. */
   readonly holdsExclusiveLease: boolean;
 };
 
 export type ProbeSettings = { readonly transport: TransportSettings; readonly headers: Exchange['headers'] };
 
-/** Any server may have written it, so no field is certain. */
+/** The fields of a JSON object from an unverified server. Any of them may be missing or have another type. */
 type Fields = Readonly<Record<string, unknown>>;
 type Reply = { readonly status: number; readonly body: Fields };
 

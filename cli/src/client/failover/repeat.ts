@@ -10,6 +10,7 @@ export type Repeat = 'elsewhere' | 'later' | 'never' | 'in-doubt';
 
 const ON_SECONDARY = 'path disabled in replication DR secondary mode';
 
+/** Classifies the error of a failed request by whether, and where, the request may be retried. */
 export function repeatAfter(error: RequestError, isWrite: boolean): Repeat {
   const ifUnknown = isWrite ? 'in-doubt' : 'elsewhere';
   if (error instanceof Redirected) return 'elsewhere';

@@ -84,7 +84,7 @@ export function mountOptions(values: Configuration): Tree {
   return options.size === 0 ? null : options;
 }
 
-/** The body of a tune. */
+/** Builds the request body for a mount's `tune` endpoint from the flags. */
 export function tuneBody(values: Configuration, given: ReadonlySet<string>): Struct {
   return {
     options: mountOptions(values),

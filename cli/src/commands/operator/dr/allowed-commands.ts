@@ -13,7 +13,7 @@ import { requestDr } from './responses.ts';
 import { NEEDS_WITHOUT_WITNESS } from './without-witness.ts';
 
 const WORKFLOWS: readonly Workflow[] = ['failover', 'switchover', 'follow', 'failback'];
-/** A plan waits 2 s for a cluster that does not respond. */
+/** The timeout for reading a workflow's plan. The server itself waits 2 s for a cluster that does not respond. */
 const PLAN_MS_MAX = 4000;
 
 /**

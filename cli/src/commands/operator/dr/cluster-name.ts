@@ -1,4 +1,7 @@
-/** An operator confirms a role change with the name of the cluster. */
+/**
+ * Asks the operator to confirm a failover or other role change by typing the cluster's name, and checks the reply against the
+ * server's plan for that change.
+ */
 import type { Plan } from '@holdfast/api/failover';
 import { pastedText } from '@holdfast/api/text';
 import { clusterWithAddress } from '@holdfast/api/who-serves';
@@ -8,8 +11,8 @@ import { askKeyShare, askShown } from '../../../input/hidden.ts';
 import { LINE } from './secret-flag.ts';
 
 /**
- * Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. Throws
- * Unanswered after `firstKeyMs`.
+ * Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. At a terminal,
+ * throws Unanswered if no key is pressed within `firstKeyMs`.
  */
 export async function promptForClusterName(
   { host, nonInteractive }: BaseCall,

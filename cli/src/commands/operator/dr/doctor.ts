@@ -1,4 +1,7 @@
-/** `operator dr doctor`: checks a whole deployment, or the connection from a future secondary to its primary. */
+/**
+ * `operator dr doctor`: checks a whole deployment, or the connection from a future secondary to its primary. The connection is
+ * checked in stages called hops, such as DNS, route and TLS.
+ */
 
 import { lacksConnection } from '@holdfast/api/conditions/released';
 import type { Generated } from '@holdfast/api/doctor/files';
@@ -142,6 +145,7 @@ export async function doctorFields(call: BaseCall): Promise<TreeMap> {
   return fields;
 }
 
+/** Prints the result of a connection check, and returns exit code 2 if it failed. */
 export async function printDiagnosis(
   call: BaseCall,
   response: Promise<Secret | undefined>,

@@ -15,7 +15,10 @@ import { recordText } from './drill/print.ts';
 import { type Programs, runPrograms } from './drill/programs.ts';
 import { requestDrData, watch } from './long-work.ts';
 
-/** The DR secondary holds the copy this much longer than the programs may run. */
+/**
+ * The server keeps the drill's copy this much longer than the `-exec` programs may run, so that their results can still be
+ * reported.
+ */
 const REPORT_MS_MAX = 30_000;
 
 export const drill = command({

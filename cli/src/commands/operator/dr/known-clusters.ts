@@ -1,6 +1,7 @@
 /**
  * Finds the serving cluster when the queried server is down or sealed. The CLI caches the cluster names and addresses that each
- * server has reported, and queries those. No token is sent to them.
+ * server has reported, and queries those. No token is sent to them. A site here is a cluster together with the addresses of its
+ * nodes.
  */
 
 import { readFileSync } from 'node:fs';
@@ -51,8 +52,8 @@ export function cacheSites(call: BaseCall, client: Client, sites: readonly Site[
 }
 
 /**
- * Combines what the server observes with what this machine observes of the clusters that the server cannot reach. Throws when
- * neither knows.
+ * Returns which cluster serves, with the state of each. It asks the server, and directly queries the clusters that the server
+ * cannot reach. If the server fails, it queries the cached addresses, and throws when there are none.
  */
 export async function findWhoServes(call: BaseCall, client: Client): Promise<WhoServes> {
   try {

@@ -203,8 +203,8 @@ function printFailedChecks(call: BaseCall, status: ReportedStatus): void {
 }
 
 /**
- * Whether another cluster may acknowledge writes: a connected primary, unless it was demoted and has sealed its log, or
- * the one that replaced this cluster.
+ * Whether another cluster may still acknowledge writes: the Vault or OpenBao source of a warm standby, a connected primary
+ * (unless it was demoted and has closed its WAL to further writes), or the primary that replaced this cluster.
  */
 function primaryRuns(status: ReportedStatus): boolean {
   if (status.source !== undefined) return status.source.serves === true;

@@ -1,4 +1,8 @@
-/** `operator dr put-back`: stranded writes, compared with the serving cluster and written there again. */
+/**
+ * `operator dr put-back`: lists stranded writes, compared with the current primary, and applies the selected ones there. A write
+ * is `ready` if it can be applied, a `conflict` if the primary has changed its path since, and `same` or `done` if nothing is
+ * left to do.
+ */
 import { sanitizePath } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { type Call, command, type ExitCode } from '../../../command.ts';
@@ -68,6 +72,7 @@ Usage: {program} operator dr put-back [options] [PATH...]
   run: (call) => runPutBack(call, 'dr'),
 });
 
+/** Runs `put-back` for DR or performance replication. Without paths or -all it only lists. */
 export async function runPutBack(
   call: Call<typeof PUT_BACK_FLAGS>,
   type: ReplicationType,

@@ -43,6 +43,7 @@ Usage: {program} operator dr revived [options] [ID...]
   run: (call) => runRevived(call, 'dr'),
 });
 
+/** Lists the revived credentials of DR or performance replication, or revokes them with -revoke. */
 export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: ReplicationType): Promise<ExitCode> {
   const path = `sys/replication/${type}/revived`;
   const { args: ids } = call;
@@ -85,6 +86,7 @@ export async function runRevived(call: Call<typeof REVIVED_FLAGS>, type: Replica
   return rowsOf(done.get('results')).length === numberOf(done.get('revoked')) ? 0 : 2;
 }
 
+/** Whether the credential is revoked only when its ID is named, because that needs an operator's decision. */
 function needsId(row: TreeMap): boolean {
   return (row.get('needs_id') ?? row.get('changed_since')) === true;
 }

@@ -1,8 +1,9 @@
 /**
  * Obtains the token that authorizes a role change: that of -dr-token, else the caller's batch token if the server accepts it,
  * else one generated from key shares. It is obtained as late as possible, so that nobody enters a share for a plan that is
- * refused. Only a hardened listener needs it already for reading the plan. A token in the environment does not show that anybody
- * intends to promote a cluster, so using it needs a confirmation.
+ * refused. The plan is the server's preview of the change. A hardened listener shows it only to a valid token, so there the token
+ * is obtained earlier. A token in the environment does not show that anybody intends to promote a cluster, so using it needs a
+ * confirmation.
  */
 import type { Plan, Workflow } from '@holdfast/api/failover';
 import { isKeyShare } from '@holdfast/server/seal/key-share';

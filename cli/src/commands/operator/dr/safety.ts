@@ -68,7 +68,7 @@ Usage: {program} operator dr safety [options] [MOUNT...]
   },
 });
 
-/** A row for each option that a status shows. */
+/** Returns table rows for the write lease, synchronous replication and their suspension, as far as `status` reports them. */
 export function safetyRows(status: ReportedStatus): [string, string][] {
   const { write_lease, durability, safety_suspended, promotion_wait_ms: waitMs = 0 } = status;
   const rows: [string, string][] = [];

@@ -45,6 +45,7 @@ export async function createAdministrators(primary: Cluster): Promise<void> {
   }
 }
 
+/** Creates the on-call token and its role, and writes the token to the deployment directory, unless a valid one exists. */
 export async function createOnCallToken(primary: Cluster): Promise<void> {
   const token = onCallToken(primary.run);
   if (token !== '' && (await primary.send('auth/token/lookup', { token }).catch(allowing(400, 403)))) return;
@@ -75,6 +76,10 @@ export async function revokeRootToken(primary: Cluster): Promise<void> {
     throw new Pending('the root token is still valid');
 }
 
+/**
+ * Returns the on-call token of this run: the one obtained for a rebuild, or else the one in the deployment directory; '' without
+ * either.
+ */
 export function onCallToken({ options, tokens }: Run): string {
   return tokens?.onCall ?? readOptional(options.folder, LAYOUT.onCallToken)?.trim() ?? '';
 }
@@ -83,6 +88,7 @@ function onCallHolder({ options }: Run): string {
   return options.onCallHolder ?? options.description.administrators[0] ?? ADMIN;
 }
 
+/** Reads an administrator's password from the deployment directory; '' if the file is missing. */
 export function passwordOf({ options }: Run, name: string): string {
   return readOptional(options.folder, LAYOUT.administrator(name))?.replace(/\r?\n$/, '') ?? '';
 }

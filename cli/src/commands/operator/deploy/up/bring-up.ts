@@ -1,6 +1,7 @@
 /**
  * The driver of `operator deploy up`. It checks the deployment, shows the plan, and performs its steps, each as soon as its
- * dependencies are done.
+ * dependencies are done. Progress is saved in a state file, so an interrupted run can continue. With `-rebuild` the plan instead
+ * restores empty hosts or sites of an existing deployment.
  */
 import assert from 'node:assert/strict';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
@@ -22,6 +23,7 @@ import type { Step } from './steps.ts';
 
 const CHECKING = 'Error checking the nodes';
 
+/** Runs `operator deploy up`: a first run, a rebuild, or only a report if an earlier run has finished. */
 export async function bringUp(options: UpOptions): Promise<ExitCode> {
   const { folder, description, pgpKeys, isDryRun } = options;
   readGenerated(folder, LAYOUT.ca);
@@ -96,6 +98,10 @@ async function runPlan(
   return 0;
 }
 
+/**
+ * Whether an earlier run completed the step with the same input. Only a step with `once` is recorded, under a name and a hash of
+ * its input.
+ */
 function isDone({ state }: Run, { once }: Step): boolean {
   return once !== undefined && state.done[once.name] === once.fingerprint;
 }

@@ -50,7 +50,10 @@ export async function checkNodes(run: Run): Promise<void> {
     );
 }
 
-/** Checks the clusters against the saved state. Changes nothing. */
+/**
+ * Checks the nodes and the clusters against the saved state, and that a new deployment would not overwrite the key files of an
+ * earlier cluster. Changes nothing on the servers.
+ */
 export async function checkDeployment(run: Run, clusters: readonly Cluster[]): Promise<void> {
   await checkNodes(run);
   await allOf(clusters.map((cluster) => run.until(() => checkState(cluster))));

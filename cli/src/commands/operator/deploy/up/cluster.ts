@@ -17,7 +17,10 @@ export class Cluster {
   readonly site: Site;
   readonly state: SiteState;
   readonly isPrimary: boolean;
-  /** It holds data from before this rebuild, so the run has no keys for it. */
+  /**
+   * In a rebuild, whether this site still has its data. The run then did not initialize it, and has neither its root token nor
+   * its key shares in the saved state.
+   */
   readonly holdsData: boolean;
 
   constructor(run: Run, index: 0 | 1) {
@@ -129,6 +132,10 @@ export class Cluster {
     return [sharesOfData, quorumOf(this.state)].filter((shares) => shares !== undefined);
   }
 
+  /**
+   * Whether this site may already be a DR secondary: it is not the primary, and either still has its data or may have been sent
+   * an activation token.
+   */
   #mayFollow(): boolean {
     return !this.isPrimary && (this.holdsData || this.run.state.activationToken !== undefined);
   }

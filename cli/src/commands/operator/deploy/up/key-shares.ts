@@ -1,4 +1,7 @@
-/** The files for the key holders. The secondary takes the primary's shares, so there is one set. */
+/**
+ * Writes each key share to a file for its holder, optionally encrypted with PGP. Only the primary's shares are written, because
+ * the DR secondary is unsealed with the same ones.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { pgpEncrypt } from '@holdfast/server/libraries/pgp';
@@ -12,6 +15,7 @@ export async function checkPgpKeys(keys: readonly string[], shares: number): Pro
   for (const [at, key] of keys.entries()) await encrypted('', key, at);
 }
 
+/** Writes the cluster's key shares to the deployment directory: all of them, or only those whose file is missing. */
 export async function writeKeyShares({ run, keys }: Cluster, which: 'all' | 'missing'): Promise<void> {
   const { folder } = run.options;
   for (const [at, share] of keys.shares.entries()) {

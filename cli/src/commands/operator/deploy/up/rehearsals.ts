@@ -18,7 +18,10 @@ export function destinationIn(fields: Backup['fields']): Backup['fields'] {
   );
 }
 
-/** Schedules the backup. Restored data keeps its schedules and their retention, which administrators may have changed. */
+/**
+ * Schedules the backup, takes one and runs a restore test on it. After a restore only the destination is updated, because
+ * administrators may have changed the schedules and their retention.
+ */
 export async function scheduleBackup(primary: Cluster, fields: Backup['fields']): Promise<void> {
   const { backups } = await primary.read<BackupStatus>(`${DR}/backup/status`);
   const names = backups.map(({ name }) => name);

@@ -81,6 +81,7 @@ export async function awaitReplication(primary: Cluster, secondary: Cluster): Pr
   });
 }
 
+/** Waits until the secondary has caught up, and all its nodes are unsealed voters that report the DR secondary mode. */
 export async function awaitSecondary(primary: Cluster, secondary: Cluster): Promise<void> {
   await awaitReplication(primary, secondary);
   await primary.run.until(async () => {
@@ -119,6 +120,7 @@ export async function useWitness(
     throw new Pending(`automatic failover is not armed: ${reason}`);
 }
 
+/** Checks that the secondary could take over. A failed readiness check throws `Pending`, and a warning is printed. */
 export async function checkReadiness(primary: Cluster, secondary: Cluster): Promise<void> {
   const { run, site } = secondary;
   await awaitVoters(primary);

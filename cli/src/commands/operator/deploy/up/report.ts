@@ -17,6 +17,7 @@ const PRIMARY = 'DR primary';
 const SECONDARY = 'DR secondary';
 const SECONDARY_STATUS = 472;
 
+/** Returns the text that ends a first run: where the key shares, passwords and on-call token are, and what to do with them. */
 export function nextSteps(run: Run): string {
   const { description, call } = run.options;
   const { sites, keyThreshold, keyShares, witness, publicAddr, administrators } = description;
@@ -42,6 +43,7 @@ export function nextSteps(run: Run): string {
   return lines.filter(Boolean).join('\n');
 }
 
+/** Returns the text that ends a run with `-rebuild`. The kind `restore` means that both sites were rebuilt from a backup. */
 export function rebuildSummary(run: Run, { kind, primary, restoredTo, failover }: Rebuild): string {
   const { description, call } = run.options;
   const [a, b] = (primary === 0 ? description.sites : description.sites.toReversed()).map(({ name }) => name);

@@ -29,11 +29,11 @@ export type SiteState = {
  */
 export type Rebuild = {
   readonly kind: 'restore' | 'site' | 'hosts';
-  /** An index into `sites`. */
+  /** The index in `sites` of the site that is, or becomes, the primary. */
   readonly primary: 0 | 1;
   /** The time to restore; '' for the latest backup. */
   time: string;
-  /** The time of a restore that may have succeeded. */
+  /** The point in time of a restore request that was sent and may have succeeded. */
   requested?: string | undefined;
   restoredTo?: string;
   /** The settings of automatic failover that the rebuild has turned off. */
@@ -54,7 +54,7 @@ export type State = {
   pgpKeys: readonly string[];
   /** Present once the second site may have been asked to become a secondary; '' after the token has failed. */
   activationToken?: string;
-  /** A run has installed the smaller on-call policy and its role, or has left that to an administrator. */
+  /** Set once a run has installed the policy and token role `on-call-failover`, or has left that to an administrator. */
   hasFailoverRole?: true;
   readonly rebuild?: Rebuild;
 };

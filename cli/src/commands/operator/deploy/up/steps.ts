@@ -4,7 +4,10 @@ import { fingerprint } from './state.ts';
 export type Step = {
   readonly title: string;
   readonly after: readonly Step[];
-  /** Recorded when the step is done. It runs again if its input changes. A step without this is part of every run. */
+  /**
+   * Set for a step that later runs skip: its completion is saved under `name`, with a hash of its input. It runs again if the
+   * input changes. A step without `once` is part of every run.
+   */
   readonly once: { readonly name: string; readonly fingerprint: string } | undefined;
   perform(): Promise<unknown>;
 };

@@ -1,4 +1,7 @@
-/** The state of automatic failover: in full for its own commands, and in brief for the status and the topologies. */
+/**
+ * Formats the state of automatic failover: in full for the `auto-failover` commands, and as a few table rows for `status` and
+ * `topology`.
+ */
 import type { AutoFailoverStatus, WitnessStatus } from '@holdfast/api/auto-failover';
 import type { Reported } from '@holdfast/api/dr-status';
 import { utcOf } from '@holdfast/api/time';

@@ -1,4 +1,7 @@
-/** How the commands name a backup or a destination, and wait for its tasks. */
+/**
+ * Shared by the `operator dr backup` commands. They select a configured backup by name, or a destination (a directory or S3
+ * bucket) by URL, and then poll the server until its backup or restore test has ended.
+ */
 import type { BackupRow, BackupStatus, BackupTask } from '@holdfast/api/backup';
 import { atMostOne } from '../../../../arguments.ts';
 import type { Client } from '../../../../client/client.ts';

@@ -1,4 +1,8 @@
-/** The doctor's calls to the nodes of a deployment. They follow no redirect, so a token stays at the address that was verified. */
+/**
+ * Collects the reports of all nodes for `operator dr doctor`. It starts at the addressed node, and then visits the nodes that the
+ * reports name. A visit is one request for a node's report, with the measured offset of its clock. Requests follow no redirect,
+ * so a token is sent only to an address that was verified.
+ */
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import type { Generated } from '@holdfast/api/doctor/files';
 import {

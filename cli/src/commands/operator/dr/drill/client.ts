@@ -1,4 +1,4 @@
-/** The token with which the drill commands authenticate to a DR secondary. */
+/** Authenticates the drill commands to a DR secondary, and reads the drill status. */
 import type { DrillStatus } from '@holdfast/api/drill';
 import type { Client } from '../../../../client/client.ts';
 import { hinting } from '../../../../failure.ts';
@@ -11,6 +11,7 @@ export const operationTokenFlag = flags({
   'dr-token': { ...DR_TOKEN_FLAG, env: 'DR_TOKEN' },
 });
 
+/** Returns a client that sends the token of -dr-token, or the caller's own token without that flag. */
 export async function withOperationToken(client: Client, call: DrTokenCall): Promise<Client> {
   return client.with({ token: (await drTokenOf(call)) || client.settings.token });
 }

@@ -1,4 +1,8 @@
-/** The key shares and tokens that a rebuild needs from the operators. None of them is stored. */
+/**
+ * Obtains the key shares and tokens for `operator deploy up -rebuild`, which restores empty hosts or sites of an existing
+ * deployment. They come from the deployment directory, the environment or a prompt, and are not saved. Replacing single hosts
+ * (kind `hosts`) needs only the on-call token, and replacing a site needs an administrator.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ON_CALL } from '@holdfast/api/operator-policies';

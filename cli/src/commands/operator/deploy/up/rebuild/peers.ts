@@ -1,4 +1,4 @@
-/** Brings the Raft peers of a site that holds data in line with its hosts. */
+/** After hosts were replaced, removes the old hosts from the Raft configuration of a site that still has its data. */
 import { onCallToken } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
 import { awaitVoters, peersOf } from '../initialize.ts';

@@ -1,4 +1,8 @@
-/** The steps of a rebuild: of both sites from a backup, of one site from the other, or of single hosts from their site. */
+/**
+ * The steps of `operator deploy up -rebuild`. It rebuilds both sites from a backup (kind `restore`), one site from the other
+ * (`site`), or single hosts from their site (`hosts`). `rebuild.requested` is the point in time of a restore that an earlier run
+ * has already sent. The last argument of `steps.add` is the name and input under which a step's completion is saved.
+ */
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { Failure } from '../../../../../failure.ts';
@@ -15,7 +19,7 @@ import { collectKeyShares } from './credentials.ts';
 import { formerPeersOf, replacePeers } from './peers.ts';
 import { restore, serveAlone, staticKeysOf } from './restore.ts';
 
-/** Builds the steps of a rebuild. Reads all inputs first, as `planOf` does. */
+/** Builds the steps of a rebuild. Reads all inputs first, so that a missing one stops the run before its first change. */
 export async function rebuildPlanOf(
   primary: Cluster,
   secondary: Cluster,

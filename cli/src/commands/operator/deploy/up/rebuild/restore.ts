@@ -1,6 +1,7 @@
 /**
- * Restores a backup into an empty cluster, which becomes the primary that the backup was taken from. Each function can be
- * repeated.
+ * The steps of `operator deploy up -rebuild` that restore a backup into an empty cluster, which takes the place of the lost
+ * primary. Each function is idempotent, and throws `Pending` to be retried. `rebuild.requested` saves the point in time of a
+ * restore request that may have succeeded, for a run that continues after an interruption.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,7 @@
-/** Determines what `-rebuild` has to do, from which nodes hold data. It changes nothing. */
+/**
+ * Determines what `operator deploy up -rebuild` has to do. If no site has data, both are restored from a backup (`restore`). If
+ * one has, the other is rebuilt from it (`site`). If both have, only empty hosts rejoin their site (`hosts`). It changes nothing.
+ */
 import { apiAddr, type Site } from '@holdfast/server/deploy/description';
 import { Draft } from '@holdfast/server/deploy/draft';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
