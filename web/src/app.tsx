@@ -68,7 +68,8 @@ function Gate({ children }: { readonly children: ReactNode }) {
   const namespace = useNamespace();
   const redirect = useRedirect(screen, routeScreen);
   const keys = useStore(initialKeysStore);
-  // No redirect happens while keys that are shown once are on screen, so that they stay while the user ticks them off.
+  // Do not redirect while the key shares from initialization are on screen. They are shown only once, and the user is still
+  // saving them.
   const stays = redirect === undefined || keys !== undefined;
   useEffect(() => {
     if (!stays) go(redirect, { replace: true });
@@ -101,7 +102,10 @@ function Gate({ children }: { readonly children: ReactNode }) {
   );
 }
 
-/** Returns the URL to redirect to: a page of the current screen, in a namespace in which the token works. */
+/**
+ * Returns the URL to redirect to, or undefined to stay. The target is a page of the current screen, in a namespace in which the
+ * token works.
+ */
 function useRedirect(screen: Screen, routeScreen: RouteScreen | undefined): string | undefined {
   const [path] = useLocation();
   const [search] = useSearchParams();

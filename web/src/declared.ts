@@ -7,7 +7,7 @@ export type DeclaredList = {
   /** Its path, such as `role`. */
   readonly path: string;
   readonly list: Endpoint;
-  /** Shows, changes and deletes one of them. */
+  /** The endpoint that reads, writes and deletes one item. */
   readonly item: Endpoint;
   /** The field of `item` that names it. */
   readonly key: string;
@@ -17,7 +17,7 @@ export type Declared = {
   readonly lists: readonly DeclaredList[];
   /** The configuration of an auth method. */
   readonly config: Endpoint | undefined;
-  /** All settings of the whole mount, the configuration among them. */
+  /** All endpoints that hold settings of the whole mount, including `config`. */
   readonly settings: readonly Endpoint[];
   readonly login: Endpoint | undefined;
   /** Finds an endpoint by its path. */
@@ -49,7 +49,7 @@ export function declaredBy(module: object): Declared {
   };
 }
 
-/** `role` of `role/{name}`. */
+/** Returns the part of an endpoint's path before its parameter: `role` for `role/{name}`. */
 export function folderOf(path: string): string {
   return path.replace(/\/\{.*/, '');
 }
@@ -66,7 +66,7 @@ export function settingsTitle({ path }: Endpoint): string {
 type Noun = {
   readonly one: string;
   readonly many: string;
-  /** It adds policies to logins that also work without it. */
+  /** The item only adds policies to a login, which also works without it. */
   readonly isMapping?: true;
   /** The effect of deleting one, if it is not simply that its logins stop working. */
   readonly deletion?: string;

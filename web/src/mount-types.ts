@@ -19,13 +19,13 @@ type Values = Readonly<Record<string, string>>;
 
 export type MountType = {
   readonly label: string;
-  /** For the choice of a type to enable. */
+  /** The description that is shown when the user chooses a type to enable. */
   readonly text?: string;
-  /** Auth methods: what the login calls it. */
+  /** For an auth method: its name on the login page. */
   readonly login?: string;
   /** Help on the login page, when the fields do not say enough. */
   readonly loginHelp?: string;
-  /** Turns what was typed into the request, where they differ. */
+  /** Builds a signed login request from the typed values, for a method that does not send them as they are. */
   readonly signLogin?: (typed: Values) => Promise<readonly [Endpoint, Values]>;
   /** Users are locked out after wrong credentials. */
   readonly lockout?: true;
@@ -33,7 +33,7 @@ export type MountType = {
   readonly builtIn?: true;
   /** The declarations of its endpoints. */
   readonly declared?: () => Promise<object>;
-  /** Secrets engines: where their contents are shown. */
+  /** For a secrets engine: returns the route of the page that shows a mount's contents. */
   readonly contents?: (mount: string) => string;
 };
 
@@ -132,6 +132,7 @@ const TYPES: Readonly<Record<string, Partial<MountType>>> = {
   system: { label: 'System', builtIn: true },
 };
 
+/** Returns what the UI knows about a type. For an auth method, pass the result of `authName`. */
 export function mountType(name: string): MountType {
   const key = name.replace(/^ns_|^open(?=ldap$)/, '');
   const type = BACKEND_TYPES.find((one) => uniqueName(one) === key);

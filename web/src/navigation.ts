@@ -32,7 +32,7 @@ export type NavigationEntry = {
   readonly words?: string;
   /** Also marked as current on pages below these. */
   readonly also?: readonly string[];
-  /** Only for tokens that reach one of these; for all when absent. */
+  /** The entry is shown only to a token with access to one of these API areas, or to all tokens if this is absent. */
   readonly needs?: readonly Area[];
   /** It manages the whole cluster, so no other namespace has it. */
   readonly rootOnly?: true;
@@ -203,7 +203,7 @@ export const NAVIGATION: readonly NavigationGroup[] = [
   },
 ];
 
-/** The pages of those who operate the cluster. */
+/** The entries for operating the cluster, which exist only in the root namespace. */
 export const CLUSTER_ENTRIES = NAVIGATION.flatMap(({ entries }) => entries).filter(
   ({ rootOnly }) => rootOnly,
 );

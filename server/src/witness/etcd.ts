@@ -1,6 +1,6 @@
 /**
- * A witness in etcd: one key for each record. A version is the key's revision and the hash of its value, because a restored
- * or rebuilt etcd uses its revisions again.
+ * A witness in etcd: one key for each of the named records that the clusters compare and swap to decide a failover. A version is
+ * the key's revision and the hash of its value, because a restored or rebuilt etcd uses its revisions again.
  */
 import { hash } from 'node:crypto';
 import { type Bytes, text, utf8 } from '@holdfast/core/base/bytes';

@@ -1,6 +1,7 @@
 /**
- * A witness in PostgreSQL: one row for each record, whose version is the hash of its value. Each call is one statement that
- * leaves nothing in its session, so it works through a pooler, and a client that is cut off holds no lock.
+ * A witness in PostgreSQL: one row for each of the named records that the clusters compare and swap to decide a failover. A
+ * record's version is the hash of its value. Each call is one statement that leaves nothing in its session, so it works through a
+ * pooler, and a client that is cut off holds no lock.
  */
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -13,6 +14,10 @@ import type { Session } from './witness.ts';
 const VERSION = "encode(sha256(convert_to(value, 'UTF8')), 'hex')";
 const FACTS = "SELECT to_regclass($1) IS NOT NULL, current_setting('fsync')";
 
+/**
+ * Returns the function that creates sessions. Each session has one connection, and first creates the table if it is missing and
+ * `createTables` allows it.
+ */
 export function postgresqlSessions(
   { address, table, createTables }: WitnessTable,
   timeoutMs: number,

@@ -1,5 +1,6 @@
 /**
- * A witness in an S3 bucket: one object for each record, whose version is its ETag. Every request has a connection of its own.
+ * A witness in an S3 bucket: one object for each of the named records that the clusters compare and swap to decide a failover. A
+ * record's version is its ETag. Every request has a connection of its own.
  *
  * Some stores return a quoted ETag and compare If-Match with the bare one. Each process detects that when the current version is
  * refused. A store may ignore a condition that it cannot parse, so the other form is used only after it has passed a test.
@@ -87,7 +88,8 @@ export function s3Sessions(settings: Settings): () => Session {
     const write = (expected?: string) => put(name, expected, randomUUID(), other);
     try {
       const first = await write();
-      // A version must be good for exactly one write.
+      // Adopt the other form only if a write with the current ETag succeeds, and a second write with the same, now outdated, ETag
+      // is refused.
       if (first && (await write(first)) && !(await write(first))) form = other;
     } finally {
       testing = undefined;
@@ -105,8 +107,8 @@ export function s3Sessions(settings: Settings): () => Session {
         const write = () =>
           signal.aborted ? Promise.reject(signal.reason) : put(name, expected, value, form);
         if (expected === undefined) return write();
-        // Older versions of MinIO ignore If-Match for a missing object (minio/minio#21526), and would recreate the record.
-        // An outdated version is still sent: otherwise the probe could not see whether the store compares it.
+        // Older versions of MinIO ignore If-Match for a missing object (minio/minio#21526), and would recreate the record. An
+        // outdated version is still sent: otherwise a test of the witness could not see whether the store rejects it.
         const found = await read(name);
         if (found === undefined) return undefined;
         const sent = form;

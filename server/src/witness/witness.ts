@@ -14,13 +14,16 @@ import { withoutIdentities } from './redact.ts';
 
 /** The most calls in progress, including those that their callers have abandoned. */
 const CALLS_MAX = 16;
-/** Added to the deadline, ms: a client's own timeout has the better explanation. */
+/** Added to the deadline, in ms, so that the client library's own timeout fires first. Its error message is more specific. */
 const GRACE_MS = 100;
 
 /** A connection to the witness, opened by its first call. */
 export interface Session {
   read(name: string): Promise<Versioned | undefined>;
-  /** Sends no write once `signal` is aborted. */
+  /**
+   * Writes `value` if the record has the version `expected` (undefined: if it does not exist). Resolves to the new version, or to
+   * undefined on a conflict. Sends no write once `signal` is aborted.
+   */
   swap: WitnessStore['swap'];
   remove(name: string): Promise<void>;
   /** Closes the connection. A call in progress fails. */

@@ -1,4 +1,8 @@
-/** Which thread should serve a connection. The load of a thread is the number of its connections that are in use. */
+/**
+ * Decides which thread serves a client connection: the main thread or a request worker. The load of a thread is the number of its
+ * connections that are in use. In a `Plan`, `onDemand` means that workers run only under load, and `mainServes` that the main
+ * thread keeps a share of the connections.
+ */
 import type { Plan } from './plan.ts';
 
 export type PerThread = { readonly main: number; readonly workers: readonly number[] };
@@ -6,7 +10,10 @@ export type PerThread = { readonly main: number; readonly workers: readonly numb
 export type Loads = PerThread & {
   /** The fraction of the recent requests that committed something, from 0 to 1. */
   readonly writeShare?: number;
-  /** Rows that the main thread has read for each recent request of a worker. */
+  /**
+   * The average number of rows that a worker had to fetch from the main thread for one recent request, because its own cache
+   * lacked them.
+   */
   readonly fetches?: number;
 };
 
@@ -41,7 +48,8 @@ export function movesOf(plan: Plan, loads: Loads): PerThread {
   }
   const weights = weightsOf(plan, loads);
   const unit = total / (workers.length * weights.worker + weights.main);
-  // A move costs a TLS handshake, and the loads of a pool of clients vary from one moment to the next.
+  // Tolerate a load of 25% above the fair share. A move costs a TLS handshake, and the loads of a pool of clients vary from one
+  // moment to the next.
   const excess = (load: number, weight: number): number => {
     const fair = Math.ceil(weight * unit);
     return fair === 0 || load > 1.25 * fair + 1 ? load - fair : 0;

@@ -1,4 +1,7 @@
-/** Measures how many CPU cores are not used by other processes. */
+/**
+ * Measures how many CPU cores are not used by other processes, to decide whether another request worker would help. A tick is one
+ * run of the caller's periodic load check.
+ */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 
@@ -10,7 +13,10 @@ export type CpuTimes = {
   readonly ofProcess: number;
 };
 
-/** The ticks of one measurement. They double while the demand lasts, so that a short lull starts no worker. */
+/**
+ * The length of one measurement, in ticks. It doubles while more threads are wanted, so that a short lull in other processes
+ * starts no worker.
+ */
 const TICKS_MIN = 4;
 const TICKS_MAX = 64;
 /** A core counts as free when other processes take less than this fraction of it. */

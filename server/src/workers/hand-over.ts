@@ -25,12 +25,17 @@ export class HandOver {
       this.#send(listener, exchange, ingress, { latin1: latin1Of(body), isLast: exchange.request.complete });
       return;
     }
-    // By then the parser has read the body that came with the head, and one message carries both.
+    // Wait one turn of the event loop. The parser has then read the body bytes that arrived with the headers, and one message
+    // carries both.
     setImmediate(() => {
       if (!exchange.request.destroyed) this.#send(listener, exchange, ingress, buffered(exchange.request));
     });
   }
 
+  /**
+   * Applies a message from the main thread to the client's connection: sends more of the request body, or writes, ends or aborts
+   * the response.
+   */
   receive(message: ResponseMessage): void {
     const { id } = message;
     const exchange = this.#open.get(id);

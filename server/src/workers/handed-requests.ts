@@ -1,6 +1,7 @@
 /**
- * The main thread's side of the requests that one worker hands over. They pass through the front end like those of its own
- * connections.
+ * The main thread's side of the requests that a request worker cannot execute itself and hands over. The worker keeps the
+ * client's connection. This file rebuilds request and response streams from the worker's messages, so that the HTTP front end
+ * serves them like any other request.
  */
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { Readable, Writable } from 'node:stream';
@@ -39,7 +40,7 @@ export class HandedRequests {
     else response?.destroy();
   }
 
-  /** The worker has exited, and its connections are closed. */
+  /** Aborts all open responses. Call it when the worker has exited, which closed its connections. */
   close(): void {
     for (const response of this.#open.values()) response.destroy();
   }
@@ -122,6 +123,7 @@ class HandedResponse extends Writable implements HttpResponse {
     this.#outbox.add({ kind: 'read-body', id: this.#id });
   }
 
+  /** Resumes writing, after the worker has reported that the client read everything sent so far. */
   drained(): void {
     const done = this.#onDrained;
     this.#onDrained = undefined;

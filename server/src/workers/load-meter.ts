@@ -1,12 +1,13 @@
 /** How busy the calling thread was between two readings. */
 import type { ConnectionPool } from '../http/connection-pool.ts';
 
-/** Between two readings, ms. */
+/** The interval between two readings, in ms. */
 export const TICK_MS = 500;
 
 export type Load = {
   /** Connections that were in use. */
   readonly active: number;
+  /** The number of requests that got a response. */
   readonly answered: number;
   /** The fraction of the time in which the thread was busy. */
   readonly utilization: number;

@@ -1,6 +1,7 @@
 /**
- * Work that a worker needs done on the threads for keys and libraries. It goes through the main thread, so that the process
- * has one set of these threads, and their queues keep their limits.
+ * Work that a request worker needs done on the helper threads: slow key operations (`keys`) and calls of third-party libraries
+ * (`libraries`). It goes through the main thread, so that the process has one set of these threads, and their queues keep their
+ * limits. `owner` identifies the mount whose share of a queue the work uses.
  */
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
@@ -19,7 +20,10 @@ export type Offloaded =
       readonly owner: Owner;
     };
 
-/** An error loses its class on the way between threads. */
+/**
+ * The result of offloaded work. Errors are encoded as data, because they lose their class between threads. `over-share` means
+ * that the owner has exceeded its share of a resource.
+ */
 export type Outcome =
   | { readonly kind: 'done'; readonly value: unknown }
   | { readonly kind: 'refusal'; readonly status: number; readonly errors: readonly string[] }
@@ -57,6 +61,7 @@ export class Offloader {
     this.#send = send;
   }
 
+  /** Returns the parts of a worker's `Env` that offload their work on behalf of `owner`. */
   env(owner: Owner = []): Pick<Env, 'crypto' | 'libraries' | 'threadsOf'> {
     const libraries = librariesOn({
       call: (name, ...input) => this.#run({ kind: 'libraries', name, input, owner }),
@@ -71,6 +76,7 @@ export class Offloader {
     return { crypto, libraries, threadsOf: (mount) => this.env(mount) };
   }
 
+  /** Completes the call `id` with the outcome that the main thread has sent. */
   settle(id: number, outcome: Outcome): void {
     this.#waiting.get(id)?.(outcome);
     this.#waiting.delete(id);

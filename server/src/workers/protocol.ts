@@ -1,4 +1,7 @@
-/** The messages between the HTTP layers of the main thread and a request worker. Core has a port of its own. */
+/**
+ * The messages between the HTTP layers of the main thread and a request worker. Core has a port of its own. A worker hands over
+ * each request that it cannot execute itself, but keeps the connection and relays its bytes.
+ */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { MessagePort } from 'node:worker_threads';
 import type { LogLevel } from '@holdfast/core/base/env';
@@ -12,7 +15,7 @@ import type { MetricsChannel } from './metrics-ring.ts';
 import type { Offloaded, Outcome } from './offload.ts';
 
 export type WorkerStart = {
-  /** Its index in the shared budgets, from 1. */
+  /** The worker's index, from 1, in the budgets below, which are limits that all threads share. */
   readonly thread: number;
   readonly listeners: readonly HttpSettings[];
   readonly requestMsMax: number;
@@ -87,6 +90,10 @@ export type Report = Load & {
   readonly heapBytes: number;
 };
 
+/**
+ * The messages from the main thread to a worker. `chains` carries the client certificate chains that resumed TLS sessions need,
+ * and `outcome` is the result of an `offload`.
+ */
 export type ToWorker =
   | ResponseMessage
   | { readonly kind: 'connection'; readonly listener: number; readonly descriptor: number }
@@ -96,6 +103,7 @@ export type ToWorker =
   | { readonly kind: 'outcome'; readonly id: number; readonly outcome: Outcome }
   | { readonly kind: 'drain'; readonly graceMs: number };
 
+/** The messages from a worker to the main thread. `offload` asks it to run work on a helper thread. */
 export type ToMain =
   | RequestMessage
   | { readonly kind: 'ready' }

@@ -1,6 +1,8 @@
 /**
  * The request workers of a server: it starts and replaces them, and shares the connections out among the threads
- * (docs/decisions/0072-request-workers.md). A connection that no worker can take stays on the main thread.
+ * (docs/decisions/0072-request-workers.md). A connection that no worker can take stays on the main thread. On each tick, a
+ * periodic timer, it collects the threads' loads, rebalances the connections and adds workers if needed. A connection moves to a
+ * worker as a duplicate of its file descriptor.
  */
 
 import type { Socket } from 'node:net';
@@ -44,7 +46,10 @@ type State =
   | { readonly kind: 'loading' }
   | { readonly kind: 'running'; readonly duplicate: Duplicate };
 
-/** Workers are added when a thread is busy for this fraction of its time, in each tick of a measurement of the free cores. */
+/**
+ * Workers are added only if some thread is busy for at least this fraction of its time throughout a measurement of the free
+ * cores.
+ */
 const SATURATED = 0.7;
 /** A tick with fewer requests than this is too small a sample of the load. */
 const ANSWERED_MIN = 32;
@@ -90,7 +95,10 @@ export class RequestWorkers {
     deps.registry.onRead(() => this.#publishMetrics());
   }
 
-  /** What the listener at this index of the configuration needs. */
+  /**
+   * Returns the hooks for the listener at this index of the configuration: its cache of client certificate chains, `dispatch` to
+   * offer a new connection to the workers, and `renewed` to call when its certificate has changed.
+   */
   forListener(index: number): {
     readonly chains: SharedChains;
     dispatch(socket: Socket): boolean;
@@ -101,7 +109,10 @@ export class RequestWorkers {
     return { chains, dispatch: (socket) => this.#dispatch(index, socket), renewed: () => this.reload() };
   }
 
-  /** Resolves when the workers that a setting asks for are running, or have failed. On a slow host the main thread serves until then. */
+  /**
+   * Resolves when the workers that `request_workers` asks for are running, or have failed. On a slow host the main thread serves
+   * until then.
+   */
   async start(): Promise<void> {
     this.#state = { kind: 'waiting' };
     if (this.#plan.onDemand) return;
@@ -231,7 +242,10 @@ export class RequestWorkers {
     void this.#scaleTo(workersFor(this.#plan, loads, freeCores ?? 0));
   }
 
-  /** A tick without load keeps the share, so that the next connections are placed as the last ones were. */
+  /**
+   * Updates the fraction of requests that write. A tick with too few requests leaves it unchanged, so that the next connections
+   * are placed as the last ones were.
+   */
   #noteWrites(answered: number): void {
     const headIndex = this.writer.headIndex();
     const written = Math.max(0, headIndex - this.#writes.headIndex);
@@ -239,7 +253,10 @@ export class RequestWorkers {
     this.#writes = { headIndex, share };
   }
 
-  /** A mean of the last ticks, because the workers' reports are one tick late. */
+  /**
+   * Updates the number of rows that workers fetch from the main thread for each request. It is a moving average, because the
+   * workers' reports are one tick late.
+   */
   #noteFetches(answered: number): void {
     const fetches = this.writer.takeFetches();
     if (answered >= ANSWERED_MIN) this.#fetches = (this.#fetches + fetches / answered) / 2;

@@ -105,7 +105,8 @@ export class WorkerEdge {
       requestsInFlight: new Budget(requestsInFlight, thread),
       bodyBytes: new Budget(bodyBytes, thread),
       worker: {
-        // Only the main thread has the CORS rules. Large bodies stay there, so that the heaps of workers stay small.
+        // `tries` decides whether this worker attempts a request itself. Requests with an Origin header go to the main thread,
+        // which has the CORS rules. So do large bodies, to keep the heaps of workers small.
         tries: (request, path) =>
           path.startsWith(API_PREFIX) &&
           request.headers.origin === undefined &&
@@ -187,7 +188,7 @@ export class WorkerEdge {
     this.#outbox.send({ kind: 'idle' });
   }
 
-  /** The main thread applies the levels, which can change at any time. */
+  /** Returns a logger that sends every message to the main thread. That thread filters by log level, which can change at any time. */
   #log(subsystem: string): Log {
     return {
       write: (level, message, fields) =>

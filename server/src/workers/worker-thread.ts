@@ -1,5 +1,6 @@
 /**
- * One request worker, as the main thread sees it.
+ * One request worker, as the main thread sees it. A connection is passed to it as a file descriptor, which the worker *adopts* by
+ * opening a socket on it. The budgets are the limits on requests and body bytes that all threads share.
  *
  * Invariants
  *   -    Each descriptor has one owner: this side until the worker counts it as adopted, the worker from then on.
@@ -112,6 +113,7 @@ export class WorkerThread {
     return this.#silentTicks;
   }
 
+  /** The worker's last load report. */
   report(): Report {
     return this.#report;
   }
@@ -140,16 +142,18 @@ export class WorkerThread {
     this.#outbox.send(message);
   }
 
+  /** Sends the periodic message that the worker answers with a load report. */
   tick(tick: Tick): void {
     this.#silentTicks += 1;
     this.#outbox.send({ kind: 'tick', ...tick });
   }
 
+  /** Moves the worker's pending measurements into the main thread's registry. */
   drainMetrics(): void {
     if (this.#state.kind !== 'exited') this.#metrics.drain();
   }
 
-  /** Resolves when its connections have ended, at the latest by the end of the thread. */
+  /** Tells the worker to close its connections within `graceMs`. Resolves when it has done so, or has exited. */
   drain(graceMs: number): Promise<void> {
     this.#outbox.send({ kind: 'drain', graceMs });
     return this.#idle.promise;

@@ -1,4 +1,7 @@
-/** Calls of declared endpoints from the browser. The token of the session goes as a header, never in the URL. */
+/**
+ * The Web UI's HTTP client. It calls the endpoints that `@holdfast/api` declares, and sends the session's token as a header,
+ * never in the URL.
+ */
 
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
@@ -26,7 +29,10 @@ export type ApiResponse = {
 export type CallOptions = {
   /** Where the backend is mounted, with its slash; see `endpointPath`. */
   readonly mount?: string;
-  /** A token in place of the session's; `null` sends none, unless a hardened server needs one for its status. */
+  /**
+   * A token to use instead of the session's. `null` sends none, except to a status endpoint on a listener that requires a token
+   * for it.
+   */
   readonly token?: string | null;
   /** Overrides the current namespace; '' is the root. */
   readonly namespace?: string | undefined;

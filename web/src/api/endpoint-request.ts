@@ -15,7 +15,7 @@ export type HttpRequest = {
   readonly contentType: string;
 };
 
-/** The paths of the backends that have a fixed mount. */
+/** The mount paths of the backends that are always mounted at the same place. */
 const FIXED_MOUNT: Partial<Readonly<Record<BackendName, string>>> = {
   sys: 'sys/',
   token: 'auth/token/',

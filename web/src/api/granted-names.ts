@@ -1,4 +1,7 @@
-/** The roles, keys or other named items that a token's rules let it use. Pure. */
+/**
+ * Derives from a token's ACL rules the names of the roles, keys or other items that it may use. This works for a token that may
+ * not list them. Pure.
+ */
 import type { Json } from './call.ts';
 import { ANY_SEGMENT, ANY_SUFFIX, capabilitiesOn, grantsBelow } from './reach.ts';
 
@@ -22,7 +25,10 @@ export function usesOf<T extends Use>(acl: Json, uses: readonly T[], name: strin
   );
 }
 
-/** Returns the names that the rules grant, sorted. Some may be patterns. Only `isNested` names contain slashes. */
+/**
+ * Returns the sorted names of the items on which the rules allow one of `uses`. A name from a rule with wildcards is a pattern
+ * (see `isPattern`). Names with slashes are returned only if `isNested` is set.
+ */
 export function grantedNames(acl: Json, uses: readonly Use[], isNested = false): readonly string[] {
   const names = uses.flatMap((use) =>
     [...grantsBelow(acl, use.path)]
@@ -33,6 +39,7 @@ export function grantedNames(acl: Json, uses: readonly Use[], isNested = false):
   return [...new Set(names)].sort();
 }
 
+/** Whether a name contains the placeholder for a policy's `+` or `*` wildcard. */
 export function isPattern(name: string): boolean {
   return name.includes(ANY_SEGMENT) || name.includes(ANY_SUFFIX);
 }

@@ -9,7 +9,7 @@ export function namespaceProblem({
   if (error instanceof ServerError && error.status === 503 && error.message.includes('has been locked'))
     return 'locked';
   if (error instanceof ServerError && error.status === 404) return 'unknown';
-  // A cluster that never had a namespace answers from the root.
+  // A cluster that never had a namespace ignores the header, responds from the root namespace, and adds this warning.
   return answer?.warnings.some((warning) => /^Namespace ".*" was ignored/.test(warning))
     ? 'unknown'
     : undefined;

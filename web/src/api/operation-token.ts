@@ -1,6 +1,7 @@
 /**
- * Generates one-time passwords for DR operation tokens, and decodes the tokens, in the browser. It supports both of Vault's
- * forms: since 0.11.2, the bytes of two strings of equal length; before, the 16 bytes of a UUID. Pure.
+ * Generates one-time passwords (OTPs) for DR operation tokens, and decodes the tokens, in the browser. The server returns a token
+ * XORed with the OTP. Both of Vault's formats are supported: since 0.11.2 the token and the OTP are strings of equal length, and
+ * before that the token was the 16 bytes of a UUID. Pure.
  */
 
 const BASE62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
@@ -9,8 +10,8 @@ const BASE62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 const FAIR_BYTES = 248;
 
 /**
- * @param length what the server asks for (`otp_length`); 0 from a server of the old form.
- * @param random fills an array with random bytes (`crypto.getRandomValues`).
+ * Generates a one-time password. @param length what the server asks for (`otp_length`); 0 from a server of the old form. @param
+ * random fills an array with random bytes (`crypto.getRandomValues`).
  */
 export function newOtp(length: number, random: (bytes: Uint8Array<ArrayBuffer>) => void): string {
   if (length === 0) {

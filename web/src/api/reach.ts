@@ -10,9 +10,9 @@ import type { Json } from './call.ts';
 /** An area of the API that a page is about: everything that begins with `path`. */
 export type Area = {
   readonly path: string;
-  /** A path below it that belongs to another page. */
+  /** A path prefix below `path` whose rules are ignored, because it belongs to another page. */
   readonly without?: string;
-  /** Rules do not count where this matches what follows `path`. */
+  /** A rule is ignored if this matches the rest of its path, after `path`. */
   readonly except?: RegExp;
   /** Only rules that let a token create or change something count. */
   readonly change?: true;
@@ -105,7 +105,10 @@ export function* grantsBelow(acl: Json, prefix: string): Generator<Grant> {
   }
 }
 
-/** The pattern with its wildcards filled from `prefix`, as far as that goes. */
+/**
+ * Returns a sample path that the pattern matches. Its wildcards are filled in from `prefix` as far as that goes, and with
+ * placeholders after that.
+ */
 function fillWildcards({ segments, last, glob }: Pattern, prefix: string): string {
   const given = prefix.split('/');
   if (given.length > segments.length + 1) return prefix + ANY_SUFFIX;

@@ -6,7 +6,10 @@ import { dataOf } from './use-typed-read.ts';
 
 const STATUS_MS_MAX = 6_000;
 
-/** Returns a read function whose requests are aborted by the signal `ended`. */
+/**
+ * Returns a read function whose requests are aborted by the signal `ended`. Status endpoints get a short timeout, and a token
+ * only if the listener requires one.
+ */
 export function readerUntil(ended: AbortSignal): Read {
   return async (path, query) => {
     const target = query ? `${path}?${new URLSearchParams(query)}` : path;

@@ -9,7 +9,7 @@ export class ServerError extends Error {
   readonly oauthCode: string | undefined;
   /** False when there was no response, or one without a message, as from a load balancer. */
   readonly hasText: boolean;
-  /** What happened and what to do, from a page that knows more than the status and the text tell. */
+  /** An explanation that replaces the generic one. A page sets it when it knows more than the status and the message show. */
   advice: string | undefined;
 
   constructor(status: number, errors: readonly string[], oauthCode?: string) {

@@ -5,8 +5,8 @@ import type { FieldValues } from './endpoint-request.ts';
 import { type ReadOptions, type ReadResult, useRead } from './use-read.ts';
 
 /**
- * Reads the token's capabilities in the current namespace. The default policy allows this request only in the token's own
- * namespace, so it is sent there, and names the descendant.
+ * Reads an endpoint that reports the token's own capabilities, for the namespace that the UI shows. The default policy allows
+ * this only in the token's own namespace (`home`), so the request is sent there, with the shown namespace as a parameter.
  */
 export function useOwnRights(
   endpoint: Endpoint,

@@ -1,4 +1,4 @@
-/** Requests the pages of a search one after another, and shows each as it arrives. */
+/** Searches for secrets by path with `sys/search`. It requests the result pages one after another, and shows each as it arrives. */
 import { sysSearch } from '@holdfast/api/endpoints/sys-search';
 import { useEffect, useState } from 'react';
 import { list, object, text } from '../cluster/json-fields.ts';

@@ -7,7 +7,7 @@ const SILENT_SECONDS = 5;
 export type Contact =
   /** The last contact was moments ago, over an open connection. */
   | { readonly kind: 'alive'; readonly secondsAgo: number }
-  /** `time` is RFC 3339. */
+  /** There was no recent contact. `time` is that of the last one (RFC 3339). */
   | { readonly kind: 'silent'; readonly time: string; readonly secondsAgo: number }
   /** It responds, but no longer counts this cluster among its secondaries. */
   | { readonly kind: 'revoked' }
@@ -27,7 +27,7 @@ export type Contact =
 export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'replaced') return { kind: 'replaced' };
   if (dr.role === 'idle') return { kind: 'none' };
-  // The source of a warm standby may serve while updates have stopped.
+  // On a warm standby, use whether the Vault or OpenBao source serves: it may do so even though updates from it have stopped.
   const isReachable = dr.source?.serves ?? dr.connectionState === 'ready';
   if (!isReachable && (dr.linkRefusal === 'revoked' || dr.linkRefusal === 'replaced'))
     return { kind: dr.linkRefusal };

@@ -1,4 +1,7 @@
-/** The server's unauthenticated status responses, as the pages use them. They are parsed here, and trusted everywhere else. */
+/**
+ * Parses the server's unauthenticated status responses (seal status, health and DR status) into the types that the pages use.
+ * Other code trusts the results. A "file copy" is an initial sync that transfers the primary's storage files.
+ */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
@@ -22,6 +25,7 @@ import type { Json } from '../api/call.ts';
 import { list, number, object, text, type Unchecked } from './json-fields.ts';
 import { type Situation, situationOf } from './situation.ts';
 
+/** A DR command, and whether the cluster's current role allows it. */
 export type Command = {
   readonly command: string;
   readonly allowed: boolean;
@@ -30,6 +34,7 @@ export type Command = {
   readonly reason: string;
 };
 
+/** One secondary, as its primary reports it. */
 export type SecondaryRow = {
   readonly id: string;
   readonly apiAddress: string;
@@ -55,6 +60,7 @@ export type SecondaryRow = {
   readonly version: string;
 };
 
+/** The primary, as a secondary reports it. */
 export type PrimaryOfSecondary = {
   readonly apiAddress: string;
   readonly clusterAddress: string;
@@ -64,6 +70,7 @@ export type PrimaryOfSecondary = {
   readonly clockSkewMs: number;
 };
 
+/** The last promotion of this cluster. */
 export type Promotion = {
   readonly time: string;
   readonly planned: boolean;
@@ -85,7 +92,7 @@ export type Promotion = {
 /** Why a former primary serves no clients. */
 export type Fence = {
   readonly reason: string;
-  /** It was restored from a snapshot, and its original still serves. */
+  /** This cluster was restored from a snapshot of another cluster, which still serves. */
   readonly isCopy: boolean;
   /** RFC 3339. */
   readonly time: string;
@@ -121,7 +128,7 @@ type DrFacts = {
   readonly lagUnknownSince: string | undefined;
   readonly lagSeconds: number | undefined;
   readonly lastContact: string | undefined;
-  /** Counted by the server; older releases leave it to the time of the last contact. */
+  /** The seconds since the last contact, as the server counts them. Older releases report only `lastContact`. */
   readonly secondsSinceContact: number | undefined;
   readonly primarySealed: boolean;
   readonly sync: SyncProgress | undefined;
@@ -164,6 +171,7 @@ export type Seal = {
   readonly threshold: number;
   readonly shares: number;
   readonly progress: number;
+  /** How often the submitted key shares could not be combined, because one was invalid. */
   readonly failedRounds: number;
   readonly clusterName: string;
   /** Empty while it is sealed, like the name. */
@@ -199,7 +207,8 @@ export type Health = {
 };
 
 export function parseSeal(json: Json): Seal {
-  // Without a seal stanza, only the last two fields show that the data has an auto seal.
+  // If the configuration has no seal stanza, only the last two of these fields show that the data was encrypted under an auto
+  // seal.
   const isAuto = ['recovery_seal', 'seal_state', 'unsealed_with_recovery_keys'].some((name) => json[name]);
   return {
     initialized: json['initialized'] === true,

@@ -9,8 +9,10 @@ import type { Locked } from './screen.ts';
 /** A status text with its colour. */
 export type StatusLabel = { readonly text: string; readonly tone: Tone };
 
+/** The notice after a Vault or OpenBao snapshot was restored. */
 export const RESTORED = 'The snapshot is restored. Log in with a credential of its source.';
 
+/** The warning for the promotion of a warm standby. */
 export const NO_FENCING =
   'A warm standby cannot fence its source. Keep every node of the source stopped, or both clusters accept writes (split brain).';
 

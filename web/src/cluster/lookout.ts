@@ -1,6 +1,7 @@
 /**
  * Finds the serving cluster when this page's server is down. The page's content security policy allows connections only to that
- * server. So while the server is up, the page starts a worker whose policy names the peers, and restarts it when they change.
+ * server. So while the server is up, the page starts a web worker, whose script is served with a policy that allows the peers
+ * (the other clusters of the replication set). The worker is restarted when the peers change.
  */
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
@@ -60,7 +61,10 @@ export function usePeerProbe(always = false): WhoServes | undefined {
   return answers && whoServes(peers.map((peer, at) => observed(peer, answers[at])));
 }
 
-/** Adds what this browser has seen of the clusters that the server cannot reach. */
+/**
+ * Merges the browser's probe results (`own`) into the server's report (`who`). A cluster that the server cannot reach counts as
+ * serving if the browser saw it serve.
+ */
 export function withOwnObservations(who: WhoServes, own: WhoServes | undefined): WhoServes {
   const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
   const seen = (cluster: ObservedCluster) =>

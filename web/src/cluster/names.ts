@@ -37,7 +37,10 @@ function isTypable(name: string): boolean {
   return /^[!-~]+(?: [!-~]+)*$/.test(name) && name.length <= 60;
 }
 
-/** Names another cluster within a sentence: by its name, or else by its role (`the primary`) with its address or ID. */
+/**
+ * Returns a label for the serving cluster, for use within a sentence. It is the configured name, or else `role` (such as `the
+ * primary`) followed by the address, if that is known.
+ */
 export function servingLabel(serving: Serving | undefined, role: string): string {
   if (serving === undefined) return role;
   if (!GENERATED.test(serving.name)) return serving.name;

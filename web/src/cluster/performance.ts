@@ -21,6 +21,7 @@ export function joinedAsSecondary(
   return now?.mode === 'secondary' && (before?.mode === 'disabled' || before?.mode === 'bootstrapping');
 }
 
+/** Returns the display name of the cluster's performance replication role; undefined if it has none. */
 export function performanceRole(status: PerformanceStatus | undefined): string | undefined {
   if (status?.mode === 'primary') return `Performance primary${status.state === 'running' ? '' : ', idle'}`;
   if (status?.mode === 'secondary') return secondaryProblem(status)?.role.text ?? 'Performance secondary';

@@ -1,6 +1,6 @@
 /**
- * Chooses the screen that matches the cluster's state. The order is Vault's: initialise, unseal, DR secondary, log in, everything
- * else. Pure, and tested for all pairs.
+ * Chooses the screen that matches the cluster's state. A screen is the group of pages that can be used in one state. The order of
+ * precedence is Vault's: initialize, unseal, DR secondary, log in, everything else. Pure.
  */
 import { isBatchToken } from '../session/secrets.ts';
 import type { DrStatus, Seal } from './facts.ts';
@@ -65,9 +65,9 @@ export const HOME: Readonly<Record<Screen, string>> = {
 };
 
 /**
- * Returns the URL to redirect to from `path` (with its query), or undefined to stay. `owner` is the screen of its route;
- * undefined means no such route, for which the app has its own page. A link that cannot open yet waits in `next` for the unseal,
- * the promotion and the login.
+ * Returns the URL to redirect to from `path` (with its query), or undefined to stay. `owner` is the screen that the path's route
+ * belongs to, or undefined for an unknown route, which shows "not found" after login. A link that cannot be opened yet is saved
+ * in the `next` parameter, and opened after the unseal, promotion or login.
  */
 export function redirectFor(
   screen: Screen,
@@ -104,8 +104,9 @@ export function endsSession(to: Screen): boolean {
 }
 
 /**
- * The token that stays in memory when the screen changes, so that nobody enters it twice. A batch token works in every role.
- * An operation token demotes a fenced primary, and then connects it to its successor.
+ * Returns `token` if it should stay in memory when the screen changes, so that the user need not enter it again. A batch token is
+ * kept, because it works in every role. Any token is kept when a fenced primary becomes a secondary, because the next step is to
+ * connect it to the new primary.
  */
 export function retainedToken(from: Screen, to: Screen, token: string | undefined): string | undefined {
   if (from === 'fenced' && to === 'dr-secondary') return token;

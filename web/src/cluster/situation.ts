@@ -1,4 +1,7 @@
-/** The cluster that serves now, what the loss of this one would cost, and what a promotion would do, as the server reports it. Pure. */
+/**
+ * Parses the parts of the DR status that assess the situation: which cluster serves now, what the loss of this one would cost
+ * (`protection`), what a promotion would do, and the readiness checks. Pure.
+ */
 import type {
   PromotionOutlook,
   ProtectionStatus,

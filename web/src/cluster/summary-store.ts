@@ -1,11 +1,14 @@
-/** The summary of the deployment. `summary-watch.ts` collects it, and the pages only display it. */
+/**
+ * Holds the health summary of the whole deployment: which cluster serves, and its problems in order of urgency.
+ * `summary-watch.ts` collects it, and the pages only display it.
+ */
 import type { Summary } from '@holdfast/api/summary/summarize';
 import { useLayoutEffect } from 'react';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
 import type { StatusLabel } from './labels.ts';
 
-/** Undefined before the first round, and while the server does not respond. */
+/** The latest summary. Undefined before the first poll, and while the server does not respond. */
 export const summaryStore: Store<Summary | undefined> = createStore<Summary | undefined>(undefined);
 
 /** Whether the open page displays the summary. It is then collected more often, and no banner repeats it. */
@@ -18,7 +21,10 @@ const HEALTH: Readonly<Record<Summary['health'], StatusLabel>> = {
   critical: { text: 'Critical', tone: 'danger' },
 };
 
-/** The warnings of a site that is lost or has yet to return. Other warnings can last, and must not hide the page. */
+/**
+ * The kinds of warning that count as an incident: those about a site that is lost or has yet to return. Other warnings can last
+ * for a long time, and must not hide the page.
+ */
 const INCIDENTS: readonly Summary['problems'][number]['kind'][] = [
   'secondary-down',
   'link-down',
@@ -39,8 +45,8 @@ export function useShownSummary(): Summary | undefined {
 }
 
 /**
- * Returns the overall health label. A browser sends no token to another site, so even a healthy pair has unchecked parts. If a
- * cluster serves and there are no problems, the label is OK.
+ * Returns the overall health label. It is OK if a cluster serves and there are no problems, even if some checks could not run.
+ * That is normal here, because the browser sends no token to the other site.
  */
 export function healthOf({ health, serving, problems }: Summary): StatusLabel {
   return HEALTH[serving !== null && problems.length === 0 ? 'ok' : health];

@@ -1,4 +1,7 @@
-/** Collects the summary of the deployment, from the server of this page and from what the browser sees of the peers. */
+/**
+ * Polls for the health summary of the whole deployment. It combines this server's status endpoints with the browser's own probes
+ * of the other clusters.
+ */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { WhoServes } from '@holdfast/api/failover';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
@@ -44,7 +47,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
       const asked = ownHealth();
       const status =
         screen === 'sealed' ? undefined : await read<ReportedStatus>('sys/replication/dr/status');
-      // A new or repaired backup shows in the readiness checks first.
+      // Drop the cached reads when the backup's readiness checks change, because a new or repaired backup shows there first.
       const checks = status?.verdict?.checks?.filter(({ name }) => name === 'backup') ?? [];
       const current = checks.map(({ subject, state }) => `${subject} ${state}`).join();
       if (current !== backups) [read, backups] = [cacheAuditedReads(readerUntil(abort.signal)), current];

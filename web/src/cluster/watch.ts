@@ -1,6 +1,8 @@
 /**
- * Polls the server's state, so that pages follow every role change automatically. The three endpoints need a token only on a
- * hardened listener. A change of screen clears the state that must not outlive it.
+ * Polls the server's seal status, health and replication status, so that pages follow every role change automatically. The three
+ * endpoints need a token only on a "hardened" listener, which hides them from anonymous clients. A screen is the group of pages
+ * for one state, such as sealed or logged out. A change of screen or role clears the session and the secrets that must not
+ * outlive it.
  */
 
 import { sysReplicationStatus } from '@holdfast/api/endpoints/sys-replication-status';
@@ -42,13 +44,16 @@ export type Cluster = {
   readonly reachable: boolean;
   /** Whether the status of replication is switched off for this listener (`disabled path`). */
   readonly redacted: boolean;
-  /** Set while the listener hides the replication status, and a valid token would reveal it. */
+  /**
+   * Set while the listener hides the replication status, and a valid token would reveal it. It holds the role as far as
+   * sys/health shows it.
+   */
   readonly locked?: Locked | undefined;
   readonly lag: LagHistory;
   readonly screen: Screen;
   /** The time of the last response, in ms since the page was opened. */
   readonly at: number;
-  /** The time of the last replication status, while the server responds without one. */
+  /** The time of the last replication status. It is set only while the server responds but returns no such status. */
   readonly statusLostAt?: number | undefined;
 };
 

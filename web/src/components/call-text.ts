@@ -1,4 +1,7 @@
-/** A request as commands for a terminal. The token stays in the terminal's environment. Pure. */
+/**
+ * Formats an API request as a CLI command and as a curl command. Neither contains the token, which they take from the terminal's
+ * environment. Pure.
+ */
 
 import { shellWord } from '@holdfast/api/shell-word';
 import { encodePath } from '../api/endpoint-request.ts';
@@ -18,7 +21,7 @@ export type ApiRequest = {
   readonly path: string;
   /** Sent through standard input, so that it does not appear in the process list. */
   readonly body?: Readonly<Record<string, unknown>>;
-  /** A login, for example. */
+  /** Set for a request that needs no token, such as a login. */
   readonly needsNoToken?: true;
 };
 

@@ -19,7 +19,7 @@ export function Calls({
 }: {
   readonly title: string;
   readonly calls: CallText;
-  /** The same with its secrets masked. Only copying gives the real ones. */
+  /** The commands to display, with their secrets masked. The copy button copies `calls`. */
   readonly shown?: CallText;
 }) {
   const [format, setFormat] = useState<(typeof CALL_FORMATS)[number]>('CLI');

@@ -1,4 +1,4 @@
-/** Dialogs. Base UI keeps the focus inside, gives it back, closes on Escape and names it for screen readers. */
+/** Modal dialogs. The Base UI library traps and restores the focus, closes the dialog on Escape, and labels it for screen readers. */
 import { Dialog as Base } from '@base-ui/react/dialog';
 import { type FormEvent, type ReactNode, useState } from 'react';
 import { Button, type ButtonProps } from './button.tsx';

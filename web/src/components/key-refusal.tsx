@@ -14,7 +14,10 @@ export function KeyRefusal({ error }: { readonly error: unknown }) {
   );
 }
 
-/** Shows the failed rounds of a key ceremony. The CLI and the API count a wrong key until there are enough to combine. */
+/**
+ * Warns that the key shares of a key ceremony could not be combined. This happens when a wrong share was entered through the CLI
+ * or the API, which check the shares only once there are enough. `missing` is the number of shares still needed.
+ */
 export function FailedRounds({
   failedRounds,
   missing,

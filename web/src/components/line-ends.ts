@@ -18,7 +18,10 @@ export function selected(value: string, start: number, end: number): string {
   return value.slice(offsetIn(value, start), offsetIn(value, end));
 }
 
-/** The value after an edit that left `shown` in the text area. The edit ends at `caret`, which tells equal lines apart. */
+/**
+ * Applies an edit of the text area to `value`, and keeps the line endings of the untouched parts. `shown` is the text area's
+ * content after the edit. `caret` is where the edit ends, which locates it when neighbouring lines are equal.
+ */
 export function edited(value: string, shown: string, caret: number): string {
   if (!value.includes('\r')) return shown;
   const before = withLf(value);

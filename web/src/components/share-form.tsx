@@ -5,7 +5,10 @@ import { Form } from './form.tsx';
 import { ErrorNotice, Progress } from './page.tsx';
 import { useSending } from './use-sending.ts';
 
-/** Takes the key shares of a Vault or OpenBao, one at a time. Unlike our own, they can only be checked together. */
+/**
+ * A form for entering the key shares of a Vault or OpenBao cluster, one at a time. Unlike Holdfast's own shares, they can only be
+ * checked together.
+ */
 export function ShareForm({
   label = 'Key share of the source',
   count: { progress, threshold },

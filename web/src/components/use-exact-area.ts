@@ -16,7 +16,7 @@ export function useExactArea(
     if (start === end) return;
     event.preventDefault();
     event.clipboardData.setData('text/plain', selected(value, start, end));
-    // Unlike a change of the value, this can be undone.
+    // Delete through the browser instead of setting the value, so that the user can undo the cut.
     if (event.type === 'cut') document.execCommand('delete');
   };
   return {

@@ -1,4 +1,7 @@
-/** A form over a declared endpoint that has fields of the page's own, or asks the server something before it is sent. */
+/**
+ * Renders the form of an API endpoint from a state that the page has created with `useEndpointForm`. The page can add fields of
+ * its own, and run a check (`before`) ahead of the request.
+ */
 import type { ReactNode } from 'react';
 import type { ApiResponse } from '../api/call.ts';
 import { Form } from '../components/form.tsx';
@@ -9,9 +12,9 @@ export type CheckedFormProps = FieldLayout & {
   /** The label of the submit button. */
   readonly submit: string;
   readonly danger?: boolean;
-  /** Why it cannot be sent, besides what is typed. */
+  /** A reason to disable the submit button, apart from invalid input. */
   readonly why?: string | undefined;
-  /** Throws when it must not be sent. */
+  /** Runs before the request, and throws to prevent it. */
   readonly before?: () => Promise<void>;
   readonly onDone: (answer: ApiResponse) => void;
   /** Beside the button, for example a link that leads back. */

@@ -1,4 +1,7 @@
-/** Compares typed names with the existing ones, to report missing names and suggest completions. Pure. */
+/**
+ * Compares the names typed into a form field with the existing items, to report missing names and suggest completions. A
+ * `Reference` describes the kind of item that the field names, such as policies. Pure.
+ */
 import type { Reference, Source } from './references.ts';
 
 /** An existing item that a field may name. An item that has both a name and an ID can be named by either. */
@@ -12,6 +15,7 @@ export type Suggestion = {
 
 const SUGGESTIONS_MAX = 50;
 
+/** Splits a text into names at commas and line breaks. */
 export function namesIn(text: string): readonly string[] {
   return text
     .split(/[,\n]/)
@@ -19,6 +23,7 @@ export function namesIn(text: string): readonly string[] {
     .filter((name) => name !== '');
 }
 
+/** Returns the existing item that has this name or ID. */
 export function choiceOf(reference: Reference, choices: readonly Choice[], name: string): Choice | undefined {
   const wanted = reference.isCaseless ? name.toLowerCase() : name;
   return choices.find((choice) => choice.name === wanted || choice.id === wanted);
@@ -28,12 +33,16 @@ export function isGlob({ hasGlobs }: Reference, name: string): boolean {
   return hasGlobs === true && name.includes('*');
 }
 
+/** Whether `name` names no existing item. Globs and built-in names are never missing. */
 export function isMissing(reference: Reference, choices: readonly Choice[], name: string): boolean {
   if (isGlob(reference, name) || reference.builtIn?.includes(name)) return false;
   return choiceOf(reference, choices, name) === undefined;
 }
 
-/** Completions of the name that is being typed; after a complete one, the others. `many`: names are joined by commas. */
+/**
+ * Suggests completions of the name that is being typed or, if that name is complete, the items not yet named. With `many`, the
+ * field holds several comma-separated names.
+ */
 export function suggestionsFor(
   reference: Reference,
   choices: readonly Choice[],

@@ -1,4 +1,4 @@
-/** The input that fits a declared field. */
+/** Renders the input control that matches the declared type of an endpoint's field. */
 import type { Field } from '@holdfast/api';
 import {
   CheckboxField,
@@ -21,11 +21,11 @@ export type FieldInputProps = {
   readonly label?: string | undefined;
   readonly help?: string | undefined;
   readonly required?: boolean;
-  /** What the field names, if those can be listed. */
+  /** Set if the field names other items that can be listed, such as policies. The input then suggests their names. */
   readonly reference?: Reference | undefined;
 };
 
-/** Texts that are pasted whole and may be long. */
+/** Matches the names of fields whose values are long and usually pasted. They get a text area. */
 const LONG =
   /(?:^|_)(?:token|cert|certificates?|crl|csr|pem|tls_ca|(?<!password_)policy|policy_document|rules|ldif|public_key|pgp_key)$/;
 

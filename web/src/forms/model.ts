@@ -16,8 +16,8 @@ export type FormInput = Readonly<Record<string, string | boolean>>;
 export type FieldErrors = Readonly<Record<string, string>>;
 
 /**
- * The fields to show, in the order of the declaration, or exactly those named and in that order. Deprecated ones
- * never, and those in the path only when asked for: the page knows them.
+ * Returns the fields to show. With `names`, these are exactly the named fields, in that order. Otherwise they are all declared
+ * fields except deprecated ones and path parameters, which the page supplies.
  */
 export function formFields(endpoint: Endpoint, names?: readonly string[]): readonly FormField[] {
   if (names !== undefined) {
@@ -52,7 +52,7 @@ function shownValue(value: unknown, field: Field): string {
   // For numbers, declarations and responses use 0 for "unset".
   if (value === 0 && field.type === 'int') return '';
   if ((value === 0 || value === '0s') && field.type === 'duration') return '';
-  // Entries of a `whole` list can span lines, so several of them are shown as JSON.
+  // In a `whole` list, entries are not split at commas or line breaks. Several such entries are therefore shown as JSON.
   if (Array.isArray(value) && field.whole && value.length > 1) return JSON.stringify(value, null, 2);
   if (Array.isArray(value) && field.type !== 'any') return value.join('\n');
   if (typeof value === 'object') {

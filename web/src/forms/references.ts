@@ -14,14 +14,14 @@ export type Reference = {
   readonly noun: string;
   readonly sources: readonly Source[];
   readonly mount?: string | undefined;
-  /** Valid although no list has them. */
+  /** Names that are valid although no list contains them. */
   readonly builtIn?: readonly string[];
-  /** Valid, but never suggested and without a page. */
+  /** Names that are valid, but are never suggested or linked. */
   readonly unoffered?: readonly string[];
   readonly isCaseless?: true;
   /** A "*" in a name is a wildcard. */
   readonly hasGlobs?: true;
-  /** The mount is typed, so a 404 may mean that it has no such list. */
+  /** The mount path comes from user input, so a 404 may mean that the mount has no such list, not that the list is empty. */
   readonly isGuessed?: true;
 };
 

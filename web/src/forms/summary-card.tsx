@@ -99,6 +99,7 @@ export function SummaryCard(props: Props) {
   );
 }
 
+/** Renders the form, and resets it when newer `data` arrives, unless that would discard unsaved input. */
 function SettledForm({
   data,
   editing,

@@ -24,6 +24,7 @@ const ALWAYS =
 /** Policies determine what a login can do, so they come first. */
 const FIRST = /^(?:name|(?:token_)?policies)$/;
 
+/** Returns the display values of those `fields` that `data` contains, with the name and the policies first. */
 export function settingsOf(
   fields: readonly FormField[],
   data: Readonly<Record<string, unknown>>,

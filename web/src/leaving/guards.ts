@@ -30,6 +30,7 @@ export function isUnsaved(): boolean {
   return losses.size > 0;
 }
 
+/** Whether a navigation needs confirmation now: something would be lost, and no request is being sent. */
 export function isGuarded(): boolean {
   return losses.size > 0 && sending === 0;
 }
@@ -41,6 +42,7 @@ export function confirmBeforeLeaving(go: () => void): void {
   else confirmLeaving(loss, go);
 }
 
+/** Shows the prompt for `loss`, and calls `go` if the user confirms. */
 export function confirmLeaving(loss: Loss, go: () => void): void {
   guardedStore.set(true);
   leavingStore.set({ ...loss, go });

@@ -16,7 +16,7 @@ const routeStore: Store<Route> = createStore<Route>({ path: '/', search: '' });
 /** Entries of the tab's history are numbered, so that it is known how far a step went. */
 let position = 0;
 
-/** Number of the entry that the user agreed to go to; a step to any other one is asked about. */
+/** The number of the history entry that the user has confirmed going to. A step to any other entry needs confirmation. */
 let agreed: number | undefined;
 
 /** Starts tracking the browser's history. Call it once, before anything is rendered. */
