@@ -1,6 +1,6 @@
 /**
  * The requests that replace or discard data, so that `write` and `delete` ask for the same confirmation as the dedicated
- * commands.
+ * commands. A `Question` describes the `effect` to confirm. With `byName`, the user confirms by typing the cluster's name.
  */
 import { parseBool } from '@holdfast/api/values';
 import type { Question } from '../input/confirmation.ts';

@@ -31,7 +31,10 @@ export type Check = {
   run(context: CheckContext): AsyncGenerator<Finding>;
 };
 
-/** Returns the worst level whose limit `<prefix>_<level>` is exceeded. */
+/**
+ * Returns the most severe level (critical, warning or informational) whose threshold, the setting `<prefix>_<level>`, is
+ * exceeded; otherwise `ok`.
+ */
 export function graded(
   { limit }: CheckContext,
   prefix: string,

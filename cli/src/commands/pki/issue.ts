@@ -39,6 +39,7 @@ Usage: {program} pki issue [options] PARENT MOUNT K=V...
   },
 });
 
+/** Generates a CSR in the mount, has the parent issuer sign it, and imports the certificate. The K=V `pairs` override `defaults`. */
 export async function issueIntermediate(
   call: Call<typeof issueFlags>,
   [parentPath = '', mountPath = '', ...pairs]: readonly string[],

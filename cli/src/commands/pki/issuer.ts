@@ -44,6 +44,7 @@ function leadsTo(parent: X509Certificate, child: Issuer): boolean {
   return [...reached].some(({ raw }) => raw.equals(parent.raw));
 }
 
+/** Compares two issuers by the five criteria of Vault's `pki verify-sign`. */
 export function relationOf(parent: Issuer, child: Issuer) {
   return {
     key_id_match: Buffer.compare(parent.facts.subjectKeyId, child.facts.authorityKeyId) === 0,

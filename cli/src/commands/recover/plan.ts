@@ -1,4 +1,7 @@
-/** A recovery through sys/recovery: the dry run, the confirmation, and the run of that plan. */
+/**
+ * Recovers items from a loaded snapshot through sys/recovery. It first gets a plan from a dry run, and warns of the credentials
+ * and permissions that would regain access. After any confirmation that is required, it runs that plan.
+ */
 import type { Deletion, Recovery } from '@holdfast/api/recovery';
 import {
   createdNamespaces,

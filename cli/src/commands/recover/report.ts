@@ -1,4 +1,7 @@
-/** The text of a recovery or its dry run. */
+/**
+ * Formats the result of `recover` or of its dry run. An item *regains access* if the recovery brings back a credential or
+ * permission that had been removed. An item is *left out* if it differs from the snapshot and the recovery does not undo that.
+ */
 import type { Deletion, Recovery, RecoveryItem } from '@holdfast/api/recovery';
 import {
   firstOfSeries,
@@ -45,6 +48,10 @@ export function outcomeText(program: string, run: Recovery, earlier: readonly De
   );
 }
 
+/**
+ * Lists the mounts and namespaces that were deleted before the snapshot's time, with the command that recovers from an earlier
+ * time; '' if there are none.
+ */
 export function earlierText(program: string, { path, to }: Recovery, earlier: readonly Deletion[]): string {
   const first = firstOfSeries(earlier);
   if (first === undefined) return '';

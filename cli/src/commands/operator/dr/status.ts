@@ -286,7 +286,10 @@ function lossText(promotion: Reported<PromotionStatus>): string {
   return lost === null || lost === 0 ? unknown : `${unknown}, at least ${walEntries(lost)}`;
 }
 
-/** Lists the secondaries that keep writes which their primary lacks, according to its status `data`. */
+/**
+ * Returns a line for each secondary that keeps stranded writes, according to the primary's status `data`. If no cluster is known
+ * to keep any, it returns the primary's summary of lost writes, if there is one.
+ */
 export function strandedElsewhere(data: ReportedStatus): readonly string[] {
   // A replaced primary no longer learns of them.
   if (data.role === 'fenced') return [];

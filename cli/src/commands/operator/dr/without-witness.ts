@@ -1,4 +1,4 @@
-/** The override for a manual promotion that cannot claim the witness. */
+/** The flag `-without-witness`, which allows a manual promotion although the witness is unreachable and so cannot record it. */
 
 import { OVERRIDES } from '@holdfast/api/overrides';
 import { flags } from '../../../flags/flag.ts';

@@ -1,6 +1,8 @@
 /**
- * The common driver of the four DR workflows: show the server's plan, get confirmation and tokens, and repeat the request until
- * it completes. The server holds the logic and the journal, so this command can be interrupted at any time.
+ * The common driver of the four DR workflows: failover, switchover, failback and follow. It shows the server's plan, gets
+ * confirmation and tokens, and repeats the request until it completes. A plan's `possible` is `yes`, `no`, `force` (only with
+ * -force, because of its `obstacles`) or `done` (already complete). The server holds the logic and saves the progress, so the
+ * command can be interrupted at any time.
  */
 import { isServingObstacle } from '@holdfast/api/conditions/released';
 import type { ReportedStatus } from '@holdfast/api/dr-status';

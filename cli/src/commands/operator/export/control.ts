@@ -1,4 +1,7 @@
-/** Export commands for key holders and other operators: submit shares, show the status, cancel. */
+/**
+ * The parts of `operator export` that show the status, cancel, and collect key shares. An export needs a quorum of this cluster's
+ * key shares, which their holders submit under the export's nonce.
+ */
 import type { ExportAttempt } from '@holdfast/api/export-status';
 import type { ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
@@ -71,6 +74,7 @@ export async function collectShares(session: Session, first: ExportAttempt): Pro
   if (state !== 'authorized') throw new Failure(2, `Error: ${message}.`);
 }
 
+/** Throws Failure 1 if key shares would have to be prompted for at a terminal despite -non-interactive. */
 export function mustAllowPrompt({ host, nonInteractive }: Session): void {
   if (nonInteractive && host.stdin.isTerminal)
     throw new Failure(

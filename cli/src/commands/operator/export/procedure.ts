@@ -46,6 +46,10 @@ const DOUBTFUL_MS_MAX = 60_000;
 const UNDO_ATTEMPTS = 10;
 const UNDO_PAUSE_MS = 2000;
 
+/**
+ * Runs a whole export, or only its dry run, and prints the report. After a successful export this cluster no longer serves
+ * clients.
+ */
 export async function exportTo(session: Session, targetClient: Client, options: Options): Promise<ExitCode> {
   const { terminal, host } = session;
   // Read the status before anybody types a key, because it fails without a root token.
@@ -200,7 +204,8 @@ async function undo(session: Session, { nonce, mayHaveCompleted }: Attempt): Pro
   for (let attempt = 1; ; attempt++) {
     try {
       const status = await readStatus(session);
-      // A node that has taken over knows no nonce, and may have the marker of this export.
+      // A node that became active meanwhile knows no nonce, but may have the stored flag by which this export stopped the
+      // cluster.
       if (status.nonce === nonce || (status.nonce === '' && mayHaveCompleted))
         await session.client.delete(EXPORT_PATH, { force: String(mayHaveCompleted) });
       else if (status.nonce !== '' || status.exported)

@@ -1,4 +1,4 @@
-/** The requests of an export to this cluster. */
+/** Requests to this cluster's sys/export, the API that runs an export to Vault or OpenBao. An export is identified by its nonce. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ExportAttempt, ExportStatus } from '@holdfast/api/export-status';
 import type { Client } from '../../../client/client.ts';

@@ -1,4 +1,7 @@
-/** The Vault or OpenBao server that gets an export. */
+/**
+ * Checks and prepares the target of `operator export`, an empty Vault or OpenBao server, and waits until it serves the exported
+ * data.
+ */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -156,8 +159,8 @@ export async function takeSnapshot({ client }: Target): Promise<string> {
 }
 
 /**
- * Applies the export report's preparations to the target. With `isPartial`, a write that the target refuses becomes a loss of the
- * export.
+ * Sends the target the writes that the export report lists as `preparations`, such as audit devices, which must exist before the
+ * export. With `isPartial`, a write that the target refuses becomes a loss of the export.
  */
 export async function prepareTarget(
   { terminal }: Session,

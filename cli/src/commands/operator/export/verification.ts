@@ -21,6 +21,7 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/;
 /** Each server rounds times in its own way, ms. */
 const TIME_TOLERANCE_MS = 1000;
 
+/** Performs the read of each check on `server`, and returns the results in the same order. */
 export async function readAll(server: Client, checks: readonly ExportCheck[]): Promise<readonly Reading[]> {
   const client = server.with({ transport: { ...server.settings.transport, keepsAlive: true } });
   const readings: Reading[] = [];
@@ -32,6 +33,10 @@ export async function readAll(server: Client, checks: readonly ExportCheck[]): P
   return readings;
 }
 
+/**
+ * Compares this cluster's results (`ours`) with the target's (`theirs`). A check that this cluster could not read is listed as
+ * `unread`.
+ */
 export function compare(
   checks: readonly ExportCheck[],
   ours: readonly Reading[],

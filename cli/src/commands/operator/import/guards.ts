@@ -1,7 +1,7 @@
 /**
  * Chooses the guards for `operator import`. A guard checks each change, and refuses one that would lock the operators out of the
  * target cluster. Generated deployments and self-initialized clusters have no root token, so nobody could repair a lockout there.
- * Other clusters get no guards and none of their requests: an import into them behaves as in version 0.3.0.
+ * Other clusters get no guards, so an import into them sends no extra requests and behaves as in version 0.3.0.
  */
 import { mapOf, type TreeMap } from '../../../output/tree.ts';
 import { type Operators, operatorsGuard, operatorsOf } from './operators.ts';
@@ -10,8 +10,9 @@ import { requestsGuard } from './requests-guard.ts';
 import type { Guard, Servers } from './section.ts';
 
 /**
- * Returns the guards for a run. `setup` is how the target says that it was set up: `generated` for a generated deployment, and ''
- * after a plain initialization.
+ * Returns the guards for a run. `operators` describes the policies and logins of a generated deployment's administrators and
+ * on-call operators. `setup` is how the target says that it was set up: `generated` by `operator deploy`, and '' after a plain
+ * initialization.
  */
 export async function guardsOf(
   run: Servers,

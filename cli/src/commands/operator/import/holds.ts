@@ -22,6 +22,7 @@ const GROUPS = 'identity/group/id/';
 /** Mounts that every server has. Access to them is granted only by ACL policies. */
 const BUILT_IN: readonly string[] = ['sys/', 'identity/', 'cubbyhole/', 'auth/token/'];
 
+/** The path prefixes of one namespace that are held back, each with the missing restriction that is the cause. */
 export class Holds {
   /** The operators' access to protect. Set only in the root namespace of a generated deployment. */
   readonly operators: Operators | undefined;

@@ -27,6 +27,10 @@ export function fingerprint(salt: string, tree: Tree | undefined): string {
     .slice(0, 32);
 }
 
+/**
+ * The journal of one section (the items of one kind), by item name. The strings of `section` identify it. Call `load` before
+ * reading `entries`.
+ */
 export class Journal {
   readonly entries = new Map<string, Entry>();
   readonly #target: Server;

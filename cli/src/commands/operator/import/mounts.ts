@@ -1,6 +1,7 @@
 /**
  * Imports the mount tables of secrets engines and auth methods from the source, a Vault or OpenBao server. A mount keeps its
- * accessor, by which a later run detects that it was moved.
+ * accessor, by which a later run detects that it was moved. Each mount type has a function that yields its sections, a section
+ * being the items of one kind. A hold on a path keeps the items below it from being imported.
  */
 
 import { ABSENT_AUTH_METHODS, ABSENT_ENGINES, notInHoldfast } from '@holdfast/api/absent';

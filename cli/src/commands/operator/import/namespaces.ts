@@ -1,6 +1,6 @@
 /**
  * Imports child namespaces from the source, a Vault or OpenBao server. Each namespace is an item of its parent, and its contents
- * are imported by a `Run` of their own.
+ * are imported by a `Run` of their own. Journals, which the target stores, record what earlier runs imported from each origin.
  */
 import { mapOf, textOf } from '../../../output/tree.ts';
 import { pick } from './fields.ts';

@@ -47,6 +47,10 @@ const NEEDS = [
   ...ON_CALL_NEEDS.map((need) => ({ name: ON_CALL, ...need })),
 ];
 
+/**
+ * Reads the operators' policies from the target, and compares them with the source's. `enabledHere` has the auth mounts that were
+ * not imported.
+ */
 export async function operatorsOf({ source, target }: Servers, enabledHere: TreeMap): Promise<Operators> {
   const policies = new Map<string, string>();
   const differing: string[] = [];
@@ -61,6 +65,10 @@ export async function operatorsOf({ source, target }: Servers, enabledHere: Tree
   return { policies, differing, logins: new Map(logins) };
 }
 
+/**
+ * Returns the check that an import runs on each change, so that the operators' policies, token roles, auth methods and MFA
+ * enforcements stay as they are.
+ */
 export function operatorsGuard(operators: Operators): Guard {
   return {
     logins: [...operators.logins.keys()].map((path) => ({ mount: `auth/${path}`, role: '' })),

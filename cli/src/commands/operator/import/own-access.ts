@@ -91,6 +91,10 @@ export class OwnAccess implements Guard {
     return new OwnAccess(run, token, entity, loginsOf(token, entity, mounts, enabledHere));
   }
 
+  /**
+   * Checks a planned change of the item at `path`. Returns true if the item must be left as it is, and false if the import may go
+   * on with it. Throws ItemFailure if the change could lock the caller out.
+   */
   async keeps(path: string, change: Planned): Promise<boolean> {
     // A conflicting item is not written, so it needs no check, unless it is a policy. Only a refused policy holds back the items
     // that name it; after a mere conflict they would be imported and get the caller's rights.

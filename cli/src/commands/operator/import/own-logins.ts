@@ -66,7 +66,10 @@ export function aliasesOf(entity: TreeMap): readonly TreeMap[] {
   return [entity.get('aliases') ?? []].flat().map((alias) => mapOf(alias));
 }
 
-/** Whether the login may read the item `<folder>/<name>` of its mount, apart from group mappings and CRLs. */
+/**
+ * Whether the caller's login may depend on the item `<folder>/<name>` of its auth mount. `present` is that item on this server,
+ * if it exists. Group mappings and CRLs are checked elsewhere.
+ */
 export function dependsOn(
   { type, user, role, meta }: Login,
   folder: string,

@@ -1,4 +1,8 @@
-/** Tracks the combined permissions of one token's policies while an import changes them. */
+/**
+ * Checks whether an import's changes to ACL policies would take from its caller the right to rewrite its own policies and to run
+ * another import. A `Rule` is the stanza of a policy that applies to a path. It `restricts` if it denies the path or constrains
+ * its requests.
+ */
 import { matchesPath, moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
 import { textOf, textsOf } from '../../../output/tree.ts';
 import type { Server } from './server.ts';

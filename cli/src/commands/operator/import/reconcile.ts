@@ -14,7 +14,10 @@ import type { Change } from './report.ts';
 import { type ImportContext, type Item, isExcluded, type Section } from './section.ts';
 import { Conflict, ItemFailure } from './server.ts';
 
-/** The number of items whose journal entries are written together. */
+/**
+ * The number of items whose journal entries are written together. Each is first recorded as `BEGUN`, so that the next run
+ * recognizes an interrupted write as its own.
+ */
 const BATCH_MAX = 128;
 
 type Work = { readonly place: ImportContext; readonly section: Section; readonly journal: Journal };

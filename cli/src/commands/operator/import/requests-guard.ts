@@ -21,6 +21,10 @@ const REQUESTS_MIN = 10;
 const WAIT_SECONDS_MAX = 3600;
 const FREE_LEASES_MIN = 10;
 
+/**
+ * Returns the guard. `logins` are the auth mounts and roles with which the operators log in. Its `keeps` returns true if an item
+ * is to be left as it is, and throws ItemFailure for an unsafe change.
+ */
 export function requestsGuard(run: Servers, logins: Logins): Guard {
   return {
     logins: [],

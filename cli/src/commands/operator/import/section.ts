@@ -25,6 +25,7 @@ export type Run = Options & {
   readonly source: Server;
   readonly target: Server;
   readonly report: Report;
+  /** The paths that are not imported, because a restriction on them is missing. */
   readonly holds: Holds;
   /** The checks against a lockout. Empty except in the namespace in which the run begins. */
   readonly guards: readonly Guard[];
@@ -97,6 +98,7 @@ export type Section = {
 /** The sections of a mount, each after those that it refers to. */
 export type Sections = (context: ImportContext) => Iterable<Section> | AsyncIterable<Section>;
 
+/** Whether a guard protects the auth method at `mount`, because a user's access to the target depends on it. */
 export function isGuardedLogin({ guards }: Run, mount: string): boolean {
   return guards.some(({ logins }) => logins.some((login) => login.mount === mount));
 }

@@ -41,7 +41,10 @@ export function singleSection(context: ImportContext, endpoint: Endpoint, adapt?
   };
 }
 
-/** Marks `section` as one whose items restrict the rest of the mount. */
+/**
+ * Marks `section` as one whose items restrict the rest of the mount. While one of them is not imported, the later sections are
+ * held back.
+ */
 export function restricting(section: Section): Section {
   return { ...section, restrictsMount: true };
 }

@@ -42,6 +42,7 @@ export class Throttle {
     return this.#round;
   }
 
+  /** Records a response other than 429, which resets the backoff. */
   served(): void {
     this.#served += 1;
     this.#waits = 0;

@@ -174,6 +174,7 @@ function filtersTable(filters: Readonly<Record<string, ShownFilter>>): string {
   return [table([['Secondary', 'Mode', 'Paths'], ...rows]), ...notes].join('\n\n');
 }
 
+/** Explains a filter that awaits an operator's decision, because a promotion lost, or may have lost, a stricter version of it. */
 function undecidedText(id: string, { previous, paused }: NonNullable<ShownFilter['undecided']>): string {
   if (paused)
     return `Replication to ${id} is paused, because a stricter filter may have been lost. Run "filter set" or "filter delete" to resume it.`;

@@ -3,7 +3,10 @@ import type { BaseCall } from '../../../command.ts';
 import { toPlain } from '../dr/responses.ts';
 import { printResponse } from '../dr/rows.ts';
 
-/** Like `printResponse`, for a response whose type `T` the API declares. */
+/**
+ * Awaits a response and prints it: as the text that `paragraphs` returns in table format, and unchanged in other formats. Returns
+ * its data as `T`, the type that the API declares. `failure` begins the error message.
+ */
 export async function printTyped<T>(
   call: BaseCall,
   failure: string,

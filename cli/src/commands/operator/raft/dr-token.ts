@@ -9,8 +9,8 @@ import { DR_TOKEN_FLAG, type DrTokenCall, drTokenOf, isBatchToken } from '../dr/
 export const drTokenFlag = flags({ 'dr-token': DR_TOKEN_FLAG });
 
 /**
- * Writes to `path` with the DR operation token in the body, which a primary ignores. If it refuses the caller's own token, a
- * batch token is used instead.
+ * Writes to `path` with the token of -dr-token in the body, where a DR secondary expects it and a primary ignores it. If the
+ * server refuses the caller's own token and -dr-token is a batch token, the request is repeated with that one.
  */
 export async function writeWithDrToken(
   call: DrTokenCall,

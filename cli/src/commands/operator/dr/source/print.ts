@@ -32,6 +32,10 @@ export function stateText({ summary, remedy }: Reported<SourceStatus>): string {
   return wrap([summary, remedy].filter(Boolean).join(' '));
 }
 
+/**
+ * Formats what the conversion of the source's snapshot has reported: the excluded paths, the differences, the closed items, and
+ * the problems that stop it.
+ */
 export function findingParagraphs({
   exclude,
   notes,

@@ -1,4 +1,8 @@
-/** Waits for a warm standby's next conversion. The server does the work, so the command can be interrupted at any time. */
+/**
+ * Waits while a warm standby downloads a snapshot of its source (a Vault or OpenBao cluster) and converts it. The server does the
+ * work, so the command can be interrupted at any time. The state `following` means that updates work, and `starting` that the
+ * first one is under way. In any other state they have stopped, for example for lack of key shares (`needs-keys`).
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { SourceDetails, SourceKeyProgress, SourceStatus } from '@holdfast/api/warm-standby';
 import type { Client } from '../../../../client/client.ts';

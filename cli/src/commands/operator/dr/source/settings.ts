@@ -1,4 +1,4 @@
-/** The flags that set up a warm standby, and the fields of sys/replication/dr/source that they give. */
+/** The flags that configure a warm standby, and their conversion to the request fields of sys/replication/dr/source. */
 import type { Call } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
@@ -48,6 +48,7 @@ export function settingsOf(call: SettingsCall): Struct {
   };
 }
 
+/** Returns the request fields with which the warm standby logs in to its source: a token, or an AppRole's role ID and secret ID. */
 export async function credentialOf(call: SettingsCall): Promise<Struct> {
   const {
     'source-role-id-file': role,

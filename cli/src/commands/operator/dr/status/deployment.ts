@@ -1,4 +1,7 @@
-/** The requests behind the summary of `operator dr status`. Each has a short deadline, and none is retried. */
+/**
+ * Queries the nodes of all sites for the summary of `operator dr status`. The result, `Facts`, is the health and status of each
+ * node that responded. Each request has a short deadline, and none is retried.
+ */
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
 import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';

@@ -20,6 +20,7 @@ const WITHOUT_LOGIN = [
 ] as const;
 const NOT_SECONDARY = 'Not a DR secondary.';
 
+/** Connects, and chooses the API path by the cluster's role and the kind of token. */
 export async function strandedClient(call: DrTokenCall): Promise<StrandedClient> {
   const token = await drTokenOf(call);
   const connected = await call.connect();

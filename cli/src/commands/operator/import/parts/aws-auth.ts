@@ -1,6 +1,7 @@
 /**
  * Imports the AWS auth method from a Vault or OpenBao server (the source). A section is the items of one kind. The sections that
- * restrict roles come before the roles: the server ID, the nonces and the denied tags.
+ * restrict roles come before the roles: the server ID, the nonces and the denied tags. If an item of a `restricting` section is
+ * not imported, the later sections are not either. `raw` reads the source's storage, and exists only with -source-raw.
  */
 import {
   awsAuthAccessListSettings,

@@ -12,8 +12,8 @@ import { bodyOf, namedSection, readListed, restricting, singleSection } from '..
 const LEGACY_TYPES = 'iam_user,federation_token';
 
 /**
- * Yields the import sections of an AWS secrets engine. Without its root configuration a role would use this server's own
- * credentials.
+ * Yields the import sections of an AWS secrets engine. The roles are imported only if the `restricting` sections were: without
+ * its root configuration a role would use this server's own credentials.
  */
 export function* aws(context: ImportContext): Iterable<Section> {
   yield restricting(singleSection(context, awsRootConfig, (shown) => rootOf(context, shown)));

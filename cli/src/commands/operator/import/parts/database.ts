@@ -1,6 +1,7 @@
 /**
  * Imports database connections and roles from a Vault or OpenBao server (the source). A section is the items of one kind. An
- * import changes no password at any database.
+ * import changes no password at any database. `raw` reads the source's storage, and exists only with -source-raw. Without it a
+ * new connection gets the placeholder password `HIDDEN`.
  */
 import {
   DATABASE_PLUGINS,

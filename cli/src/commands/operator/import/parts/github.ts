@@ -5,8 +5,8 @@ import type { ImportContext, Item, Section } from '../section.ts';
 import { readListed, restricting, singleSection } from '../settings.ts';
 
 /**
- * The configuration is imported last: a member could otherwise log in without its mappings, and so without the denials in their
- * policies.
+ * Yields the team and user mappings, and then the configuration, which is skipped if a mapping was not imported. A member could
+ * otherwise log in without its mappings, and so without the denials in their policies.
  */
 export function* github(context: ImportContext): Iterable<Section> {
   for (const folder of ['map/teams/', 'map/users/']) {

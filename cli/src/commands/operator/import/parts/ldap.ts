@@ -1,6 +1,6 @@
 /**
  * Imports the LDAP auth method and the LDAP secrets engine from a Vault or OpenBao server (the source). A section is the items of
- * one kind. An import changes no password in a directory.
+ * one kind. An import changes no password in a directory. `raw` reads the source's storage, and exists only with -source-raw.
  */
 import type { Endpoint } from '@holdfast/api';
 import { ldapConfig, ldapLibrary, ldapRole, ldapStaticRole } from '@holdfast/api/endpoints/ldap';
@@ -23,8 +23,8 @@ const SHARED_LIBRARY_NOTE =
   'both servers now lend these accounts, and the first check-out here changes a password; delete the set on the source server when the clients move';
 
 /**
- * The configuration is imported last: a user could otherwise log in without its mappings, and so without the denials in their
- * policies.
+ * Yields the sections of the LDAP auth method: the group and user mappings, and then the configuration, which is skipped if a
+ * mapping was not imported. A user could otherwise log in without its mappings, and so without the denials in their policies.
  */
 export async function* ldapAuth(context: ImportContext): AsyncIterable<Section> {
   // Write `case_sensitive_names` first, because it decides how the mappings are stored. No login works with this setting alone.
@@ -44,6 +44,7 @@ export async function* ldapAuth(context: ImportContext): AsyncIterable<Section> 
   yield configOf(context, ldapAuthConfig);
 }
 
+/** Yields the sections of the LDAP secrets engine: its configuration, roles, static roles and library sets. */
 export function* ldap(context: ImportContext): Iterable<Section> {
   const { source, report, mount } = context;
   yield configOf(context, ldapConfig);

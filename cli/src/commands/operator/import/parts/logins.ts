@@ -1,6 +1,8 @@
 /**
  * Imports the token, userpass, JWT, Kubernetes and cert auth methods from a Vault or OpenBao server (the source). Each generator
- * yields sections, a section being the items of one kind.
+ * yields sections, a section being the items of one kind. If an item of a `restricting` section is not imported, the later
+ * sections are not either. `raw` reads the source's storage, and exists only with -source-raw. `HIDDEN` is a placeholder for a
+ * secret that could not be read.
  */
 import { randomBytes } from 'node:crypto';
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';

@@ -61,6 +61,7 @@ export function* quotas(context: ImportContext): Iterable<Section> {
   yield namedSection(context, sysQuotasLeaseCount, (quota) => without(quota, ['counter']));
 }
 
+/** Notes in the report that tokens and leases stay on the source. */
 export function reportCredentials({ report }: Run): void {
   report.note(
     'auth/token/accessors',
@@ -72,6 +73,7 @@ export function reportCredentials({ report }: Run): void {
   );
 }
 
+/** Reports the source's items of features that Holdfast lacks as not imported. */
 export async function reportUnsupported(run: Run): Promise<void> {
   const { source, report } = run;
   for (const path of LACKING) {

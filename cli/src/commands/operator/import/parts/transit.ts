@@ -1,6 +1,7 @@
 /**
  * Imports transit keys from a Vault or OpenBao server (the source). Each is restored from a key backup, which is read from
- * sys/raw, taken by the source, or assembled from its exports.
+ * sys/raw, taken by the source, or assembled from its exports. `raw` reads sys/raw, and exists only with -source-raw. The
+ * function `transit` yields sections, a section being the items of one kind.
  */
 
 import { transitCacheConfig, transitConfigKeys, transitKey } from '@holdfast/api/endpoints/transit-keys';

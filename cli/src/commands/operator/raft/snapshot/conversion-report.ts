@@ -6,7 +6,10 @@ import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import type { Terminal } from '../../../../terminal.ts';
 
-/** Prints the report. The exit code is 2 after a failure, and with blockers. */
+/**
+ * Prints the report. The exit code is 2 after a failure, and if there are blockers, which are items that cannot be converted and
+ * so stop the restore.
+ */
 export function printConversion(terminal: Terminal, status: ConversionStatus): ExitCode {
   const { state, message, report } = status;
   if (terminal.format !== 'table') printTree(terminal, status);
@@ -45,10 +48,12 @@ function reportParagraphs({
   ];
 }
 
+/** Formats a finding: the paths that it concerns, then its text, indented. */
 export function findingLines({ text, paths, count }: ConversionFinding): readonly string[] {
   return [...paths, ...more(count - paths.length), `    ${text}`];
 }
 
+/** Returns one paragraph with `lines` indented below `title`, or none without lines. */
 export function section(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : [[title, ...lines.map(printable)].join('\n  ')];
 }

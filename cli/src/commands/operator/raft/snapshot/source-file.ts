@@ -1,4 +1,7 @@
-/** A snapshot that a restore can read more than once: for its index, for the server, and again after a redirect. */
+/**
+ * Opens a snapshot for upload as a regular file, because a restore reads it more than once: for its metadata, for the upload, and
+ * again after a redirect.
+ */
 import { createReadStream } from 'node:fs';
 import { mkdtempDisposable, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
