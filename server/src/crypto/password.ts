@@ -20,6 +20,7 @@ type Queue = {
    * longer if other tenants wait too.
    */
   readonly lengthMax: number;
+  /** The most waiting jobs of one caller. `isFullOfOwn` is the error message for this limit, and `isFull` for `lengthMax`. */
   readonly ownMax: number;
   readonly isFull: string;
   readonly isFullOfOwn: string;

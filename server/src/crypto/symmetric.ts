@@ -27,7 +27,10 @@ export function sha256(message: Bytes): Bytes {
 
 let zlib: typeof import('node:zlib') | undefined;
 
-/** node:zlib is loaded at the first call, so that a start does not wait for it. */
+/**
+ * Computes the CRC-32 of `message`, continuing from `previous`. node:zlib is loaded at the first call, so that startup does not
+ * wait for it.
+ */
 export function crc32(message: Bytes, previous = 0): number {
   zlib ??= process.getBuiltinModule('node:zlib');
   // zlib would restart the checksum for an array without backing memory.

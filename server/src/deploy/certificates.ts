@@ -12,7 +12,10 @@ import { type Description, publicHost, type Site } from './description.ts';
 import type { Draft } from './draft.ts';
 import { HELM, LAYOUT, NODE_FILES } from './layout.ts';
 
-/** `bundle` is what nodes and clients trust. It is empty until the operator has supplied an external CA. */
+/**
+ * The CA of a deployment: generated here, or the operator's own. `bundle` has the certificates that nodes and clients trust. For
+ * an external CA it is empty until the operator has supplied them.
+ */
 export type DeploymentCa = GeneratedCa | { readonly kind: 'external'; readonly bundle: string };
 
 type GeneratedCa = {

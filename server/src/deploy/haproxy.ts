@@ -8,7 +8,10 @@ import { hostPortText, isLoopback } from '../config/address.ts';
 import { type Description, publicHost } from './description.ts';
 import { GENERATED_NOTICE, LAYOUT } from './layout.ts';
 
-/** HAProxy's own resolver does not read /etc/hosts, and disables a server whose name has stopped resolving. So it cannot be the only one. */
+/**
+ * Makes HAProxy follow DNS changes. Its own resolver does not read /etc/hosts, and disables a server whose name has stopped
+ * resolving, so each host also has a server entry that is resolved only at startup.
+ */
 const RESOLVERS = `
 # Each name is two servers. One keeps the address that it had at the start, and "dns-" follows DNS, which may come late or change.
 resolvers system

@@ -10,7 +10,7 @@ export const NODE_FILES = {
   certificate: 'tls.pem',
   key: 'tls-key.pem',
   ca: 'ca.pem',
-  /** With the ID in its name, a copy from another deployment cannot overwrite a host's key. */
+  /** The file of a generated seal key. With the key ID in its name, a copy from another deployment cannot overwrite a host's key. */
   sealKey: (id: string) => `seal-${id}.key`,
   unit: 'holdfast.service',
   logrotate: 'holdfast.logrotate',

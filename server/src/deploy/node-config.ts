@@ -76,7 +76,7 @@ export function nodeConfig(
   const generated = [
     ...settings({
       cluster_name: site.name,
-      // The Helm chart sets both in the environment.
+      // On Kubernetes, the Helm chart sets `api_addr` and `cluster_addr` in the environment.
       ...(!site.kubernetes && { api_addr: apiAddr(site, host), cluster_addr: clusterAddr(site, host) }),
       public_addr: publicAddr,
       ...(!site.config.some((item) => isNamed(item, 'ui')) && { ui: true }),

@@ -10,7 +10,7 @@ import type { Site } from './description.ts';
 import { checksum, type Draft } from './draft.ts';
 import { LAYOUT } from './layout.ts';
 
-/** The ID is a hash of 256 random bits, so it may be public. */
+/** A generated seal key. `text` is the secret key in hex. `id` is a hash of its 256 random bits, so it may be public. */
 export type SealKey = { readonly id: string; readonly text: string };
 
 const KEY_BYTES = 32;

@@ -1,4 +1,4 @@
-/** Whether the listeners could be opened once the running server has stopped. */
+/** Checks of `operator diagnose`: whether the listeners could be opened once the running server has stopped. */
 import { randomBytes } from 'node:crypto';
 import { lstat, realpath } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
@@ -21,7 +21,7 @@ const SERVER_NAMES: readonly string[] = ['holdfast', 'vault'];
 export async function checkListeners(parent: Check, config: ServerConfig): Promise<void> {
   await parent.child('Check Listener TLS', (check) => checkListenerTls(check, config));
   await parent.child('Create Listeners', async (check) => {
-    // As in a start, all are open together: two names may resolve to one address.
+    // Keep all listeners open together, as at startup, because two names may resolve to one address.
     using open = new DisposableStack();
     const newServer = () =>
       open.adopt(

@@ -1,7 +1,8 @@
 /**
  * Checks that the configured seals match the storage and can decrypt its root key. An encrypt-and-decrypt test alone would pass
- * with any key. A slot is a configured seal together with the stored copy of the root key that it has wrapped, if any. The plan
- * says what a start would do with these seals: use Shamir keys, unseal automatically, begin a seal migration, or refuse.
+ * with any key. A slot is a configured seal together with the stored copy of the root key that it has wrapped, if any. It is
+ * contested if a disabled seal of the same type may have wrapped that copy, which only a trial decryption shows. The plan says
+ * what a start would do with these seals: use Shamir keys, unseal automatically, begin a seal migration, or refuse.
  */
 import { wipe } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';

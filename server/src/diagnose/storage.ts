@@ -1,8 +1,8 @@
 /**
  * The storage checks of `operator diagnose`. They also read the seal entries (the stored seal configuration and wrapped root
- * key), for the seal check. The embedded store is copied and opened as at startup, or only read if it cannot be copied. A
- * "member" is a node of a Raft cluster, which keeps its etcd files beside the store. A "generation" is one complete copy of the
- * data, and the store's root database names the current one.
+ * key), for the seal check. The embedded store is copied and opened as at startup, or only read if it cannot be copied. A Raft
+ * member keeps its etcd files, and its own copy of the seal entries, beside the data. The store's root database names the current
+ * generation.
  */
 
 import { existsSync } from 'node:fs';

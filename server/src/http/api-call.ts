@@ -1,7 +1,11 @@
 /**
  * Handles one API request, from reading its body to the response of this node or the active node. `ingress` says how the request
- * arrived; its `believed` is defined only if another node has forwarded it. A "misdirected" request reached a node that cannot
- * serve it, and did not run. The "successor" is the new primary after a switchover, and its "predecessor" the former one.
+ * arrived. If another node has forwarded it, `ingress.believed` says whether that node trusted its X-Forwarded-For; otherwise it
+ * is undefined. A "misdirected" request reached a node that cannot serve it, and did not run. The "successor" is the new primary
+ * after a switchover, and its "predecessor" the former one.
+ *
+ * Requests that arrive in one event loop iteration are started together, as a batch called a cohort, which makes better use of
+ * the processor's caches.
  */
 
 import { setImmediate as turnOfOthers } from 'node:timers/promises';
@@ -49,7 +53,11 @@ export type ApiCall = {
   readonly handler: RequestHandler;
 };
 
-/** The result for a request that a request worker thread passes to the main thread. `body` is absent if it has not been read yet. */
+/**
+ * The result for a request that a request worker passes to the main thread. `body` is absent if it has not been read yet.
+ * `handedOver` is present if the worker has already begun the request, and has the request ID and the state with which the main
+ * thread resumes it.
+ */
 export type Declined = {
   readonly declined: { readonly body?: Uint8Array; readonly handedOver?: HandedOver };
 };
@@ -100,7 +108,7 @@ export function createApiCalls(deps: {
       await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
-      // Yield first: core's handler starts its own time slice, which would add to the parser's last one.
+      // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
@@ -173,7 +181,10 @@ export function createApiCalls(deps: {
   };
 }
 
-/** Whether the headers declare no body, or one that is small enough to buffer. */
+/**
+ * Whether the headers declare no body, or a Content-Length that is small enough to buffer. A chunked body never counts as small,
+ * because its size is unknown.
+ */
 export function hasSmallBody({ headers }: HttpRequest): boolean {
   return (
     headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= BUFFERED_BYTES_MAX

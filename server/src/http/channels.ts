@@ -51,6 +51,7 @@ export class Channels {
     return this.#socket.destroyed;
   }
 
+  /** Opens a new channel to the other node. */
   open(): Channel {
     const id = ++this.#lastId;
     this.#send({ kind: KIND.open, id, payload: NOTHING });
@@ -130,6 +131,7 @@ export class Channel extends Duplex {
     return this;
   }
 
+  /** Handles a frame that has arrived for this channel. */
   receive(kind: number, payload: Buffer): void {
     if (this.#send === undefined) return;
     if (kind === KIND.data) {

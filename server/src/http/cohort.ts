@@ -6,7 +6,7 @@
  * No request waits for a later one: a cohort starts as soon as the event loop has read the sockets that were ready.
  */
 
-/** The data of more requests would push the code out of the caches again. */
+/** The size limit of a cohort. The data of more requests would push the code out of the caches again. */
 export const COHORT_REQUESTS_MAX = 64;
 
 /**
@@ -15,7 +15,10 @@ export const COHORT_REQUESTS_MAX = 64;
  */
 export const COHORT_WORKER_WRITES_MAX = 16;
 
-/** The function that a request calls to join the next cohort, unless that has `max` members; its promise resolves at the start. */
+/**
+ * Returns the function that a request calls to join the next cohort. A cohort that has `max` requests is full, and a new one is
+ * begun. The function's promise resolves when the cohort starts.
+ */
 export function createCohorts(): (max?: number) => Promise<void> {
   let start: Promise<void> | undefined;
   let size = 0;

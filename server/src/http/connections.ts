@@ -8,7 +8,7 @@ import type { ConnectionPool } from './connection-pool.ts';
 import type { HttpSocket } from './list-method.ts';
 
 export type Connections = {
-  /** To be called first, before the PROXY header and the handshake. */
+  /** Records a new TCP connection. Call it first, before the PROXY header and the TLS handshake are read. */
   accepted(socket: Socket): void;
   /** Records that `socket` carries a request until `response` is closed. */
   busy(socket: Socket, response: ServerResponse): void;

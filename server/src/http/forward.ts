@@ -87,7 +87,7 @@ const CONNECTIONS_MAX = 512;
 const SUBSCRIBING_MAX = 16;
 /** The idle timeout of a connection, ms. */
 const IDLE_MS = 60_000;
-/** Before the first TCP keepalive probe, as in Node's agent. */
+/** The idle time before the first TCP keepalive probe, as in Node's agent. */
 const PROBE_MS = 1_000;
 const CONNECT_MS_MAX = 2_000;
 /** The interval between checks that the node that owes a response is still the active one, ms. */
@@ -135,7 +135,8 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
       const route = routeTo(destination);
       if (!outgoing.subscribes) return send(route, outgoing);
       return subscribing.run(namedOwner(outgoing), async (stepAside) => {
-        // A request that the active node is slow to answer does not delay the others.
+        // Give up the place in the queue after a while, so that a request that the active node is slow to answer does not delay
+        // the others.
         setTimeout(stepAside, CHECK_INTERVAL_MS).unref();
         // Requests that were queued for a node that is gone must not each wait for a connection to it.
         const isGone = reachability.isCutOff(destination.to.clusterAddress) || !(await outgoing.isCurrent());
@@ -152,8 +153,8 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
 }
 
 /**
- * The tenant, for fair queueing. A standby node reads no mount table, but the chroot, header and path begin with the tenant
- * anyway.
+ * Returns the tenant (namespace or mount) of a request, for fair queueing. A standby node reads no mount table, so it takes the
+ * tenant from the start of the chroot, namespace header and path.
  */
 function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): Owner {
   const namespace = String(headers['x-vault-namespace'] ?? '').replace(/\/?$/, '/');

@@ -1,7 +1,9 @@
 /**
  * The HTTP front end, which turns a request into a response. The cheapest check comes first, so that a flood costs little. A
  * response may come from this node, or be `relayed` from the active node. A request worker thread may instead decline a request,
- * and hand it over to the main thread. `ingress.believed` is defined only for a request that another node has forwarded.
+ * and hand it over to the main thread. If another node has forwarded the request, `ingress.believed` says whether that node
+ * trusted its X-Forwarded-For; otherwise it is undefined. A response's body may be a stream: `archive` for a snapshot,
+ * `subscription` for events, or `feed` for lines such as the log.
  */
 
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';

@@ -13,6 +13,7 @@ type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer 
 /** Node's HTTP server attaches the response to its socket until the response is finished. */
 export type HttpSocket = Socket & { readonly _httpMessage?: ServerResponse | null };
 
+/** Each method that Node's parser rejects, with the substitute (`shown`) that the parser gets in its place. */
 const STAND_INS = [
   { method: 'LIST', begins: /^list /i, shown: 'LINK' },
   { method: 'SCAN', begins: /^SCAN /, shown: 'BIND' },

@@ -1,7 +1,8 @@
 /**
- * The one place where a request path is read. Router, policy and store all see its result: percent-decoded once, valid UTF-8 as
- * it was given (names composed and decomposed are two names, as in Vault), printable, without `.` and `..` segments. A trailing
- * slash stays, and so does an escaped slash that makes an empty segment, since names may begin with one (groups of Keycloak do).
+ * Parses and canonicalizes request paths. The router, policies and storage all see the result: percent-decoded once, valid UTF-8,
+ * printable, and without `.` and `..` segments. Unicode is not normalized, so composed and decomposed forms are two names, as in
+ * Vault. A trailing slash is kept. So is an escaped slash that makes an empty segment, because a name may begin with a slash, as
+ * Keycloak's groups do.
  *
  * An unclean path (`//v1/a`, `/v1/./a`) is redirected to its clean form, as by Go's server.
  */
@@ -23,7 +24,7 @@ export type RequestTarget = {
 
 /** Most targets are canonical as they come: no escape, no query, no segment that is empty or begins with a dot. */
 const CANONICAL = /^(?:\/[\w-][\w.-]*)+$/;
-/** When it is created this way, V8 knows without a search that it has no keys. */
+/** The empty query. For an object created this way, V8 knows without a search that it has no keys. */
 const NO_QUERY: Query = Object.freeze(Object.setPrototypeOf({}, null));
 
 /**
@@ -77,7 +78,7 @@ function withOcspRequestKept(raw: string): string {
   return isRequest ? responder + request.replaceAll('/', '%2F') : raw;
 }
 
-/** `raw` without empty, `.` and `..` segments (Go's path.Clean, which keeps a slash at the end). */
+/** Removes empty, `.` and `..` segments, and keeps a trailing slash, like `cleanPath` in Go's net/http. */
 function withoutDots(raw: string): string {
   if (!/\/(?:\.{0,2})(?:\/|$)/.test(raw)) return raw;
   const kept: string[] = [];
@@ -89,8 +90,9 @@ function withoutDots(raw: string): string {
 }
 
 /**
- * The Location of a redirect. It has one leading slash, so that it cannot lead to another host, and every reserved character is
- * escaped.
+ * Builds the Location of a redirect. It has one leading slash, so that it cannot lead to another host. Characters that a URL path
+ * does not allow, such as a backslash, are percent-encoded. In the query, only spaces, control characters and non-ASCII bytes
+ * are.
  */
 function locationOf(cleaned: string, rawQuery: string): string {
   const escaped = (text: string, plain: RegExp): string =>

@@ -27,6 +27,7 @@ export class Reachability {
     this.#now = now;
   }
 
+  /** Whether connections to `address` have failed for a while, and the next attempt is not due yet. */
   isCutOff(address: string): boolean {
     return this.#outage?.address === address && this.#now() < (this.#outage.retryAt ?? 0);
   }

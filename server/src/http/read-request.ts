@@ -100,7 +100,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
 const MERGE_PATCH = 'application/merge-patch+json';
 
 function wrongPatchType(contentType: string): Refusal {
-  // Go's mime package has its own complaint about a missing type, which Vault passes on with 400.
+  // For a missing content type, Vault responds with 400 and the error of Go's mime package.
   if (contentType.trim() === '') return badRequest('mime: no media type');
   const type = mediaType(contentType);
   return new Refusal(415, `PATCH requires Content-Type of ${MERGE_PATCH}, provided ${type}`);

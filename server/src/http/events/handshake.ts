@@ -26,7 +26,8 @@ export function isHandshake({ method, url = '', headers }: IncomingMessage): boo
  * reconnect, with its current token after those that have expired. Different namespaces stay, and are refused as on any request.
  *
  * Repeated tokens thus identify a proxy that has reconnected and may have missed events. By itself it would reread only the
- * latest version of each secret, so this adds the catch-up header for it.
+ * latest version of each secret, so this adds the catch-up header for it, which requests events that make it reread the
+ * individual versions too.
  */
 export function mergeRepeatedHeaders(request: IncomingMessage): void {
   const { headers, headersDistinct } = request;

@@ -140,7 +140,7 @@ export class SocketResponse extends Writable implements HttpResponse {
   }
 
   #send(webSocket: WebSocket, chunk: Buffer): void {
-    // The events of one turn share a system call.
+    // Batch the events of one tick into one system call.
     if (this.#socket.writableCorked === 0) {
       this.#socket.cork();
       process.nextTick(() => this.#socket.uncork());
