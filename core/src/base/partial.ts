@@ -1,4 +1,7 @@
-/** Builds a `T` from some of its members; reading any other calls `missing`. The given members are as fast as in a plain object. */
+/**
+ * Builds a `T` from some of its properties; reading any other calls `missing`. The given properties are as fast as in a plain
+ * object.
+ */
 export function partial<T extends object>(members: Partial<T>, missing: (name: string) => never): T {
   const others = new Proxy(
     {},

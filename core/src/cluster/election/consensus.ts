@@ -10,7 +10,10 @@ export interface Consensus {
   readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
-  /** Returns the free disk space of the cluster, and why a quorum is full, if it is. */
+  /**
+   * Reports on free disk space: whether this node's disk is short of it, and the reason (`whyQuorumFull`) if so many voters are
+   * out of space that no quorum can accept ordinary writes.
+   */
   room?(): RaftFreeSpace;
   /** Whether that voter has intact data, free disk space and contact with the leader of the consensus. */
   canTakeOver?(nodeId: string): boolean;

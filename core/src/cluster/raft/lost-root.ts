@@ -1,6 +1,7 @@
 /**
- * Rebuilds the root rows of a Raft member's store after its "db" folder was lost. The data itself is in generations, each a
- * separate copy on disk. The root rows only point to the current one, so they can be written again.
+ * Repairs a Raft member's embedded store after its "db" folder was lost. That folder holds the store's *root*, a small database
+ * that says which generation is current. (It is unrelated to the root key and the Merkle root.) The data itself is in the
+ * generations, each a separate copy on disk, so the root can be written again from them.
  */
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -11,8 +12,9 @@ import { readApplied } from '../replica/local-store.ts';
 import type { EmbeddedStore } from './embedded-store.ts';
 
 /**
- * Returns whether it has rebuilt the root. It does so only if the root is empty, and a generation has followed the commit log.
- * Any other generation may be half written.
+ * Rebuilds the store's root if it names no current generation, and returns whether it did. It chooses the generation that has
+ * applied the most of the Raft commit log, and copies the seal entries from it. A generation that has applied none of the log may
+ * be half written, and is never chosen.
  */
 export async function recoverRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
   const { engine } = store;

@@ -41,14 +41,18 @@ export class Salvage {
   }
 
   /**
-   * Whether the files of node `id` can repair nothing more: it was tried already, or this store has lost the Merkle index that
-   * would verify its entries.
+   * Whether node `id` has been tried since the kind of damage last changed. It stays true although `source` retries the node
+   * after `RETRY_MS`. It is true for every node if this store has lost the Merkle index that would verify the copied entries.
    */
   hasTried(id: string): boolean {
     return this.#triedAt.has(id) || this.#deps.local.machine.integrity.isIndexLost;
   }
 
-  /** The node to ask next. Called at each tick. */
+  /**
+   * Returns the node whose files to fetch next: a live one with a finished copy of the data that was not tried in the last
+   * `RETRY_MS`. Returns undefined if there is none, if nothing here can be repaired this way, or if some peer is intact and can
+   * give a full copy instead. Called at each tick.
+   */
   source(): string | undefined {
     const { env, local, peers, scrub } = this.#deps;
     const { isDamaged, isIndexLost } = local.machine.integrity;

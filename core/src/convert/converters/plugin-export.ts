@@ -1,6 +1,8 @@
 /**
  * Exports an external plugin's mount to Vault or OpenBao (the target). Its entries, leases and logins are already stored in the
- * target's form. `ifLeftOut` says what is omitted along with an entry that cannot be exported: the whole mount.
+ * target's form. Holdfast stores each entry below `RAW_ENTRIES`. A value that is too large for one entry is split into pieces
+ * below `PIECES`, and its entry is left empty; the export joins the pieces again. `ifLeftOut` says what is omitted along with an
+ * entry that cannot be exported: the whole mount.
  */
 import { isObject } from '@holdfast/api/values';
 import { getEntry, PIECES, RAW_ENTRIES } from '../../backends/plugins/entries.ts';

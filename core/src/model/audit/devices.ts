@@ -471,8 +471,8 @@ class Broker implements AuditBroker {
   }
 
   /**
-   * Throws Refusal 400 if another device has the same destination (`place`). Two devices on one file would write every line
-   * twice, and break each other's lines.
+   * Throws Refusal 400 if another device has the same destination. Two devices on one file would write every line twice, and
+   * break each other's lines.
    */
   #refuseSecond(added: OpenedDevice): void {
     const place = added.device?.place;

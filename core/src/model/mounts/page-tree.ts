@@ -125,7 +125,11 @@ export class PageTree<V, T extends ReadTx = Tx> {
     return { id, items: page.items as readonly Item<V>[], next };
   }
 
-  /** Returns the changed `page`, not yet stored and of any length; undefined if it is unchanged. The pages below it are stored. */
+  /**
+   * Sets or removes `key` in the subtree of `page`, and stores the changed pages below `page`. Returns the new content of `page`
+   * itself, not yet stored and of any length. A leaf is always returned, even if its items are the same. For a branch whose list
+   * of children stays the same, the result is undefined.
+   */
   async #changed(
     this: PageTree<V>,
     page: Page,

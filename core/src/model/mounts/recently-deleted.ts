@@ -1,7 +1,11 @@
 /**
- * Which mounts and child namespaces were deleted. The transaction of a deletion writes its row, so the row marks its WAL entry.
- * Each namespace has its own list, which passes to the parent when the namespace is deleted. The lists are local to the cluster
- * and its DR secondaries, so they reveal no name that a paths filter withholds from a performance secondary.
+ * Records which mounts and child namespaces were recently deleted, so that an operator can list them and recover one from a
+ * backup. Each deletion is one numbered row. The row is written in the same transaction as the deletion, so the deletion's WAL
+ * entry can be found by searching the WAL for the row's key.
+ *
+ * Each namespace has its own list of rows. When a namespace is deleted, its list is copied into the row that records this in the
+ * parent's list. The lists are local to the cluster and its DR secondaries, so they reveal no name that a paths filter withholds
+ * from a performance secondary.
  */
 import { type Namespace, namespaceId } from '../../base/namespace.ts';
 import type { Pace } from '../../base/pace.ts';
@@ -17,17 +21,21 @@ type DeletionDetails = {
   readonly type: string;
   /** Ms since 1970, when the request ran. Other writes may commit between this time and the deletion. */
   readonly time: number;
-  /** The WAL index at that time, so that of the deletion is higher. Release 0.3.0 did not record it. */
+  /** The last WAL index when the request ran. The deletion's own WAL entry has a higher index. Release 0.3.0 did not record it. */
   readonly afterIndex?: number | undefined;
-  /** For a namespace that was locked: its ID, or the one that it was recovered from, and its `lock`. Since 0.5.0. */
+  /**
+   * Set for a namespace whose API was locked when it was deleted. `id` is its ID or, if it had been recovered from a backup, the
+   * ID of the original. `lock` is the hex SHA-256 of its unlock key. Since 0.5.0.
+   */
   readonly locked?: { readonly id: string; readonly lock: string } | undefined;
 };
 
+/** A deletion as it is listed in some namespace, with the location of the row that first recorded it. */
 export type DeletedItem = DeletionDetails & {
   /** The ID of the namespace in which the row was written, and the number of the row. */
   readonly list: string;
   readonly number: number;
-  /** The start of `path` that leads to that namespace; empty in its own list. */
+  /** The prefix of `path` that leads to the namespace `list`. It is empty when the deletion is listed in that namespace itself. */
   readonly within: string;
 };
 
@@ -46,7 +54,7 @@ export async function noteDeleted(tx: Tx, row: DeletionRow): Promise<void> {
   for (const number of numbers.slice(0, 1 - KEPT_MAX)) tx.delete(DELETED + number);
 }
 
-/** The newest deletions in a namespace, for the row of its own deletion. */
+/** Returns the newest deletions in a namespace that is about to be deleted, as many as fit into the `inside` field of its row. */
 export async function deletedInside(
   tx: ReadTx,
   namespace: Namespace,
@@ -62,7 +70,10 @@ export async function deletedInside(
   return inside;
 }
 
-/** Newest first, except that each namespace is followed by what had been deleted in it. */
+/**
+ * Yields the deletions in the namespace of `tx`, newest first. Each deleted namespace is directly followed by the earlier
+ * deletions inside it.
+ */
 export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<DeletedItem> {
   for (const number of (await tx.list(DELETED)).toReversed()) {
     const row = await getJson<DeletionRow>(tx, DELETED + number);
@@ -87,12 +98,15 @@ export function deletionId({ list, number, time }: DeletedItem): string {
   return `${list}-${number}-${time}`;
 }
 
-/** The time that stands for "just before this deletion" in the API. */
+/**
+ * Returns the last millisecond before the deletion. The API shows it as `existed_at`, and accepts it as a name for the state just
+ * before this deletion.
+ */
 export function existedAt({ time }: DeletedItem): number {
   return time - 1;
 }
 
-/** The key of the row in the WAL entry of the deletion. */
+/** Returns the full storage key of the deletion's row, by which the deletion's WAL entry is recognized. */
 export function deletionKey({ list, number }: DeletedItem): string {
   return storedKey(list === namespaceId(undefined) ? undefined : { id: list }, rowKey(number));
 }

@@ -2,7 +2,8 @@
  * The state that a snapshot includes besides the data: the cluster's identity and its DR role, and the MAC of its checksums.
  * Entries below `own/` are in no WAL entry, and so not in the data. Without them a server that is rebuilt from a snapshot would
  * know no secondaries, and would not learn from them that another cluster was promoted meanwhile. A lineage is the clusters that
- * share their oldest data key. A copy is a cluster that is restored from this snapshot on another server, and this cluster is its
+ * share their oldest data key. The MAC is stored in the file as `sealedSums`, after Vault's name for it, and has nothing to do
+ * with sealing a server. A copy is a cluster that is restored from this snapshot on another server, and this cluster is its
  * original.
  */
 import { type Bytes, concat, equalConstantTime, utf8, wipe } from '../../base/bytes.ts';
@@ -24,7 +25,11 @@ import { TEXT } from './texts.ts';
 /** The ID and name of this cluster. They are never replicated, and identify it to its current and former secondaries. */
 export const CLUSTER_KEY = 'own/core/cluster';
 
-/** Returns the `own/` entries that a snapshot includes: the cluster's identity and role. */
+/**
+ * Returns the `own/` entries that a snapshot includes: the cluster's identity, its DR role if it has one, and on a primary its
+ * known secondaries. On a primary it also stores `copied` in the role row, to record that a snapshot exists. Throws Refusal 503
+ * during self-initialization and the initial sync.
+ */
 export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
   if (isInitializing(dr.deps.barrier.ledger))
     throw new Refusal(503, 'a snapshot can be taken only after the self-initialization');
@@ -68,10 +73,11 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
       return [role(asCopy(dr, row)), ...(await reencrypted(barrier, secondaries))];
     }
     case 'secondary': {
-      // A certificate belongs to one cluster: a copy that followed the primary would displace the original.
+      // A certificate belongs to one cluster: a copy that followed the primary would displace the original. So the copy gets no
+      // `link`, only `announceTo`: the link to the primary that it must notify if it is promoted.
       const unnotifiedPrimary = primaryToNotify(row, dr.state.view().contact?.sealed === true);
-      // The private key with which this secondary receives root keys is left out, or a snapshot would yield the keys of later
-      // rotations.
+      // `packageKey` is the key pair with which this secondary receives root keys. It is blanked, or a snapshot would yield the
+      // keys of later rotations.
       const announceTo = unnotifiedPrimary && {
         ...unnotifiedPrimary,
         packageKey: { publicKey: '', privateKey: '' },
@@ -83,7 +89,9 @@ async function roleOf(dr: DrParts): Promise<readonly Entry[]> {
 
 /**
  * Returns the role row for a restored copy, which must be able to find this cluster or its successor from wherever it is
- * restored.
+ * restored. `copyOf` identifies this cluster. `successorsAt` lists the addresses at which its secondaries will listen if they are
+ * promoted. `announceTo` is the link to an earlier primary that must still be told that it was replaced: the `original` if this
+ * cluster is a copy itself. The key pairs for automatic failover (`successionKeys`) are left out.
  */
 function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
   const { clusterId, clusterName } = dr.self.identity(row.setId);
@@ -115,7 +123,10 @@ export function sealOfSums(
   return concat(barrier.lineageMac(statement), ...(keyProofsOf(barrier, statement) ?? []));
 }
 
-/** Whether a cluster of this lineage wrote the file, and had the root key of `rotation`. */
+/**
+ * Whether the MAC of the file's checksums is valid, which shows that a cluster of this lineage wrote the file. If `rotation`, the
+ * ID of a root key rotation, is given, that cluster must also have had the root key from it.
+ */
 export function isSealedBy(
   barrier: BarrierControl,
   { sums, sealedSums }: Checksums,
@@ -132,6 +143,7 @@ export function isSealedBy(
   );
 }
 
+/** A snapshot file's checksums (`sums`) and their MAC (`sealedSums`). */
 export type Checksums = Omit<ArchiveRead<unknown>, 'taken'>;
 
 /**
@@ -160,8 +172,8 @@ export async function snapshotOriginOf(
 }
 
 /**
- * Refusal 400 unless the snapshot's checksums were authenticated with the keys in `beside`, the unsealed barrier over the
- * snapshot's data.
+ * Throws Refusal 400 unless the MAC of the snapshot's checksums is valid under the snapshot's own keys. `beside` is a second
+ * barrier, unsealed over the snapshot's data.
  */
 export function mustBeSealedBy(beside: BarrierControl, file: Checksums): void {
   if (!isSealedBy(beside, file, rotationOf(beside)))

@@ -86,7 +86,7 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
   });
 }
 
-/** A `T` whose other members throw NeedsWriter. */
+/** Builds a `T` from some of its properties. Reading any other throws NeedsWriter. */
 export function withWriterFallback<T extends object>(members: Partial<T>): T {
   return partial(members, needsWriter);
 }

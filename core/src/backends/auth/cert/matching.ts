@@ -180,8 +180,9 @@ function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate
 }
 
 /**
- * Returns the alias name: the common name, or else an alternative name, as with SPIFFE. A name that the role has checked takes
- * precedence, so that an unchecked one cannot choose the entity.
+ * Returns the alias name. A non-empty common name always wins, whether or not the role constrains it. Without one, as with
+ * SPIFFE, an alternative name is used. Among the alternative names, one that matches the role's patterns takes precedence, so
+ * that an unchecked one cannot choose the entity.
  */
 export function aliasName(
   { allowed }: Role,

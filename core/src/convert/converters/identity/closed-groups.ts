@@ -1,8 +1,10 @@
 /**
  * Closes an identity group that cannot be fully converted from Vault or OpenBao, so that its members gain no access. A group may
  * restrict its members by its policies, its name, its parents and login enforcements. So closing it disables its members, and the
- * auth methods that could add more. That happens after all groups have been nested. `ancestorMembers` are a group's members from
- * other namespaces. `item.links` is temporary storage that later steps of the conversion read.
+ * auth methods that could add more. That happens after all groups have been nested. The source packs its groups into 256 storage
+ * entries, called buckets, and each `item` here is one bucket. `identityIn` returns the item bound to the identity store of a
+ * given namespace, or undefined if that is not restored. `ancestorMembers` are a group's members from other namespaces.
+ * `item.links` is temporary storage that later steps of the conversion read.
  */
 
 import { namespaceId } from '../../../base/namespace.ts';
@@ -20,7 +22,7 @@ type Closing = {
   readonly accessor?: string | undefined;
 };
 
-/** Marks a group of the item's bucket for closing. Its first reason is reported. */
+/** Marks a group in the item's bucket, so that `closeBucket` closes it. If a group is marked twice, the first reason is reported. */
 export async function closeLater(item: Item, id: string, closing: Closing): Promise<void> {
   const key = folderOf(item) + id;
   putJson(item.links, key, { ...closing, ...(await getJson<Closing>(item.links, key)) });

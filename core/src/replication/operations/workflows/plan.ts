@@ -31,8 +31,9 @@ type Situation = DrSnapshot & {
   readonly readiness: Readiness;
   readonly primary: Peer | undefined;
   readonly peers: readonly Peer[];
-  /** `here` is the name of this cluster, and `there` the name of `primary`. */
+  /** The name of this cluster. */
   readonly here: string;
+  /** The name of `primary`. */
   readonly there: string;
   /** This cluster follows the primary, or the primary has begun a switchover to it. */
   readonly linked: boolean;

@@ -1,10 +1,17 @@
-/** A cluster that has never had a lease count quota, or a rate limit in a namespace, skips the lookup of such quotas. */
+/**
+ * Lets a cluster skip the lookup of lease count quotas, and of the rate limits of namespaces, until it may have some. The storage
+ * features tell: writing such a quota enables one.
+ */
 
 import type { QuotaType } from '../../../model/mounts/quotas.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
 
-/** The storage features that the first quota of each type enables. */
+/**
+ * The storage features that a quota of each type can enable. A local quota of either type enables `local-quotas`. Any other lease
+ * count quota enables `lease-count-quotas`. Any other rate limit enables `rate-limit-scopes`, but only if it is in a namespace,
+ * or has a role or `group_by`.
+ */
 export const QUOTA_FEATURES: Readonly<Record<QuotaType, readonly Feature[]>> = {
   'lease-count': ['lease-count-quotas', 'local-quotas'],
   'rate-limit': ['rate-limit-scopes', 'local-quotas'],

@@ -1,8 +1,13 @@
 /**
  * A background job that runs a recovery from a snapshot, or its dry run, on the active node. It outlives its request, and ends
- * early if the snapshot is unloaded or the caller's token ends. It runs a plan, a list of tasks that each recover one item, mount
- * or namespace. If the plan `isWhole`, all other tasks depend on the first. The outcomes go into a report, whose remarks name the
- * paths that grant access again (`regains`) or were left out.
+ * early if the snapshot is unloaded or the caller's token ends.
+ *
+ * It runs a plan, a list of tasks that each recover one item, mount or namespace. A plan has `isWhole` set if it recovers one
+ * such thing rather than a folder of items. All other tasks then depend on the first, so a refusal of the first fails the job. A
+ * task's `follows` lists the mounts for which it needs the writes made after the snapshot.
+ *
+ * The outcomes go into a report with remarks on single paths. A remark with the effect `regains` warns that the recovery makes
+ * that path grant access again. The other remarks say why a path was left out.
  */
 
 import type { Recovery } from '@holdfast/api/recovery';
@@ -33,7 +38,7 @@ const CONTENDED_WRITES_PER_SECOND = 10;
 
 export class RecoveryJob {
   readonly id: string;
-  /** The parameters of the recovery request. */
+  /** What to recover: the snapshot, the source and destination paths, and the options of the recovery request. */
   readonly order: RecoveryRequest;
   readonly caller: Caller;
   readonly namespace: Namespace | undefined;

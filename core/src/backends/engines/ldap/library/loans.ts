@@ -38,11 +38,12 @@ import {
 } from './accounts.ts';
 import { getSet, type LibrarySet } from './sets.ts';
 
-/** A loan as its lease records it. `place` is the account's key (`accountKeyOf`). */
+/** A loan as its lease records it. */
 export type LoanLease = {
   readonly kind: 'loan';
   readonly set: string;
   readonly name: string;
+  /** The account's key, from `accountKeyOf`. */
   readonly place: string;
   readonly id: string;
 };
