@@ -1,4 +1,7 @@
-/** An engine that manages accounts in another system: its tabs, each with a list of entries, and their addresses. Pure. */
+/**
+ * Describes, for the shared pages, a secrets engine that manages accounts in another system: database, LDAP or AWS. Each tab of
+ * the engine lists one kind of entry, such as its roles or connections. Pure.
+ */
 import type { Endpoint } from '@holdfast/api';
 import type { ReactNode } from 'react';
 import type { Json } from '../../api/call.ts';
@@ -28,15 +31,17 @@ export type Engine<K extends Kind = Kind> = {
 
 export type Entry = { readonly mount: string; readonly name: string };
 
-/** `data` is what the server has, or what a new entry begins with. */
+/** The props of an entry's form. `data` holds the stored settings, or the initial values of a new entry. */
 export type EntryFormProps<K extends Kind> = Entry &
   CheckedFormProps & { readonly kind: K; readonly data: Json };
 export type EntryForm<K extends Kind> = (props: EntryFormProps<K>) => ReactNode;
 
+/** Returns the kind of entry that a tab lists, or the engine's first kind for an unknown tab. */
 export function kindOf<K extends Kind>({ kinds }: Engine<K>, tab: string): K {
   return kinds.find((kind) => kind.tab === tab) ?? kinds[0];
 }
 
+/** Returns the route of an entry's page. */
 export function showRoute({ route }: Engine, { mount, name }: Entry, { tab }: Kind): string {
   return `${route(mount, tab)}/show/${segmentInUrl(name)}`;
 }

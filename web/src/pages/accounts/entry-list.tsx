@@ -1,4 +1,7 @@
-/** The entries of the open tab of an engine, or of one folder where its names have slashes. */
+/**
+ * Lists the entries, such as roles, in the open tab of a database, LDAP or AWS engine. If their names contain slashes, it shows
+ * one folder at a time.
+ */
 import type { ReactNode } from 'react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';

@@ -1,4 +1,7 @@
-/** One entry of an engine: what it is used for, its settings, and its deletion. */
+/**
+ * The page of one entry, such as a role or a connection, of a database, LDAP or AWS engine. It shows a card for using the entry,
+ * its settings, and the action that deletes it.
+ */
 
 import { type ReactNode, useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
@@ -17,7 +20,7 @@ import { type Engine, type Entry, type EntryForm, type Kind, kindOf } from './en
 type Props<K extends Kind> = {
   readonly engine: Engine<K>;
   readonly Form: EntryForm<K>;
-  /** Where the summary differs from the declaration. */
+  /** Overrides the fields, labels or values in the read-only view of the settings. */
   readonly summary?: (kind: K, data: Json) => Partial<SummaryProps>;
   /** Renders the card above the settings. `saves` counts how often the settings were saved. */
   readonly usage: (entry: Entry, kind: K, saves: number) => ReactNode;

@@ -1,4 +1,7 @@
-/** The name and the form of a new entry of an engine. */
+/**
+ * Creates an entry, such as a role, in a database, LDAP or AWS engine. It adds a name field to the engine's own form, and refuses
+ * a name that is in use.
+ */
 import { type ReactNode, useState } from 'react';
 import type { Json } from '../../api/call.ts';
 import { itemExists } from '../../api/item-exists.ts';
@@ -15,7 +18,7 @@ type Props<K extends Kind> = {
   readonly mount: string;
   readonly kind: K;
   readonly data: Json;
-  /** Above the name. */
+  /** Content to show above the name field. */
   readonly children?: ReactNode;
 };
 

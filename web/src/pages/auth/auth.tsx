@@ -12,7 +12,7 @@ import { mayOpenMethod, parseMounts, settingsArea } from '../secrets/mounts.ts';
 
 export default function AuthMethods() {
   const all = useRead(sysAuth);
-  // A token that may not list them all shows those that it reaches.
+  // If the token may not list all auth methods, show those to which it has any access.
   const reached = useRead(sysInternalUiMounts, {}, { when: all.error !== undefined });
   const acl = useAcl();
   const mounts = parseMounts(all.answer?.data ?? reached.answer?.data['auth']);

@@ -1,4 +1,7 @@
-/** The endpoints of the AWS auth method that have pages, without their older names. */
+/**
+ * The endpoints of the AWS auth method from which the UI derives its pages. Where an endpoint is declared under several paths,
+ * `[0]` picks the current one and omits the older aliases.
+ */
 import { declare } from '@holdfast/api';
 import * as aws from '@holdfast/api/endpoints/aws-auth';
 

@@ -1,4 +1,4 @@
-/** How the form of a user, a role or a configuration is laid out, whatever its type declares. Pure. */
+/** Derives the form layout for a user, role or configuration of an auth method from the endpoint's declaration. Pure. */
 import type { Endpoint } from '@holdfast/api';
 import { type FieldGroup, groupsOf } from '../../forms/groups.ts';
 import { formFields } from '../../forms/model.ts';
@@ -15,6 +15,7 @@ export type Layout = {
  */
 const NEEDED: ReadonlySet<string> = new Set(['password', 'user_claim', 'organization']);
 
+/** Returns the endpoint's fields that the form requires although the API does not. */
 export function neededFor(endpoint: Endpoint): readonly string[] {
   return Object.keys(endpoint.fields).filter((name) => NEEDED.has(name));
 }
@@ -26,7 +27,7 @@ export const FIRST_VALUES: Readonly<Record<string, boolean>> = {
   resolve_aws_unique_ids: true,
 };
 
-/** Where Vault's command line waits for the browser. */
+/** The local callback URL on which Vault's CLI listens during an OIDC login. */
 const CLI_REDIRECT_URI = 'http://localhost:8250/oidc/callback';
 
 /**

@@ -87,7 +87,7 @@ function Entry({ method, list, name }: EntryProps) {
   );
 }
 
-/** For a token that may set the password, but not the other settings. */
+/** The password form, for a token that may set a user's password but not the other settings. */
 function Password(request: Pick<EndpointFormProps, 'endpoint' | 'values' | 'options'>) {
   const [changes, setChanges] = useState(0);
   return (
@@ -109,7 +109,7 @@ function Password(request: Pick<EndpointFormProps, 'endpoint' | 'values' | 'opti
   );
 }
 
-/** What the server has recorded. A nonce is a credential, so it is left out. */
+/** Shows an entry that has no editable settings. Nonces are credentials, so they are omitted. */
 function Facts({ data }: { readonly data: Json }) {
   const shown = Object.entries(data).filter(([name]) => !name.endsWith('nonce'));
   const text = (name: string, value: unknown) =>

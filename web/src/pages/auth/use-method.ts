@@ -1,4 +1,7 @@
-/** An auth method as its pages need it: what it is, and what its type declares. */
+/**
+ * An auth method as its pages need it: its mount, the UI's description of its type, and the lists, settings and login that the
+ * type's endpoints declare.
+ */
 import { type Declared, type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { authName, type MountType, mountType } from '../../mount-types.ts';
 import { authMountRoute, entryRoute } from '../../route-paths.ts';

@@ -43,7 +43,7 @@ function Request({ mount, name, onDone }: Entry & { readonly onDone: (answer: Ap
   const { answer, loading } = useRead(awsRole, { name }, { mount });
   const acl = useAcl();
   const grants = (folder: string) => capabilitiesOn(acl, `${mount}${folder}/${name}`).length > 0;
-  // Both paths do the same, and a policy may grant only one.
+  // The `sts/` and `creds/` paths are equivalent, and a policy may grant only one of them.
   const endpoint = grants('sts') && !grants('creds') ? awsSts : awsCreds;
   const path = `${mount}${folderOf(endpoint.path)}/${name}`;
   const whyNot = useDenialReason([path]);

@@ -89,7 +89,7 @@ type Done = { readonly onDone: (restored: BackupRestored) => void };
 
 function RestoreForm({ backups, onDone }: Done & { readonly backups: readonly BackupRow[] }) {
   const [name, setName] = useState(backups[0]?.name ?? '');
-  // A relative time is fixed when it is typed, so that the plan stays valid.
+  // A relative time such as "10m ago" is resolved when it is typed, so that the result of the dry run stays valid.
   const [{ text, time }, setTime] = useState<{ readonly text: string; readonly time?: number | undefined }>({
     text: '',
   });
@@ -175,7 +175,8 @@ function ConfirmRestore({
       { time: plan.restored_to, ...fields },
       { patient: true },
     ).finally(() => setRunning(false));
-    // The restore may seal the cluster or end this session, and the page with it.
+    // Report the outcome in the global warnings, because the restore may seal the cluster or end this session, which closes this
+    // page.
     const restored = dataOf<BackupRestored>(answer);
     warningsStore.set(
       restored.sealed

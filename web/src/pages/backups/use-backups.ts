@@ -2,6 +2,7 @@ import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupStatus } from '@holdfast/api/endpoints/sys-backup';
 import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 
+/** The API path prefix of the backup endpoints. */
 export const BACKUP_PATH = 'sys/replication/dr/backup/';
 export const BACKUP_CRUMBS = [{ to: '/backups', label: 'Backups' }] as const;
 

@@ -1,4 +1,7 @@
-/** Translates the part of a Vault or OpenBao UI URL that follows the mount of a secrets engine. Pure. */
+/**
+ * Translates the part of a Vault or OpenBao UI URL that follows the mount of a secrets engine into a route of this UI. Each rule
+ * pairs a pattern for Vault's path with our route. In a pattern, NAME captures one path segment. Pure.
+ */
 
 import type { Json } from '../../api/call.ts';
 import { mountType } from '../../mount-types.ts';
@@ -7,7 +10,10 @@ import { transitKeysOf } from '../secrets/collections.ts';
 import type { Mount } from '../secrets/mounts.ts';
 import { type Rules, routeBy } from './vault-routes.ts';
 
-/** Since Vault 1.15, version 2 has routes below kv/, where a secret's path is one segment. People also write it with slashes. */
+/**
+ * The rules for KV. Since Vault 1.15, the routes of KV version 2 are below kv/, and encode a secret's path as one segment. Links
+ * written by hand may use plain slashes.
+ */
 const KV: Rules = [
   ['kv/(list|create|configuration)/details$', 'show/$1'],
   ['(?:kv/)?(list|create)(/.+)?', '$1$2'],

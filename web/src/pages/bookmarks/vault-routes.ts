@@ -100,7 +100,7 @@ export function routeBy(rules: Rules, path: string): string | undefined {
   return undefined;
 }
 
-/** The path is below /ui/vault, with each segment written as in `route-paths.ts`. */
+/** Splits a Vault UI URL. `path` is the part below /ui/vault, with each segment re-encoded for this UI's routes (`segmentInUrl`). */
 function partsOf(address: string): {
   readonly path: string;
   readonly query: URLSearchParams;

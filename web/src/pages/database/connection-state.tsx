@@ -1,4 +1,7 @@
-/** Whether the database of a connection responds, its root password, and what a failover left there. */
+/**
+ * Shows whether the engine can log in to a connection's database, the rotations of its root password, and how many database users
+ * it has found whose leases were lost in a failover.
+ */
 import { databaseRotateRoot, databaseStatus } from '@holdfast/api/endpoints/database';
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';

@@ -1,4 +1,7 @@
-/** The differences between PostgreSQL, MySQL and Redis in the forms: fields, an example URL and proposed statements. Pure. */
+/**
+ * Describes how the forms differ between families of database plugins: PostgreSQL, MySQL, Redis and external plugins. `address`,
+ * `tls` and `more` name the connection fields in each section of the form, and `url` is an example. Pure.
+ */
 import { DATABASE_PLUGINS } from '@holdfast/api/endpoints/database';
 
 type Family = {
@@ -61,6 +64,7 @@ const EXTERNAL: Family = {
   creation: () => '',
 };
 
+/** Whether `plugin` names a database plugin that is not built in. */
 export function isExternal(plugin: unknown): boolean {
   return typeof plugin === 'string' && plugin !== '' && !DATABASE_PLUGINS.some((name) => name === plugin);
 }

@@ -6,7 +6,7 @@ import type { FormInput } from '../../forms/model.ts';
 import { familyOf } from './families.ts';
 import type { Kind } from './kinds.ts';
 
-/** The statements for a read-only user of a connection, which is given as a read returns it. */
+/** Returns proposed creation statements for a read-only user. `connection` is the data of a read of the connection. */
 export function readOnlyStatements(connection: Json): string {
   const database = /\)\/([^?]*)/.exec(String(flattened(connection)['connection_url']))?.[1];
   return familyOf(connection['plugin_name']).creation(database ?? '');
@@ -60,6 +60,10 @@ export const LABELS: Readonly<Record<string, string>> = {
 
 const SCHEDULE = ['rotation_period', 'rotation_schedule', 'rotation_window'];
 
+/**
+ * Returns the sections of the form of a connection, role or static role. Their fields depend on the plugin and credential type in
+ * `typed`.
+ */
 export function groupsOf({ tab }: Kind, typed: FormInput): readonly FieldGroup[] {
   const open = (title: string, ...names: string[]) => ({ title, folded: false, names });
   const folded = (title: string, ...names: string[]) => ({ title, folded: true, names });
@@ -105,7 +109,7 @@ export function groupsOf({ tab }: Kind, typed: FormInput): readonly FieldGroup[]
 
 /** Flattens a read response into the form's field names. */
 export function flattened({ connection_details, credential_config, ...data }: Json): Json {
-  // The command line stores details as texts.
+  // The CLI stores connection details as strings, so convert "true" back to a boolean.
   const details = Object.entries(connection_details ?? {}).map(([name, value]) => [
     name,
     value === 'true' || value,
@@ -115,7 +119,10 @@ export function flattened({ connection_details, credential_config, ...data }: Js
   });
 }
 
-/** The request for the fields that are shown. */
+/**
+ * Builds the request from the fields that the form shows. A connection's `plugin_fields` are merged in at the top level, and a
+ * role's credential options are nested in `credential_config`.
+ */
 export function requestOf(kind: Kind, typed: FormInput, values: Json): Json {
   const shown = ['name', ...groupsOf(kind, typed).flatMap(({ names }) => names)];
   const given = Object.entries(values).filter(([name]) => shown.includes(name));

@@ -1,4 +1,7 @@
-/** The form fields with which the serving cluster admits a new DR secondary. */
+/**
+ * The form fields for the credential with which the current primary admits this cluster as a DR secondary, in a rejoin or
+ * failback. `there` is the primary's display name.
+ */
 import { readActivationToken } from '../../cluster/activation-token.ts';
 import { TextArea, TextField, TokenField } from '../../components/field.tsx';
 

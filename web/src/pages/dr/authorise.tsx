@@ -1,6 +1,7 @@
 /**
- * Obtains a DR operation token in this browser: key holders generate one, or the user pastes an existing one. The one-time
- * password and the decoding are handled without the user.
+ * Obtains a DR operation token in this browser: key holders generate one, or the user pastes an existing one. An attempt is one
+ * such key ceremony, identified by its nonce. It returns the token encoded with a one-time password, which this page generates
+ * and applies by itself.
  */
 
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
@@ -196,6 +197,7 @@ function DecodeToken({ delivered, otp }: { readonly delivered: string; readonly 
   );
 }
 
+/** A form with one token field. `take` receives the submitted token. */
 export function PastedToken({
   label,
   help,

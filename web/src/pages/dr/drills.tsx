@@ -136,7 +136,8 @@ function Start({
   const failing =
     useReadiness().data?.checks.filter(({ name, state }) => state === 'stop' && name !== 'drill') ?? [];
   if (running !== null) {
-    // The key drops the focus: a second Enter on the button that started the drill would cancel it.
+    // The React key remounts the card, which drops the focus. Otherwise a second Enter on the button that started the drill would
+    // cancel it.
     return (
       <Card key="running" title="A drill is running">
         <Form

@@ -1,8 +1,8 @@
-/** The server's events as marks of a chart. Pure. */
+/** Converts the server's replication events into markers for the lag chart. Pure. */
 import type { Events } from '@holdfast/api/history';
 import type { Mark } from '../../components/plot.tsx';
 
-/** Every other kind reads well as it is: `drill`, `backup-failed`, `failover-done`. */
+/** Labels by kind of event. Any other kind, such as `backup-failed`, is labelled with its own name. */
 const LABELS: ReadonlyMap<string, string> = new Map([
   ['started', 'Node active'],
   ['promoted', 'Promotion'],

@@ -1,4 +1,7 @@
-/** The warnings against a failover to this cluster. Pure. */
+/**
+ * Builds the warnings that are shown before a failover to this cluster, from the states that the clusters of the replication set
+ * report. In those states, `standby` is a DR secondary, and `left` is a cluster that has left the set. Pure.
+ */
 import type { ObservedCluster, Plan, WhoServes } from '@holdfast/api/failover';
 import { bestFailoverTarget } from '@holdfast/api/who-serves';
 import { NO_FENCING } from '../../cluster/labels.ts';
@@ -8,7 +11,10 @@ import { countedText } from '../../components/time.ts';
 export type FailoverWarning = {
   readonly title: string;
   readonly text: string;
-  /** Completes "I know that". It contains no number, which could change after the box is ticked. */
+  /**
+   * The clause that completes "I know that" in the confirmation checkbox. It contains no number, because that could change after
+   * the box is ticked.
+   */
   readonly known: string;
   readonly cluster?: ObservedCluster;
 };
@@ -96,7 +102,10 @@ export function unknownStateWarnings(
   });
 }
 
-/** The confirmation checkbox; undefined when there is no warning. */
+/**
+ * Returns the text of the checkbox with which the user acknowledges the warnings and the use of force. Undefined if there is
+ * neither.
+ */
 export function confirmationText(
   plan: Pick<Plan, 'possible'>,
   doubts: readonly FailoverWarning[],

@@ -54,7 +54,10 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
   );
 }
 
-/** Links to the page on which the next step of a condition is taken, or else to its section of the runbook. */
+/**
+ * Links to the remedy for a problem. `code` identifies it in `CONDITIONS`, the catalog of known problems. The link leads to the
+ * page where the next step is taken, or else to the problem's section of the runbook.
+ */
 function Links({ code }: { readonly code: Code }) {
   const condition = CONDITIONS[code];
   const [label, path] =
@@ -102,6 +105,7 @@ export function CheckList({ checks }: { readonly checks: readonly Check<keyof ty
   );
 }
 
+/** Shows the steps of a failover, switchover, failback or rejoin, each with its state. */
 export function StepList({ steps }: { readonly steps: readonly Step[] }) {
   return (
     <ol className="numbered">

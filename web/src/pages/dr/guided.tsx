@@ -1,6 +1,8 @@
 /**
- * Failover, switchover, failback and rejoin, each as one page. The server plans, journals and resumes; the page shows the plan
- * and sends one command. It stays open while the cluster's role changes, and ends at the report.
+ * The guided page for a failover, switchover, failback or rejoin (`follow`). It has four steps: check the other clusters,
+ * authorize, review the possible data loss, and confirm. The server plans the operation, records its progress and resumes it
+ * after an interruption; the page only shows the plan and sends one command. It stays open while the cluster's role changes, and
+ * ends at the report. `there` is the display name of the other cluster.
  */
 import './dr.css';
 import type { Endpoint } from '@holdfast/api';
@@ -62,7 +64,10 @@ const ENDPOINTS: Readonly<Record<Workflow, Endpoint>> = {
   follow: sysReplicationDrFollow,
 };
 
-/** Checks that are not repeated: steps 1 and 3 cover the link and the lag, and it is too late for a drill. */
+/**
+ * The readiness checks that are not listed in step 3. The link and the lag are already shown in steps 1 and 3, and it is too late
+ * for a drill.
+ */
 const OMITTED_CHECKS: readonly CheckName[] = ['link', 'lag', 'drill'];
 
 export default function Guided() {
@@ -185,7 +190,8 @@ function Steps(props: StepsProps) {
   const now = useNow();
   const token = useSecret('operation-token');
   const [typed, setTyped] = useState(NO_ADMISSION);
-  // The current primary accepts a batch token too.
+  // A rejoin also needs a token of the current primary. A batch token is valid there too, so reuse it unless the user has typed
+  // another.
   const admission = typed.token === '' && isBatchToken(token) ? { ...typed, token } : typed;
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
@@ -273,7 +279,8 @@ function Steps(props: StepsProps) {
 }
 
 function Loss({ plan: { verb, loss, verdict } }: { readonly plan: Plan }) {
-  // A cluster that has yet to rejoin cannot take over, and its readiness says no more than that.
+  // Show the readiness only for a failover or switchover. Before a rejoin or failback it would only say that this cluster cannot
+  // take over yet.
   const takesOverNow = verb === 'failover' || verb === 'switchover';
   return (
     <Card
@@ -352,7 +359,8 @@ function ConfirmStep({
           title={() => `${words.order}?`}
           confirm={label}
           agree={agree}
-          // A load balancer may route this address to another cluster by now. That cluster would reject the name in the request.
+          // Name the cluster in the request. If a load balancer routes this address to another cluster by now, that one rejects
+          // it.
           act={() =>
             run({
               ...fields,

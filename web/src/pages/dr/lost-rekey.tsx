@@ -1,4 +1,7 @@
-/** A rejoin has stopped at a rekey that the new primary lacks: the operator chooses which key shares count. */
+/**
+ * Shown when a rejoin has stopped because this cluster completed a rekey that the new primary lacks. The operator either carries
+ * the rekey over to the primary, or discards it by entering the primary's key shares.
+ */
 
 import {
   sysReplicationDrLostRekey,

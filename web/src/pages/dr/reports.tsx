@@ -61,7 +61,10 @@ export default function Reports() {
   );
 }
 
-/** Green is for a result that is still current and lost nothing. */
+/**
+ * Returns the colour of a report's outcome. It is neutral if the report is no longer current, and a warning if writes may be
+ * missing and there are still steps to take.
+ */
 function toneOf({ state, current, missing, next, source }: Report): Tone {
   if (!current) return 'neutral';
   if (source?.written_after === 'no') return TONES[state];
@@ -124,7 +127,7 @@ function OneReport({ report }: { readonly report: Report }) {
   );
 }
 
-/** An active node of an older release sends only `next`. */
+/** Lists the operator's next steps. A server of an older release sends only their texts (`next`), without links to pages. */
 function Next({ report }: { readonly report: Report }) {
   const steps: readonly ReportStep[] = report.next_steps ?? report.next.map((text) => ({ text }));
   return (

@@ -1,4 +1,8 @@
-/** The write lease and synchronous mode, on a cluster that uses either. */
+/**
+ * Shows the two write safety mechanisms, on a cluster that uses either: the write lease, and synchronous mode, in which a write
+ * waits until secondaries have stored it. An operator can suspend them, so that the primary accepts writes without its
+ * secondaries.
+ */
 
 import type { DurabilityStatus, StatusFields, WriteLeaseStatus } from '@holdfast/api/dr-status';
 import {

@@ -1,4 +1,4 @@
-/** Stands in for a replication page until this browser has a token to which a hardened listener shows the status. */
+/** Replaces a replication page while the listener hides the replication status from clients without a token. It asks for one. */
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Notice, PageHeader } from '../../components/page.tsx';
 import { Authorised } from './authorised.tsx';

@@ -13,7 +13,7 @@ import { UiLink } from '../../components/ui-link.tsx';
 import { Site } from './site.tsx';
 import { Witness } from './witness.tsx';
 
-/** Each operation runs on the cluster that it applies to. */
+/** The operations that the picture links to. Each link opens the UI of the cluster on which the operation runs. */
 const OPERATIONS = {
   switchover: { page: 'dr/switchover', label: 'Switch over' },
   follow: { page: 'dr/follow', label: 'Rejoin' },

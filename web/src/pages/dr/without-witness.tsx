@@ -1,4 +1,7 @@
-/** The override for a manual promotion that cannot claim the witness. */
+/**
+ * The warning and the override checkbox for a manual promotion while the witness is unreachable. Normally a promotion first
+ * records its claim at the witness, which stops the old primary's writes.
+ */
 import { CheckboxField } from '../../components/field.tsx';
 import { Notice } from '../../components/page.tsx';
 

@@ -1,4 +1,4 @@
-/** Which users or groups of auth methods an entity or group stands for. */
+/** The card that lists, adds and removes the aliases of an entity or group. An alias maps a user or group of an auth method to it. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { call, type Json } from '../../api/call.ts';

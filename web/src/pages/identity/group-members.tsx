@@ -40,7 +40,7 @@ export function GroupMembers(props: Props) {
 function Part({ form, stored = {}, field, kind, label, add, byId }: Props & (typeof PARTS)[number]) {
   const { members, isPartial } = useCandidates(kind, textsOf(stored[field]));
   const { ids, onChange } = pickedIn(form, field);
-  // Typed IDs are in the form at once, so that saving needs no further step.
+  // IDs that the user types are added to the form's value on each keystroke, so that saving needs no further step.
   const [typed, setTyped] = useState<{ readonly text: string; readonly ids: readonly string[] }>({
     text: '',
     ids: [],

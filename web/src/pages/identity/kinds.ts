@@ -1,4 +1,7 @@
-/** Entities and groups: what differs between them, as data, and how the server lists them. Pure. */
+/**
+ * Describes the two kinds of identity object, entities and groups, so that they can share their pages, and parses the server's
+ * lists of them. Pure.
+ */
 import type { Endpoint } from '@holdfast/api';
 import {
   identityEntity,
@@ -26,7 +29,7 @@ export type Kind = {
   readonly create: Endpoint;
   readonly alias: Endpoint;
   readonly createAlias: Endpoint;
-  /** The API path of one of them. */
+  /** The API path prefix of this kind. */
   readonly request: string;
 };
 
@@ -77,7 +80,7 @@ export type Member = {
   readonly id: string;
   readonly name: string;
   readonly aliases: readonly Alias[];
-  /** How many entities are in it: of groups only. */
+  /** For a group: the number of entities in it. */
   readonly entities?: number;
   /** Set only when it belongs to another namespace than the current one. */
   readonly namespace?: string;
@@ -105,7 +108,7 @@ export function memberText({ name, aliases, namespace }: Member): string {
   return namespace === undefined ? text : `${text} in namespace ${namespaceLabel(namespace)}`;
 }
 
-/** Returns the auth methods on which both entities have an alias. Only one of the two can stay. */
+/** Returns the pairs of aliases that two entities have on the same auth method. A merge can keep only one alias of each pair. */
 export function conflictsOf(
   one: readonly Alias[],
   other: readonly Alias[],

@@ -6,7 +6,7 @@ import { SelectField } from '../../components/field.tsx';
 import type { EndpointFormState } from '../../forms/use-endpoint-form.ts';
 import { type Member, memberText } from './kinds.ts';
 
-/** Ties the choice to a list field of a form. */
+/** Returns the `ids` and `onChange` props that bind `PickMembers` to the list field `name` of a form. */
 export function pickedIn(form: EndpointFormState, name: string) {
   return {
     ids: String(form.typed[name] ?? '')

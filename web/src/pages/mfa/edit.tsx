@@ -1,4 +1,7 @@
-/** The frame of the pages that create or change an MFA method or an enforcement. */
+/**
+ * The frame of the page of an existing MFA method or login enforcement. It loads the item, renders the caller's cards, and adds
+ * the delete action.
+ */
 import type { Endpoint } from '@holdfast/api';
 import type { ReactNode } from 'react';
 import { call, type Json } from '../../api/call.ts';

@@ -151,7 +151,7 @@ function Metadata({
   const [isSaved, setSaved] = useState(false);
   const errors = checkPairs(pairs.value);
   const save = async (): Promise<void> => {
-    // A write would create a namespace again that was deleted meanwhile.
+    // Read first, which fails if the namespace was deleted meanwhile. The write alone would create it again.
     await call(sysNamespace, 'read', { path: name });
     await call(sysNamespace, 'update', { path: name, custom_metadata: objectOfPairs(pairs.value) });
     pairs.saved();

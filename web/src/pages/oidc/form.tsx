@@ -31,7 +31,8 @@ export const FLOWS: readonly string[] = ['authorization_code', 'client_credentia
 const SUGGESTED: Json = { allowed_client_ids: ['*'] };
 
 export function ItemForm({ kind, name, data, ...rest }: Props) {
-  // A read shows the whole issuer URL, also when nobody has set it. Saving that would pin the address.
+  // A read returns the full issuer URL even if none was set. Show only its origin, and send that only if the user changes it,
+  // because saving it would pin the address.
   const address = /^https?:\/\/[^/]+/i.exec(String(data?.['issuer']))?.[0];
   const form = useEndpointForm({
     endpoint: kind.item,

@@ -20,7 +20,7 @@ export type Kind = {
   readonly help: string;
   readonly list: Endpoint;
   readonly item: Endpoint;
-  /** Fields that only a new one has. */
+  /** Fields that can be set only at creation. */
   readonly fixed?: readonly string[];
   /** The name of the one that cannot be deleted. */
   readonly builtIn?: string;
@@ -75,6 +75,7 @@ export const KINDS: readonly Kind[] = [
   },
 ];
 
+/** Returns the kind of item that a tab lists. The default tab is that of the clients. */
 export function kindAt(tab: string): Kind | undefined {
   return KINDS.find(({ one }) => `${one}s` === (tab || 'clients'));
 }
@@ -95,7 +96,7 @@ export function crumbsOf(kind: Kind) {
   return [{ to: listRoute(kind), label: `OIDC ${kind.one}s` }];
 }
 
-/** The API path of one, or with no name the prefix of all. */
+/** Returns the API path of an item or, without `name`, the prefix of all items of the kind. */
 export function pathOf({ one }: Kind, name = ''): string {
   return `identity/oidc/${one}/${name}`;
 }

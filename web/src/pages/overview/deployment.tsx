@@ -1,4 +1,7 @@
-/** The summary at the top of every role's first page: one problem, what is at risk, and one next step. */
+/**
+ * The health summary at the top of the start page, in every role. It shows the most urgent problem, what is at risk, and one next
+ * step.
+ */
 import './deployment.css';
 import type { Summary } from '@holdfast/api/summary/summarize';
 import type { ReactNode } from 'react';
@@ -10,7 +13,7 @@ import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Loading, type Row, Rows, Tag } from '../../components/page.tsx';
 import { StepLink, UiLink } from '../../components/ui-link.tsx';
 
-/** `children` is the rest of the page, which is folded during an incident. */
+/** `children` is the rest of the page. It is collapsed during an incident, which is a critical problem or the loss of a site. */
 export function Deployment({ children }: { readonly children?: ReactNode }) {
   const summary = useShownSummary();
   const { reachable } = useCluster();

@@ -1,4 +1,7 @@
-/** Replaces the patterns among a token's KV paths by the folders and secrets that match them, where it may list their parent. */
+/**
+ * Expands the wildcard patterns among the KV paths that a token's policies grant into the folders and secrets that match them.
+ * This needs permission to list the pattern's parent folder.
+ */
 import type { Json } from '../../api/call.ts';
 import { isPattern } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
@@ -12,10 +15,13 @@ import {
 } from '../secrets/granted-paths.ts';
 import type { Mount } from '../secrets/mounts.ts';
 
-/** All names at an API path. Undefined when they are not known. */
+/** Lists all names at an API path. Resolves to undefined if they cannot be listed. */
 export type Lister = (path: string) => Promise<readonly string[] | undefined>;
 
-/** A pattern stays when its parent cannot be listed, or when nothing matches it yet. */
+/**
+ * Returns the granted paths of a KV mount, with patterns expanded. A pattern is kept when its parent cannot be listed, or when
+ * nothing matches it yet.
+ */
 export async function expandedPaths(
   acl: Json,
   mount: Mount,
@@ -25,7 +31,7 @@ export async function expandedPaths(
   const namesIn: Lister = async (folder) =>
     reaches(acl, { path: metadata + folder, can: 'list' }) ? listNames(metadata + folder) : undefined;
 
-  /** A path that the token can write to is useful even while it is empty. */
+  /** Whether a match should be dropped because nothing exists there. A path that the token can write to is always kept. */
   const isMissing = async ({ path, access }: GrantedPath): Promise<boolean> => {
     if (access === 'Write' || access === 'Read and write') return false;
     const folder = path.slice(0, path.lastIndexOf('/') + 1);

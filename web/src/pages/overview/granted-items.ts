@@ -1,4 +1,7 @@
-/** The folders, secrets, roles and keys that a token's rules name in one mount. Pure. */
+/**
+ * Lists the folders, secrets, roles and keys that a token's ACL rules name in one mount, for the cards of the overview page. A
+ * collection is one kind of named item in a mount, such as its roles, and `uses` are the operations on such an item. Pure.
+ */
 import type { Json } from '../../api/call.ts';
 import { grantedNames, isPattern, usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
@@ -9,7 +12,7 @@ import { isBuiltIn, type Mount, mountTypeLabel } from '../secrets/mounts.ts';
 
 export type GrantedItem = {
   readonly mount: Mount;
-  /** It may be a pattern. */
+  /** The item's name, or a pattern if the rule has wildcards. */
   readonly name: string;
   readonly kind: string;
   /** What the token can do with it. */
@@ -17,7 +20,10 @@ export type GrantedItem = {
   readonly to: string;
 };
 
-/** `listed` has all names of some collections, by their paths. They replace the patterns. */
+/**
+ * Returns the items that the token can use in `mount`. `listed` maps the API paths of some collections to all their names, which
+ * then replace the patterns from the rules.
+ */
 export function grantedItems(
   acl: Json,
   mount: Mount,
@@ -38,7 +44,10 @@ export function grantedItems(
   );
 }
 
-/** The engine itself, for a token whose rules reach it but name nothing in it. */
+/**
+ * Returns one item for the engine itself, for a token whose rules give access to it but name nothing in it. Empty if the token
+ * has no access.
+ */
 export function engineItems(acl: Json, mount: Mount): readonly GrantedItem[] {
   const to =
     !isBuiltIn(mount.type) && reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined;
@@ -47,6 +56,7 @@ export function engineItems(acl: Json, mount: Mount): readonly GrantedItem[] {
     : [{ mount, name: '', kind: mountTypeLabel(mount), access: ['Limited access'], to }];
 }
 
+/** Converts a granted path of a KV mount into an item. */
 export function kvItem(mount: Mount, { path, access }: GrantedPath): GrantedItem {
   return {
     mount,

@@ -1,4 +1,4 @@
-/** The token's own secrets, roles and keys, as cards. */
+/** Shows the secrets, roles and keys that the session's token can use, as cards that link to them. */
 import '../tasks/tasks.css';
 import { Folder } from 'lucide-react';
 import type { ReactNode } from 'react';
@@ -22,6 +22,10 @@ export default function Granted() {
   return <GrantedCards {...useGranted(useAcl())} />;
 }
 
+/**
+ * Shows the items in sections. What the token can do with each is omitted if its rules could not be read and are only
+ * `estimated`.
+ */
 export function GrantedCards({
   items,
   error,

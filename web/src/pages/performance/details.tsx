@@ -1,4 +1,7 @@
-/** The status of performance replication in every role, with readiness and topology. */
+/**
+ * The status page of performance replication in every role, with readiness and topology. Its notices cover mount filters that
+ * await an operator's decision, shared mounts that a local one hides, and data that this cluster still retains.
+ */
 
 import { FILTER_PURGE_TEXT } from '@holdfast/api/paths-filter';
 import {

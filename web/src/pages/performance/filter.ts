@@ -18,14 +18,17 @@ const NAMED_MAX = 5;
  */
 const PROPOSED_MAX = 20;
 
-/** Allows what exists now, so that a mount created later stays out of the region until somebody adds it. */
+/**
+ * Proposes a filter for a new secondary. It allows the mounts in `paths`, so that a mount created later is not replicated until
+ * it is added. With too many mounts, filtering is switched on with nothing selected.
+ */
 export function proposedFilter(paths: readonly string[]): FilterChoice {
   if (paths.length === 0) return NO_FILTER;
   if (paths.length > PROPOSED_MAX) return { ...NO_FILTER, isOn: true };
   return { isOn: true, mode: 'allow', paths: paths.toSorted() };
 }
 
-/** The server shows the absence of a filter as `deny` without paths. */
+/** Converts a stored filter into the form's state. The server reports the absence of a filter as `deny` without paths. */
 export function choiceOf({ mode, paths }: ShownFilter): FilterChoice {
   return { isOn: mode === 'allow' || paths.length > 0, mode, paths: paths.toSorted() };
 }

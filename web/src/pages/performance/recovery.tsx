@@ -1,4 +1,8 @@
-/** The writes that a promotion left on the former primary. The primary puts them back; a cluster lists and drops its own. */
+/**
+ * The recovery page for writes that a performance promotion stranded on the former primary. On the current primary it lists
+ * revived credentials and the writes that can be put back. On any cluster it lists that cluster's own stranded sets, which can be
+ * dropped.
+ */
 
 import { Fragment } from 'react';
 import { useSearchParams } from 'wouter';

@@ -8,6 +8,7 @@ import { declaredBy } from '../../declared.ts';
 
 const declared = declaredBy(Object.values({ ...certificates, ...acme, ...issuers, ...revocation }).flat());
 
+/** Returns the declaration of the PKI endpoint at `path`, such as `roles/{name}`. Throws if there is none. */
 export function pki(path: string): Endpoint {
   const endpoint = declared.at(path);
   if (endpoint === undefined) throw new Error(`PKI has no endpoint ${path}`);

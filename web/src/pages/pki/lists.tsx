@@ -78,7 +78,7 @@ export function Roles() {
   const { mount } = useRouteParams();
   const list = useNames(pki('roles'), {}, { mount, pageSize: ROWS_PER_PAGE });
   const acl = useAcl();
-  // Without the Certificates tab, this is the way to a revocation.
+  // A token that cannot list certificates has no Certificates tab, so offer the revocation here.
   const hasCertificates = reaches(acl, { path: `${mount}certs/detailed/`, can: 'list' });
   return (
     <Card title="Roles" actions={<OperationLinks to={hasCertificates ? ['role'] : ['role', 'revoke']} />}>

@@ -17,7 +17,7 @@ export type PkiOperation = {
   readonly path: string;
   /** The tab that it belongs to. */
   readonly tab: string;
-  /** Shown at once; the other fields are folded away. */
+  /** The fields that are shown at first; the others are collapsed. */
   readonly first: readonly string[];
   readonly required?: readonly string[];
   /** Fields that are not shown. */
@@ -29,12 +29,13 @@ export type PkiOperation = {
   readonly isLongLived?: true;
   /** The path parameter that takes the name from the page's URL. */
   readonly of?: 'role' | 'issuer_ref';
-  /** Its response has nothing to keep, so the page returns to the tab. */
+  /** Set if the response has nothing to show, so that the page returns to the tab. */
   readonly returns?: true;
   /** The next step, shown with the result. */
   readonly next?: string;
 };
 
+/** The fields of a role that are shown at first. */
 export const ROLE_FIRST = [
   'allowed_domains',
   'issuer_ref',
@@ -167,6 +168,7 @@ const GROUPS: readonly (readonly [title: string, fits: (name: string) => boolean
   ['Other options', () => true],
 ];
 
+/** Returns the fields of an operation's form, and the collapsed groups for those that are not in `first`. */
 export function layoutOf(
   endpoint: Endpoint,
   { first, without = [] }: Pick<PkiOperation, 'first' | 'without'>,

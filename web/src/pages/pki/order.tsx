@@ -45,7 +45,8 @@ function OperationForm({ order: operation }: { readonly order: PkiOperation }) {
   const [answer, setAnswer] = useState<ApiResponse>();
   const grants =
     action === 'issue' || action === 'sign' ? usesOf(acl, pkiUses(mount, acl, action), name) : [];
-  // The path names an issuer only for a token that may not use the role's own.
+  // If the token may not use the role's default path, its rules may allow `issuer/<ref>/…` for some issuers. Offer a choice of
+  // those.
   const issuers = grants[0]?.issuer === undefined ? [] : grants.flatMap((grant) => grant.issuer ?? []);
   const [issuer, setIssuer] = useState(issuers[0]);
   const endpoint = pki(issuer === undefined ? operation.path : `issuer/{issuer_ref}/${operation.path}`);

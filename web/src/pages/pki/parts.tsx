@@ -38,7 +38,10 @@ export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
   ];
 }
 
-/** Links to forms, for the issuer or role of this page where it has one. The first is the usual one. */
+/**
+ * Buttons that open the forms of the operations in `to`, for this page's issuer or role if it has one. The first is the primary
+ * action.
+ */
 export function OperationLinks({ to }: { readonly to: readonly (keyof typeof PKI_OPERATIONS)[] }) {
   const { mount, name } = useRouteParams();
   const acl = useAcl();
@@ -66,7 +69,10 @@ export function OperationLinks({ to }: { readonly to: readonly (keyof typeof PKI
   );
 }
 
-/** A LIST with its `key_info`. `notice` stands in its place while it is read, or when that fails. */
+/**
+ * Lists `path` in the page's mount, and returns the `key_info` entries as `rows`. `notice` is the placeholder or error to show
+ * while the list loads or if that fails.
+ */
 export function useListed(path: string) {
   const { mount } = useRouteParams();
   const { answer, error, loading, again } = useRead(pki(path), {}, { mount, operation: 'list' });
@@ -119,7 +125,7 @@ export function Details({ details }: { readonly details: Json }) {
 
 const DOCUMENTS = { certificate: 'certificate', csr: 'request', ca_chain: 'chain' };
 
-/** The public documents in a response. */
+/** Shows download and copy buttons for the certificate, CSR and CA chain in a response. */
 export function Documents({ data }: { readonly data: Json }) {
   return Object.entries(DOCUMENTS).map(([field, noun]) => {
     const text = [data[field] ?? []]

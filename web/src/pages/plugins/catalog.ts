@@ -24,7 +24,7 @@ export function pluginsIn(catalog: Json | undefined): readonly Plugin[] {
   });
 }
 
-/** Its card among the types to enable. */
+/** Returns the plugin's option in the choice of a mount type to enable. */
 export function pluginChoice({ key, name, version }: Plugin) {
   return { value: key, label: name, text: `External plugin, ${version || 'unversioned'}.` };
 }

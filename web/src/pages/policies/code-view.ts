@@ -25,7 +25,10 @@ class WrongNumber extends GutterMarker {
   override elementClass = 'wrong';
 }
 
-/** Chromium keeps the color of replaced text in a `style` attribute, which is forbidden. So the editor replaces it. */
+/**
+ * Replaces selected text through CodeMirror instead of the browser. Chromium would keep the color of the replaced text in a
+ * `style` attribute, which the content security policy forbids.
+ */
 const replaceSelection = EditorView.domEventHandlers({
   beforeinput(event, view) {
     const { inputType, data } = event;
@@ -80,7 +83,7 @@ export function openView(
   });
 }
 
-/** Marks the text as refused, and moves the cursor to `line` (from 1) when it is known. */
+/** Marks the text as rejected by the server, and moves the cursor to `line` (from 1) when it is known. */
 export function showRefusal(view: EditorView, line: number | undefined): void {
   const invalid = EditorView.contentAttributes.of({ 'aria-invalid': 'true' });
   view.focus();

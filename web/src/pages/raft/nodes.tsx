@@ -12,7 +12,7 @@ import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components
 import { quorumOf, toleranceWithout } from './quorum.ts';
 import { QuorumPicture, ROLES } from './quorum-picture.tsx';
 
-/** Each reading leaves an audit entry. */
+/** The polling interval. It is long, because each read writes an audit entry. */
 const REFRESH_MS = 5000;
 const COLUMNS = ['Node', 'Address', 'Role', 'Health', 'Last contact', 'Last index', 'Version', 'Action'];
 
@@ -20,7 +20,7 @@ export function RaftNodes({
   drToken,
   whyNotRemove,
 }: {
-  /** On a DR secondary it replaces the session's token. */
+  /** The DR operation token, which replaces the session's token on a DR secondary. */
   readonly drToken?: string;
   readonly whyNotRemove?: string | undefined;
 }) {
@@ -31,7 +31,7 @@ export function RaftNodes({
     { ...auth, everyMs: REFRESH_MS },
   );
   if (loading) return <Loading what="Loading the Raft nodes" />;
-  // An earlier answer would show nodes as healthy that may not be.
+  // After a failed read, do not show the previous response: it could show nodes as healthy that no longer are.
   if (data === undefined || error !== undefined) {
     return <ErrorNotice error={error} title="The state of the nodes is unknown" />;
   }

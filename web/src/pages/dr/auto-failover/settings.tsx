@@ -57,7 +57,7 @@ export function SettingsCard({ status }: { readonly status: AutoFailoverStatus }
   );
 }
 
-/** The usual summary would fold 0 and false away as unset, and here they matter. */
+/** Builds the rows of the read-only view. The generic view would hide 0 and false as unset, but here they are meaningful. */
 function rowsOf(status: AutoFailoverStatus): readonly Row[] {
   return [
     { term: LABELS.mode, value: MODES.find(({ value }) => value === status.mode)?.label },
