@@ -27,7 +27,10 @@ export type Host = {
   readonly homeDirectory: string;
   /** Who runs the command, given that all three streams are terminals. Input that is already waiting means a script. */
   caller(): Promise<Caller>;
-  /** False if a program, such as expect, holds the other end of the terminal. True does not prove a person. */
+  /**
+   * Whether the terminal seems to be shown in a window. False if a program, such as expect, holds its other end. True does not
+   * guarantee that a person is present.
+   */
   hasScreen(): Promise<boolean>;
   /** Opens an address in the person's browser. Throws Error when there is none. */
   openBrowser(address: string): Promise<void>;

@@ -65,7 +65,10 @@ export async function openVault(options: {
   readonly storageFailed: (reason: string) => void;
   /** Called when startup has to wait for a database. */
   readonly waiting?: () => void;
-  /** A Raft node opens the cluster port itself, when it becomes a member. */
+  /**
+   * The cluster port, the services that the active node offers to standby nodes there, and a standby node's query for the active
+   * node's commit version. A Raft node opens the port itself, when it becomes a member.
+   */
   readonly clustering?: Pick<HostOptions, 'port' | 'forStandbys' | 'askVersion'>;
 }): Promise<OpenVault> {
   const { env, log, registry, edges } = options;
@@ -111,7 +114,8 @@ export async function openVault(options: {
       shared,
       env,
       { ...deps, handlers: await loadHandlers() },
-      // PostgreSQL's clock ends the leader lease, and may step forward while the active node is still certain of it.
+      // The query for the commit version is passed only with etcd. With PostgreSQL the database's clock ends the leader lease,
+      // and may step forward while the active node still believes that it holds the lease.
       storage.kind === 'etcd' ? options.clustering?.askVersion : undefined,
     );
     return node;

@@ -34,7 +34,10 @@ export const yesFlag = flags({
 /** How long a question waits for the first key. By default, pexpect gives a command 30 seconds, and expect 10. */
 const FIRST_KEY_MS = { screen: 20_000, program: 5000 };
 
-/** Asks unless a script runs the command. `client` is undefined for work without a server. Throws Failure 1 if the person declines. */
+/**
+ * Asks for confirmation unless a script runs the command, and continues if nobody presses a key in time. `client` is undefined
+ * for work without a server. Throws Failure 1 if the person declines.
+ */
 export async function confirm(
   call: ConfirmedCall,
   client: Client | undefined,

@@ -7,7 +7,7 @@ export type Prompt = {
   readonly text: string;
   /** The stream that the prompt is written to. Vault uses either, depending on the command. */
   readonly to: 'stdout' | 'stderr';
-  /** See `Source.readLine`. */
+  /** At a terminal, how long to wait for the first key before throwing Unanswered. */
   readonly firstKeyMs?: number | undefined;
 } & (
   | {

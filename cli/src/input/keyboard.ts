@@ -26,7 +26,10 @@ export async function hasWaitingInput({ isPartial }: { readonly isPartial: boole
   return isWaiting;
 }
 
-/** `Source.readLine` in raw mode: the terminal itself echoes nothing, and Ctrl-C gives the terminal back as it was. */
+/**
+ * Reads one line from the terminal in raw mode, and restores the mode afterwards, also after Ctrl-C. Typed characters are shown
+ * only if `echo` is given. With `firstKeyMs`, it rejects with Unanswered if no key is pressed in that time.
+ */
 export function rawLine(echo: Sink | undefined, firstKeyMs: number | undefined): Promise<string> {
   return new Promise((resolve, reject) => {
     const decoder = new TextDecoder();
@@ -69,7 +72,8 @@ export function rawLine(echo: Sink | undefined, firstKeyMs: number | undefined):
       }
       return undefined;
     };
-    // A shown answer is read up to its newline. What is pasted after a hidden one may be secret too, and must not reach the shell.
+    // An answer with echo is read byte by byte, up to its newline. A hidden one is read in bulk, because text that is pasted
+    // after it may be secret too, and must not reach the shell.
     const input = opened({
       buffer: new Uint8Array(echo === undefined ? LINE_MAX : 1),
       callback: (length, buffer) => {

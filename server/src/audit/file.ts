@@ -102,6 +102,7 @@ class FileDevice implements AuditDevice {
     });
   }
 
+  /** Throws Fault if the file's disk is full. It writes nothing. */
   async checkRoom(): Promise<void> {
     const { place: target = '/dev/null' } = this;
     const disk = target === '/dev/null' ? undefined : await statfs(target).catch(() => undefined);

@@ -59,7 +59,10 @@ class StreamDevice implements AuditDevice {
   }
 }
 
-/** A device that writes to `stream`. The caller closes the stream. */
+/**
+ * A device that writes to `stream`. `place` names the destination, and a reader that takes longer than `readerMsMax` for a line
+ * counts as stalled. The caller closes the stream.
+ */
 export function streamDevice(stream: Writable, place: string, readerMsMax: number): AuditDevice {
   return new StreamDevice(stream, place, readerMsMax);
 }

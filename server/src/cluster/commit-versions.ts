@@ -23,7 +23,10 @@ const ALPN = 'holdfast_version_v1';
 
 type Source = () => Pick<RequestHandler, 'forwardedBy' | 'commitVersion'> | undefined;
 
-/** The active node's service, which responds with its commit version. */
+/**
+ * Returns the service that the active node runs on its cluster port, which responds with its commit version. `source` returns the
+ * node's request handler, whose `forwardedBy` gives the TLS certificates only while the node is active.
+ */
 export function commitVersions(source: Source): Service {
   return {
     name: SERVER_NAME,
@@ -47,7 +50,7 @@ type State =
   | { readonly kind: 'disconnected' | 'connecting' | 'asking' }
   | { readonly kind: 'idle'; readonly active: ActiveNode; readonly connection: Connection };
 
-/** Keeps one connection to the active node. */
+/** The standby node's side. It keeps one connection to the active node. */
 export class VersionClient {
   readonly #log: Log;
   readonly #scope = createScope();

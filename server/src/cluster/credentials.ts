@@ -1,4 +1,7 @@
-/** Converts core's DER certificates to the form of Node's TLS, and describes connection errors. */
+/**
+ * Converts core's `TlsMaterial` (a certificate, its private key and the CA certificate `authority`, all in DER) to the form of
+ * Node's TLS, and describes connection errors.
+ */
 
 import { hash } from 'node:crypto';
 import { createSecureContext } from 'node:tls';

@@ -1,6 +1,7 @@
 /**
- * Frames on a TLS socket. A length over the limit ends the connection before any memory is allocated for it. Both directions have
- * backpressure: `send` waits for buffer space, and only a little is read ahead of `receive`.
+ * Sends and receives frames on a TLS socket. A frame is a message that is preceded by its length. A length over the limit ends
+ * the connection before any memory is allocated for it. Both directions have backpressure: `send` waits for buffer space, and
+ * only a little is read ahead of `receive`.
  */
 import type { TLSSocket } from 'node:tls';
 import type { Bytes } from '@holdfast/core/base/bytes';

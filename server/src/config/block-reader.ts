@@ -50,7 +50,10 @@ export function folded(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 
-/** Reads the settings of one block. Mistakes and warnings are recorded in `findings`, and are not thrown. */
+/**
+ * Reads the settings of one block. Mistakes and warnings are recorded in `findings`, and are not thrown. There, a `problem` stops
+ * the start, and a `restriction` stops a new node but only warns on an initialized one.
+ */
 export class BlockReader {
   readonly #object: HclObject;
   readonly #where: string;

@@ -53,8 +53,8 @@ export class Findings {
   }
 
   /**
-   * Records a restriction that this server cannot enforce. A new node refuses to start with it. An initialized one may have run
-   * with it before, and warns.
+   * Records a restriction, which here means a setting that this server cannot enforce or use. A new node refuses to start with
+   * it. An initialized one may have run with it before, and only warns.
    */
   restriction(place: SourcePosition | undefined, message: string): void {
     const text = place === undefined ? message : `${positionText(place)}: ${message}`;

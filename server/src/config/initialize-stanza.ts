@@ -1,6 +1,7 @@
 /**
  * Parses OpenBao's `initialize` stanzas, which list the API requests that a new cluster runs when it initializes itself. Released
- * versions ignored them, so a mistake stops only a new node.
+ * versions ignored them, so a mistake is recorded as a "restriction" (`findings.leniently` does that too): it stops a new node,
+ * and only warns on an initialized one.
  */
 import { checkStep, STEP_FIELDS, type Step, stepProblem } from '@holdfast/core/node/self-init/steps';
 import type { BlockReader } from './block-reader.ts';

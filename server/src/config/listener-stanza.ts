@@ -1,4 +1,8 @@
-/** The `listener` stanzas: where clients connect, and under which rules. */
+/**
+ * Parses the `listener` stanzas, which say where clients connect and under which rules. In `findings`, a `problem` stops the
+ * start, and `leniently` turns problems into warnings. `reader.unobeyed` reports a setting that this server cannot enforce, which
+ * stops only a new node.
+ */
 import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';

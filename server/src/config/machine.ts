@@ -1,6 +1,7 @@
 /**
  * Checks that depend on the host: whether the files that a configuration names can be used. They run before anything is opened,
- * so that their findings are reported with all other mistakes, each at its position.
+ * so that their findings are reported with all other mistakes, each at its position. A finding of the kind `restriction` stops a
+ * new node, and only warns on an initialized one.
  */
 import { closeSync, existsSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';

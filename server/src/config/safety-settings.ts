@@ -1,4 +1,7 @@
-/** The settings of synchronous mode and of the grace period of leases, and the `fence` block of the write lease. */
+/**
+ * Reads the safety settings of the `replication` stanza: synchronous replication (`durability`), the write lease (the `fence`
+ * block), the grace period of leases and tokens after a failover, and the timing of a switchover.
+ */
 import { SECONDARIES_MAX } from '@holdfast/core/base/limits';
 import { goDuration } from '@holdfast/core/base/time';
 import { DURABILITY_FORMS, parseDurability } from '@holdfast/core/model/mounts/durability';

@@ -83,10 +83,12 @@ export class SealValues<Name extends string> {
     return /^file:\/\/(.*)$/s.exec(this.#written(name)?.text ?? '')?.[1]?.trim();
   }
 
+  /** Reads the file at `path` for the setting `name`. Records a problem and returns undefined if it cannot be read. */
   file(name: Name, path: string): Buffer | undefined {
     return this.#take(name, readSecretFile(path));
   }
 
+  /** Records that a required setting is not set. */
   missing(name: Name): undefined {
     const [variable] = this.#settings[name].variables;
     return this.problem(name, `is required${variable === undefined ? '' : ` (or set ${variable})`}`);

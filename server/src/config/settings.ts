@@ -1,4 +1,8 @@
-/** The settings of one configuration file, and how several files merge (Vault's rules). */
+/**
+ * Reads the settings of one configuration file, and merges several files by Vault's rules. A setting without effect is reported
+ * as a warning (`ignored`), in one shared note (`needless`), as an error for a new node only (`unobeyed`), or as an error that
+ * always stops the start (`refused`).
+ */
 
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';

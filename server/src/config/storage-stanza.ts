@@ -81,7 +81,10 @@ const UNSUPPORTED_TYPES: ReadonlySet<string> = new Set([
 export const USE_RAFT_HINT =
   'use storage "raft", and restore the data of Vault, or copy it with "holdfast operator import" (docs/moving-in.md)';
 
-/** Reads the block called `name`. Returns undefined, and adds a finding, for an unsupported type. */
+/**
+ * Reads the block called `name`. Returns undefined, and adds a finding, for an unsupported type. The Raft settings are read
+ * `leniently`: a mistake in them stops a new node, and only warns on an initialized one.
+ */
 export function readStorage(
   name: string,
   block: Block & { readonly place: SourcePosition },

@@ -121,7 +121,7 @@ export function readTls(
   }
   const isPostQuantumOnly = keyExchanges?.split(':').every((exchange) => exchange.includes('MLKEM'));
   if (isPostQuantumOnly && maxVersion?.value === 'TLSv1.2') {
-    // Earlier releases ignored the key exchanges, and served.
+    // Earlier releases ignored this setting and served, so it is recorded as a "restriction", which stops only a new node.
     findings.restriction(
       maxVersion.place,
       '"tls_key_exchange_preferences" has no effect: ML-KEM needs TLS 1.3',

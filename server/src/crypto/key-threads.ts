@@ -29,7 +29,10 @@ import { spareThreads } from './password.ts';
 /** At least two, so that a short job never waits for a key that is being generated. */
 const THREADS_MAX: number = Math.min(4, Math.max(2, availableParallelism()));
 
-/** Queue limits: `all` for the whole queue, of which a tenant gets half, and `own` for one caller or one key. */
+/**
+ * Queue limits: `all` for the whole queue, of which one tenant (the top-level namespace or mount that a job belongs to) gets
+ * half, and `own` for one caller or one key.
+ */
 type Limits = { readonly all: Shares; readonly own: number };
 
 /** Limits for short jobs. At 5 ms per RSA-4096 signature, the last job waits a few seconds. */

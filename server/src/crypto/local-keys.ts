@@ -13,7 +13,10 @@ export const localKeys: KeyOperations & Signatures = keyOperations(crypto, () =>
   digestSignatures(nodeLibrary(import.meta.url)),
 );
 
-/** Starts a `sign` or `verify` of a few milliseconds on the thread pool. Undefined for any other operation. */
+/**
+ * Starts a `sign` or `verify` on libuv's thread pool, if its key and message are small enough (`isBrief`) for it to take a few
+ * milliseconds. Undefined for any other operation.
+ */
 export function onPool(name: string, input: readonly unknown[]): Promise<unknown> | undefined {
   if (name !== 'sign' && name !== 'verify') return undefined;
   // `sign` and `verify` have the same first three parameters.
