@@ -1,4 +1,7 @@
-/** One node of a cluster whose nodes share a store: the lease decides which of them is active. */
+/**
+ * Opens a node of a cluster whose nodes share an external storage. The leaser provides the leader lease, which decides which of
+ * them is active.
+ */
 import { hostname } from 'node:os';
 import type { Env } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';

@@ -138,7 +138,10 @@ function readFiles(config: TlsConfig) {
 /** What `openssl x509 -addtrust clientAuth` appends to a certificate. */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
 
-/** As in Go, an intermediate CA needs no root. A server of Node.js ignores `allowPartialTrustChain`, so it is trusted explicitly. */
+/**
+ * Marks the intermediate CAs of a client CA bundle as trust anchors, so that, as in Go, they need no root. A Node.js server
+ * ignores `allowPartialTrustChain`.
+ */
 function clientAnchors(bundle: string): string {
   const all = pemBlocks(bundle).map(({ label, base64 }) => {
     const text = pem(label, base64);

@@ -39,8 +39,8 @@ const HEADERS: Readonly<Record<string, string>> = {
 };
 
 /**
- * A web worker runs under the policy of its own script. Only this one may contact peer clusters, and only to check whether they
- * serve.
+ * The script of the web worker that checks whether peer clusters are serving. A web worker runs under the content security policy
+ * of its own script, so only this one is allowed to contact them.
  */
 const LOOKOUT = 'lookout.js';
 

@@ -103,7 +103,7 @@ export function writeFeedResponse(
   const stop = feed(
     (line) => sink.write(line),
     () => {
-      // A stalled reader would never read the end.
+      // Set a timeout, because a stalled reader would never read the end of the stream.
       response.setTimeout(FILE_SILENCE_MS_MAX);
       response.end();
     },

@@ -15,7 +15,7 @@ type Subject = {
   readonly curve: CertificateCurve;
 };
 
-/** Key and signature go together: a hash of the curve's strength. */
+/** The key and signature algorithms of each curve. The hash matches the curve's strength. */
 const ALGORITHMS = {
   'P-521': { key: { name: 'ECDSA', namedCurve: 'P-521' }, signature: { name: 'ECDSA', hash: 'SHA-512' } },
   'P-256': { key: { name: 'ECDSA', namedCurve: 'P-256' }, signature: { name: 'ECDSA', hash: 'SHA-256' } },

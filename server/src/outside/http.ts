@@ -1,6 +1,7 @@
 /**
  * Calls external servers as Go's HTTP client does: basic authentication from the URL, redirects and gzip. The caller limits the
  * time, and this file the size. Errors name a server only by its host. It also reads the service account files of its pod.
+ * `keeper` is the owner for which a call's connection and TLS context may be cached.
  */
 import { promisify } from 'node:util';
 import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';

@@ -28,7 +28,10 @@ const STREAMS_MAX = 64;
 const RUNNING_MAX = 4 * STREAMS_MAX;
 /** Above the largest entry, so that storage refuses a value that is a little too large with its own message. */
 const CALLBACK_BYTES_MAX = ENTRY_BYTES_CONFIGURED_MAX + 1024 * 1024;
-/** A process may make 2,000 callbacks a second, and some more for each request. */
+/**
+ * The rate limit: each callback uses up this much of the allowance, ms. So a plugin may make 2,000 callbacks a second, plus
+ * CALLBACKS_PER_REQUEST for each request.
+ */
 const CALLBACK_MS = 0.5;
 const CALLBACKS_PER_REQUEST = 16;
 const BURST_MS = 1000;
@@ -52,7 +55,7 @@ export class Broker {
   constructor(env: HostDeps['env'], plugin: Started) {
     this.#env = env;
     this.#plugin = plugin;
-    // No SDK announces a socket of its own.
+    // The stream only carries this server's announcements of sockets. No SDK sends any of its own.
     this.#announcements = plugin.connection.stream(BROKER, plugin.running.kill, () => BURST_MS);
   }
 

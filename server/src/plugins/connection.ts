@@ -68,7 +68,11 @@ export class Connection {
     };
   }
 
-  /** A stream that lasts as long as the plugin. `receive` returns how long to wait before the next message, ms. */
+  /**
+   * Opens a bidirectional stream that lasts as long as the plugin. `receive` handles a message, and returns how long to wait
+   * before reading the next, ms. `lost` is called if a message cannot be handled or the stream ends, unless the method is
+   * optional and the plugin lacks it.
+   */
   stream<Q extends Schema, A extends Schema>(
     method: Method<Q, A>,
     lost: () => void,
@@ -144,7 +148,10 @@ export class Connection {
     return call;
   }
 
-  /** The library reports its own failures with the same codes as the plugin, but without headers. */
+  /**
+   * Converts a failed status. An error from the plugin is `refused`. After a failure of the library, which has the same codes but
+   * no headers, the outcome is `unknown`.
+   */
   #failureOf({ details, metadata }: StatusObject): PluginFailure {
     if (metadata.get('content-type').length > 0) return new PluginFailure('refused', details);
     return new PluginFailure(

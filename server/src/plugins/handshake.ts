@@ -1,4 +1,7 @@
-/** How go-plugin begins: the host sets variables, and the plugin prints one line with its socket and certificate. */
+/**
+ * The handshake of HashiCorp's go-plugin: the server sets environment variables, and the plugin prints one line with its socket
+ * and certificate.
+ */
 import { X509Certificate } from 'node:crypto';
 import { basename, resolve } from 'node:path';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -8,7 +11,10 @@ export type PluginKind = 'backend' | 'database';
 /** A plugin's parsed handshake. Without a certificate, the plugin has not used AutoMTLS. */
 export type Handshake = { readonly socket: string; readonly certificate: string | undefined };
 
-/** The cookies are public. Backend versions differ only in TLS and multiplexing; databases before 5 have another service. */
+/**
+ * The magic cookie and the supported protocol versions of each kind of plugin. The cookies are public. The backend versions
+ * differ only in TLS and multiplexing. Database versions before 5 have another gRPC service.
+ */
 const PROTOCOLS = {
   backend: {
     cookie: { VAULT_BACKEND_PLUGIN: '6669da05-b1c8-4f49-97d9-c8e5bed98e20' },

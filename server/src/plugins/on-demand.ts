@@ -23,7 +23,7 @@ export function pluginsOnDemand(env: HostDeps['env'], config: PluginConfig, apiL
   return {
     check: (binary) => deps.binaries.check(binary),
     withheldProxies(launch) {
-      // Go reads either spelling.
+      // Find the server's proxy variables that the plugin does not get. Go reads them in upper or lower case.
       const given = [...launch.env, ...Object.keys(variables)].map((entry) =>
         entry.split('=')[0]?.toUpperCase(),
       );

@@ -14,7 +14,7 @@ const READ_BYTES_MAX = 8 * 1024 * 1024;
 /** Each read counts as at least this many bytes. */
 const READ_BYTES_MIN = 1024;
 const PARSED_LINES_MAX = 1000;
-/** For each level, so that trace lines do not displace errors. */
+/** The most bytes logged per second. Each level has its own limit, so that trace lines do not displace errors. */
 const LOGGED_BYTES_MAX = 32 * 1024;
 /** What the time, level and name add to a line. */
 const OVERHEAD_BYTES = 100;

@@ -1,4 +1,7 @@
-/** How the configuration on disk differs from the one that runs. A setting needs a restart unless a reload is known to apply it. */
+/**
+ * Compares the configuration on disk with the running one. `written` holds a digest of each setting as the files have it. A
+ * changed setting needs a restart unless a reload is known to apply it.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { ConfigChanges, ConfigFacts } from '@holdfast/core/replication/operations/deps';
 import { folded } from '../config/block-reader.ts';

@@ -42,7 +42,10 @@ export function openDescriptors(): number {
   }
 }
 
-/** The storage is faster with up to 2,000 descriptors for its tables. Below this limit clients need them more. */
+/**
+ * The lowest descriptor limit at which LevelDB gets up to 2,000 descriptors for its table files, which makes it faster. Below
+ * this limit, clients need them more.
+ */
 const LIMIT_FOR_TABLES_MIN = 16_384;
 
 /** Whether the limit is high enough for LevelDB to keep many table files open. */

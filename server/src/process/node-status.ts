@@ -16,6 +16,7 @@ const UNSEALED: Readonly<Record<DrMode, string>> = {
   bootstrapping: 'Unsealed, initial sync from the DR primary',
 };
 
+/** Returns the status line: the node state if that is special, such as sealed or standby, and otherwise the DR mode. */
 export function nodeStatus(state: NodeState, mode: DrMode): string {
   return SEALED[state] ?? UNSEALED[mode];
 }

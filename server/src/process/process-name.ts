@@ -1,6 +1,6 @@
 /**
- * The name under which the operating system shows this process. `pidof vault`, `pgrep -x vault` and `ps` read it; by default it
- * would be the name of one of Node's threads.
+ * Sets the name under which the operating system shows this process. `pidof vault`, `pgrep -x vault` and `ps` read it. By default
+ * it would be the name of one of Node's threads.
  */
 import { writeFileSync } from 'node:fs';
 

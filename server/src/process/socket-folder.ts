@@ -1,4 +1,4 @@
-/** A private folder for the unix sockets of a child process. */
+/** Creates a private folder for the Unix sockets of a child process. Its owner calls `touchSockets` every TOUCH_MS. */
 import { once } from 'node:events';
 import { lutimes, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { createServer, type Server, type Socket } from 'node:net';

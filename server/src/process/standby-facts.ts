@@ -37,7 +37,7 @@ function withoutClustering(): PortFacts {
 function portsOf(config: ServerConfig, isRaftMember: boolean): readonly (PortFacts | Promise<PortFacts>)[] {
   if (config.disableClustering) return [withoutClustering()];
   const binds = bindsOf(config);
-  // A node that shares its store holds its ports from the start, and does not start without them.
+  // A Raft member, or a node with external storage, holds its cluster ports from startup on, and does not start without them.
   if (isRaftMember || config.storage.kind === 'postgresql' || config.storage.kind === 'etcd') {
     return binds.map((bind) => ({ address: hostPortText(bind), problem: undefined }));
   }

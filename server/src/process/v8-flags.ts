@@ -1,4 +1,4 @@
-/** The flags of V8. */
+/** The V8 flags with which the server runs. Most tune the garbage collector for low memory use and short pauses. */
 
 /** How far the heap may grow between two full collections. A running server may lower it: see `memory-pressure.ts`. */
 export const HEAP_GROWTH_PERCENT_MAX = 50;
@@ -28,7 +28,8 @@ export const V8_FLAGS: readonly string[] = [
   // Requests are started in batches that outlive one collection. With pretenuring, V8 would then allocate the objects of all
   // later requests in the old generation.
   '--no-allocation-site-pretenuring',
-  // The collection after 8 s without work would drop the shapes of requests, and with them nearly all optimized code.
+  // Without these two flags, the collection after 8 s of idle time would drop the hidden classes of request objects, and with
+  // them nearly all optimized code.
   '--no-memory-reducer-favors-memory',
   '--retain-maps-for-n-gc=1000',
   // On a small machine, four helpers of the collector take the processor from the main thread for 100 ms.

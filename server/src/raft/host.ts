@@ -94,6 +94,7 @@ export class MachineHost implements RaftHost {
     return roomOf(disk.bavail * disk.bsize - bytes, disk.blocks * disk.bsize) === 'enough';
   }
 
+  /** Creates a new Raft cluster with this node as its only voter, and an empty commit log. */
   async foundCluster(self: RaftCandidate): Promise<Member> {
     const { foundCluster } = await import('./member/member.ts');
     const { createLog: foundLog } = await import('./log/format.ts');
@@ -106,11 +107,16 @@ export class MachineHost implements RaftHost {
     });
   }
 
+  /**
+   * Starts this node's member in an existing cluster. `grant` has the credentials and node list that the cluster returned when it
+   * admitted this node.
+   */
   async joinCluster(self: RaftCandidate, grant: Bytes): Promise<Member> {
     const { joinCluster } = await import('./member/member.ts');
     return this.#start(self, (options) => joinCluster(options, grant));
   }
 
+  /** Restarts the member whose files are in the storage directory. */
   async resumeMember(self: RaftCandidate): Promise<Member> {
     return this.#start(self, (await import('./member/member.ts')).resumeMember);
   }

@@ -1,4 +1,8 @@
-/** Opens a node with `storage "raft"`. Its embedded engine stays open in every state, and so locks the directory. */
+/**
+ * Opens a node with `storage "raft"`. Its embedded engine stays open in every state, and so locks the directory. A node that is
+ * not a Raft member records where it runs (`LastRun`). If a later start finds the original still running there, this directory is
+ * marked as an isolated copy, which must not contact anything that it shares with the original.
+ */
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';

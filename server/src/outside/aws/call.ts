@@ -1,4 +1,7 @@
-/** One call of a mount to AWS. The endpoint is a client's choice, so its address is checked and no redirect is followed. */
+/**
+ * Sends one call of a mount to AWS. A client chooses the endpoint, so its address is checked and no redirect is followed. A
+ * failure is `unreached` if the request was not sent, and `lost` if it may have taken effect.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { type AwsCall, AwsFailure, type AwsResponse, isReadOnlyAction } from '@holdfast/core/base/aws';
 import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';

@@ -1,6 +1,6 @@
 /**
  * Implements core's `Aws` interface. The SDK is loaded by the first call. `ambient` gives the server's own region and
- * credentials.
+ * credentials. `keeper` is the owner for which a call's connection may be kept alive.
  */
 import { messageOf } from '@holdfast/api/values';
 import { type Aws, AwsFailure, type AwsRetries } from '@holdfast/core/base/aws';

@@ -1,4 +1,8 @@
-/** The SDK's standard retry strategy and its classes of errors, for its clients and for the calls that we sign ourselves. */
+/**
+ * The SDK's standard retry strategy and its classes of errors, for its clients and for the calls that we sign ourselves. A
+ * failure is `unreached` (not sent), `lost` (may have taken effect), `throttled`, `denied` (AWS does not accept the keys) or
+ * `refused` (a final error). The first three are retried.
+ */
 import { backoffMs, isTransientStatus, jittered, retryAfterMs } from '@holdfast/api/retry';
 import type { AwsFailureKind, AwsRetries } from '@holdfast/core/base/aws';
 import { orAborted } from '@holdfast/core/base/scope';

@@ -1,4 +1,9 @@
-/** Code shared by all database drivers: the login, connecting to a host, and the certificates. */
+/**
+ * Code shared by all database drivers: the login, connecting to a host, and the certificates. A target holds the connection
+ * settings of a mount. It is confined (`isConfined`) if the mount may not use the server's own files and sockets, as in a child
+ * namespace. A failure is `denied` if the database refused the password, and `unreached` if no session could be opened for
+ * another reason.
+ */
 import type { Socket } from 'node:net';
 import { certificatesPem } from '@holdfast/api/pem';
 import { DatabaseFailure, type DatabaseTarget, failedAs, type Query } from '@holdfast/core/base/databases';

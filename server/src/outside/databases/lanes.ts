@@ -1,6 +1,7 @@
 /**
  * Implements core's `Databases`. Requests are grouped into lanes by a name that the caller gives. A lane runs one request at a
- * time, and keeps its session for a few seconds. Core's per-tenant shares limit how many wait.
+ * time, and keeps its session for a few seconds. Core's per-tenant shares limit how many wait. A failure of kind `unreached`
+ * means that no session could be opened.
  */
 import {
   DatabaseFailure,

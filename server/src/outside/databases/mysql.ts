@@ -1,4 +1,7 @@
-/** Sessions with MySQL and MariaDB. */
+/**
+ * Opens sessions with MySQL and MariaDB. A failure is `denied` (the login was refused), `unreached` (no session could be opened),
+ * `refused` (the server rejected a statement) or `lost` (the connection failed, so the statement may have taken effect).
+ */
 
 import { once } from 'node:events';
 import type { Socket } from 'node:net';

@@ -1,4 +1,8 @@
-/** Sessions with PostgreSQL. The URL means what it means in a storage stanza; of several hosts the primary is used. */
+/**
+ * Opens sessions with PostgreSQL. The URL has the same meaning as in a storage stanza. Of several hosts, the primary is used. A
+ * failure is `denied` (wrong password), `unreached` (no session could be opened), `refused` (the server rejected a statement) or
+ * `lost` (the statement may have taken effect). A confined target is a mount that may not use the server's own files.
+ */
 import { DatabaseFailure, type DatabaseTarget, type Rows } from '@holdfast/core/base/databases';
 import pg from 'pg';
 import { type DatabaseAddress, parseDatabaseAddress, type TlsMode } from '../../config/database-address.ts';
@@ -13,7 +17,7 @@ import { logIn } from '../../storage/postgresql/login.ts';
 import { withName } from '../dial.ts';
 import { certificatesOf, connectToFirst, type Link, loginOf, notInNamespace, textOf } from './driver.ts';
 
-/** The second alternative is PgBouncer's message. */
+/** Matches PostgreSQL's error code for a wrong password, or PgBouncer's message. */
 const WRONG_PASSWORD = /SQLSTATE 28P01|(?:password|SASL) authentication failed/;
 
 /** Enables standard string escapes, which core relies on when it quotes values, and asks whether the host is a replica. */

@@ -1,4 +1,7 @@
-/** Sessions with Redis and Valkey. */
+/**
+ * Opens sessions with Redis and Valkey. A failure is `denied` (wrong password), `unreached` (no session could be opened),
+ * `refused` (the server rejected a command) or `lost` (the command may have taken effect).
+ */
 
 import type { Socket } from 'node:net';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '@holdfast/core/base/database-url';

@@ -1,4 +1,7 @@
-/** Opens database sessions on a worker thread, so that loading drivers, TLS and the parsing of rows do not block requests. */
+/**
+ * Opens database sessions on a worker thread, so that loading drivers, TLS and the parsing of rows do not block requests. If that
+ * thread fails during a query, the failure is `lost`: the statement may have taken effect.
+ */
 import { DatabaseFailure, type DatabaseTarget } from '@holdfast/core/base/databases';
 import { Thread } from '../../threads/thread.ts';
 import { type Link, textOf } from './driver.ts';

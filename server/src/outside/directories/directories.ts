@@ -1,4 +1,7 @@
-/** Implements core's `Directories` interface for LDAP servers. The library is loaded by the first session. */
+/**
+ * Implements core's `Directories` interface for LDAP servers. The library is loaded by the first session. `keeper` is the owner
+ * for which a session's TLS context is cached.
+ */
 import type { Directories } from '@holdfast/core/base/directories';
 import { textOf } from '../databases/driver.ts';
 import { keyPair } from '../key-pair.ts';

@@ -1,4 +1,7 @@
-/** Connects to the first URL of a directory that answers, and runs the operations of a session. */
+/**
+ * Connects to an LDAP server, and runs the operations of a session. A failure is `unreached` (the request was not sent), `denied`
+ * (a bind was rejected), `refused` (any other error result) or `lost` (no valid response arrived).
+ */
 
 import type { ConnectionOwner } from '@holdfast/core/base/connection-owner';
 import {
@@ -38,6 +41,10 @@ const DENIALS: readonly number[] = [
   RESULT.unwillingToPerform,
 ];
 
+/**
+ * Runs `work` in a session with the first URL of `target` that accepts a connection, and then closes the session. `keeper` is the
+ * owner for which the TLS context is cached.
+ */
 export async function runSession<T>(
   target: DirectoryTarget,
   signal: Signal,

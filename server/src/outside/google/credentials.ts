@@ -47,7 +47,7 @@ export async function defaultCredentials(environment: Variables, file = ''): Pro
   const ofGcloud = join(homeFolder(environment), '.config/gcloud/application_default_credentials.json');
   const path = file || environment['GOOGLE_APPLICATION_CREDENTIALS'] || (existsSync(ofGcloud) && ofGcloud);
   if (!path) return undefined;
-  // The seal also takes the JSON itself in that variable, and no message may quote it.
+  // The seal also accepts the JSON itself in place of a path. No error message may quote it.
   const isInline = path.trimStart().startsWith('{');
   const bytes = isInline
     ? Buffer.from(path)

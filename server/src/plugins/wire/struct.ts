@@ -45,7 +45,8 @@ function writeValue(value: unknown): Encodable<Value> {
   if (Array.isArray(value)) return { list: { values: value.map(writeValue) } };
   const exact = exactNumberText(value);
   if (exact === undefined) return { struct: writeStruct(value) };
-  // Plugins decode their settings weakly, so digits in a string arrive exactly.
+  // Send a number that is too large for a double as a string. Plugins convert strings when they decode their settings, so it
+  // arrives exactly.
   return writeValue(Math.abs(Number(exact)) > Number.MAX_SAFE_INTEGER ? exact : Number(exact));
 }
 

@@ -16,9 +16,15 @@ export type Method<Q extends Schema = Schema, A extends Schema = Schema> = {
 };
 
 export const REPLY_BYTES_MAX: number = REQUEST_BODY_BYTES_MAX;
-/** A message is decoded in one turn of the event loop. A JSON document is one field, and is read in steps. */
+/**
+ * The most fields in a message, which is decoded in one turn of the event loop. A JSON document is one field, and is read in
+ * steps.
+ */
 const FIELDS_MAX = 20_000;
-/** A list has a value for each key, and a response nests what a request has stored. */
+/**
+ * The limits of a plugin's JSON document. They are wider than a request's, because a list has a value for each key, and a
+ * response nests what a request has stored.
+ */
 const DOCUMENT_LIMITS: JsonLimits = {
   depthMax: 2 * JSON_DEPTH_MAX,
   fieldsMax: 1_000_000,

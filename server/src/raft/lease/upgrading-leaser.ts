@@ -55,6 +55,7 @@ export class UpgradingLeaser implements Leaser {
     );
   }
 
+  /** Publishes this node's heartbeat through the mechanism that is in use. */
   echo(info: Echo): Promise<void> {
     if (this.#usesQuorum()) return this.#quorum.echo(info);
     this.#quorum.describe(info);
@@ -65,7 +66,10 @@ export class UpgradingLeaser implements Leaser {
     return (this.#usesQuorum() ? this.#quorum : this.#keys).members();
   }
 
-  /** Whether the database still has the row format, by a linearizable read. Rejects if the writer row is too damaged to tell. */
+  /**
+   * Whether the cluster still keeps its data as rows in etcd (format 1), by a linearizable read. Rejects if the key `writer` is
+   * too damaged to tell.
+   */
   async #hasRows(): Promise<boolean> {
     const [writer] = (await this.#client.range({ key: layout.writer }, QUORUM_READ)).kvs;
     return !hasNewFormat(writer) && writerRowIn(writer).log === undefined;
@@ -101,7 +105,8 @@ export class UpgradingLeaser implements Leaser {
       if (!isHeld || current !== byKey) return isHeld;
       const next = await claim().catch(() => undefined);
       if (next === undefined) return this.#phase === 'keys' || byKey.renew();
-      // The key shows that no other node was active in between, and the new lease then outlasts it.
+      // Renew both. Holding the key lease shows that no other node was active in between, and the quorum's lease then outlasts
+      // it.
       if (!(await byKey.renew()) || !(await next.renew()) || isReleased)
         return next.release().then(() => false);
       current = next;

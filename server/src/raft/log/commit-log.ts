@@ -1,6 +1,8 @@
 /**
  * The Raft cluster's log of commits, stored in the etcd that its nodes run. The writer row is an etcd key with the current
- * writer's fencing token and the log's bounds, `oldest` and `last`. A large commit is stored in several parts.
+ * writer's fencing token and the log's bounds, `oldest` and `last`. A large commit is stored in several parts. `takeOver` makes
+ * this node the writer, and `retreat` gives that up. The `need` of an append is its priority for disk space: an urgent one may
+ * use the reserve, and an ordinary one may not.
  *
  * Invariants
  *   -    Every change is a transaction of `storage/etcd/writer.ts`, which checks the writer row.

@@ -24,6 +24,10 @@ export type CopyChannel = {
   readonly multiplier: number;
 };
 
+/**
+ * A request for a copy of the store. With `swapId`, it asks for the files that are staged to replace all data, instead of the
+ * current ones.
+ */
 type Request = { readonly swapId?: string | undefined };
 type Offer = Pick<HeldFiles, 'files'> | { readonly refusal: string };
 

@@ -1,6 +1,7 @@
 /**
  * The format of a cluster's etcd data, and the transactions that create or truncate its commit log. Each needs a quorum, and is
- * idempotent. The format and the log's bounds are in the writer row, the etcd key that also fences former writers.
+ * idempotent. The format and the log's bounds are in the writer row, the etcd key that also fences former writers. `takeOver`
+ * changes that row with a new fencing token, unless its callback returns 'leave'.
  */
 import { Fault } from '@holdfast/core/base/refusal';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
@@ -34,12 +35,13 @@ export async function createLog(client: EtcdClient, waiting?: Partial<WaitOption
   });
 }
 
-/** Fences the writer of the rows and creates an empty log, unless there is one. All nodes call it at once. */
+/** Fences the writer of version 0.2.0's data rows and creates an empty log, unless there is one. All nodes call it at once. */
 export async function upgradeToLog(client: EtcdClient, waiting?: Partial<WaitOptions>): Promise<void> {
   const layout = new Layout(RAFT_PREFIX);
   await takeOver(client, WRITER_KEY, withDefaults(waiting), async (found) => {
     if (found.log !== undefined) return 'leave';
-    // A commit that is staged after this advances the writer row, which fails the takeover.
+    // Finish a commit that the former writer has staged. One that it stages after this advances the writer row, which fails the
+    // takeover.
     await applyStaged(client, layout, withDefaults(waiting));
     return { log: emptyLogAfter(0), operations: [{ delete: layout.pieces }] };
   });

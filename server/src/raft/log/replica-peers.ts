@@ -1,6 +1,7 @@
 /**
  * Gives this node's replica, which applies the Raft log to the local store, its view of the other nodes: the status of their
- * stores, and file-level copies to and from them. Nodes are identified by pin, the hash of their public key.
+ * stores, and file-level copies to and from them. Nodes are identified by pin, the hash of their public key. The roster is this
+ * node's copy of the registry, the cluster's list of nodes, and tunnels are authenticated connections to them.
  */
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
@@ -76,12 +77,14 @@ export class ReplicaPeers implements Peers {
     return this.#parts.peers.refresh();
   }
 
+  /** Requests a copy of the store of the node `id`. */
   async openCopy(id: string, swapId: string | undefined, signal: Signal): Promise<HeldFiles> {
     const { roster, tunnels } = this.#parts;
     const socket = await tunnels.open(roster.peers.find((node) => node.id === id)?.pin ?? '', 'copy');
     return requestCopy(this.#channel(socket, id), swapId, signal);
   }
 
+  /** Sets the local replica from which status and copies are served. A change aborts the copies that are being sent. */
   serve(service: ReplicaService | undefined): void {
     if (service !== this.#service) for (const socket of this.#sending) socket.destroy();
     this.#service = service;

@@ -1,4 +1,7 @@
-/** Detects when a cluster is stable, so that its nodes poll etcd and each other less often. */
+/**
+ * Detects when a Raft cluster is stable, so that its nodes poll etcd and each other less often. It compares the status reports
+ * that the nodes exchange.
+ */
 import type { Clock } from '@holdfast/core/base/env';
 import type { Report } from './status.ts';
 
@@ -16,7 +19,10 @@ export class ActivityTracker {
     this.#clock = clock;
   }
 
-  /** Classifies the recent changes in the nodes' reports (this node's first) and in `more`. */
+  /**
+   * Classifies the recent changes in the nodes' reports (this node's first). `more` is any further text whose change counts as a
+   * change of state.
+   */
   activityOf(reports: readonly Report[], more: string): Activity {
     const isStable = this.#isUnchanged('states', reports.map(stateOf).join() + more);
     const isIdle = this.#isUnchanged('positions', reports.map(positionOf).join());

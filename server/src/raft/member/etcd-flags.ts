@@ -35,7 +35,8 @@ export function etcdFlags(version: string, launch: Launch, performanceMultiplier
     `--initial-cluster-state=${launch.mode === 'join' ? 'existing' : 'new'}`,
     ...(launch.mode === 'force' ? ['--force-new-cluster'] : []),
     ...memberFlags().map(scaled),
-    // The reconciler guards the quorum. etcd's own check refuses even a learner while any voter is down.
+    // The server's own reconciler checks the quorum before each membership change. etcd's check refuses even a learner while any
+    // voter is down.
     '--strict-reconfig-check=false',
     '--enable-grpc-gateway=false',
     `--max-wals=${WAL_FILES}`,

@@ -1,6 +1,8 @@
 /**
  * Runs this node's etcd process and restarts it when it exits. The registry, which is the cluster's list of nodes, says which
- * etcd member this node is. If the member's data is lost or damaged, this requests a new member.
+ * etcd member this node is. If the member's data is lost or damaged, this requests a new member. The roster holds this node's
+ * copy of the registry, and its `state.data` records which member the data folder belongs to and whether that has ever served. A
+ * node's `serial` rises with each replacement of its member.
  */
 import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';

@@ -1,6 +1,8 @@
 /**
  * Finds an etcd member that differs from the others, keeps this node's calls away from it, and has it replaced. Each node runs
- * one member. The registry is the cluster's list of nodes, and the reconciler applies its changes to etcd.
+ * one member. The registry is the cluster's list of nodes, and the reconciler applies its changes to etcd. The roster is this
+ * node's copy of the registry, in which a pin (a public key hash) identifies a node. A comparison finds members that are `odd`,
+ * which are known to be wrong, or `disputed`, which differ while it is unknown which is right.
  *
  * Invariants
  *   -    Such a member goes on voting until the reconciler can remove it: its Raft log has checksums, only its database has none.

@@ -1,4 +1,8 @@
-/** The three ways in which a node becomes a running member of a Raft cluster. Each rejects with Fault. */
+/**
+ * The three ways in which a node becomes a running member of a Raft cluster: founding, joining and resuming. Each rejects with
+ * Fault. The member's saved state has its credentials and the registry, the cluster's list of nodes, in which a pin (a public key
+ * hash) identifies it. An isolated copy is a copy of a node's directory, and must not contact the original cluster.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, text } from '@holdfast/core/base/bytes';
@@ -99,7 +103,7 @@ export async function resumeMember(options: MemberOptions): Promise<RaftMember> 
   if (problem !== undefined) throw new Fault(problem);
   await isolateIfCopy(env, folder, () => findOriginal({ dialler, state, pin }, request?.listed));
   const next = { ...state, format: await formatOf(folder) };
-  // A start that changes none of this works on a full disk.
+  // Write the state only if one of these fields has changed, so that an ordinary start works on a full disk.
   const durable = (one: MemberState) => [one.format, one.recovery, locationOf(one, pin)];
   if (!isDeepStrictEqual(durable(next), durable(saved))) await writeState(folder, next);
   return started(options, next, dialler, async (member) => member.run(), request);

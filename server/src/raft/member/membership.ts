@@ -1,7 +1,8 @@
 /**
  * Implements `RaftCluster`: lists, admits, promotes and removes nodes. Each change is written to the registry, the cluster's list
  * of nodes in etcd, and the reconciler then applies it to etcd's membership. A node is identified by its pin, the hash of its
- * public key.
+ * public key. The roster is this node's copy of the registry. A node's store is its local copy of the data, and a change must
+ * leave enough voters with a complete one.
  */
 import { type Bytes, utf8 } from '@holdfast/core/base/bytes';
 import { Fault, Refusal } from '@holdfast/core/base/refusal';
@@ -71,10 +72,12 @@ export class Membership implements RaftCluster {
     roster.onChange(() => this.#voters.follow(roster.registry, options.env.clock.monotonic()));
   }
 
+  /** The number of recoveries with `peers.json` so far. */
   lastRecovery(): number {
     return this.#parts.roster.registry.generation;
   }
 
+  /** The number of the last recovery that had no quorum, or 0. */
   lastForcedRecovery(): number {
     return this.#parts.roster.registry.forced ?? 0;
   }
@@ -112,6 +115,7 @@ export class Membership implements RaftCluster {
       });
   }
 
+  /** Adds a joining node to the registry, and returns its credentials and the registry as JSON. */
   async admit(candidate: RaftCandidate): Promise<Bytes> {
     const { options, roster, peers } = this.#parts;
     const { clock, crypto, log } = options.env;
@@ -139,12 +143,14 @@ export class Membership implements RaftCluster {
     );
   }
 
+  /** Requests that a node is promoted to voter, or demoted. */
   async setVoter(id: string, voter: boolean): Promise<void> {
     const { peers } = this.#parts;
     if (!voter) await this.#refreshWithout(id);
     await this.#update((registry) => withVote(registry, id, voter, peers.live, this.#parts.stores()));
   }
 
+  /** Records an operator's promote or demote. The vote itself changes with `setVoter`. */
   async setNonVoter(id: string, nonVoter: boolean): Promise<void> {
     await this.#update((registry) => withNode(registry, nodeWithId(registry, id).pin, { nonVoter }));
   }

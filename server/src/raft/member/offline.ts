@@ -1,4 +1,7 @@
-/** Reads the etcd data of a stopped Raft node, for commands such as `operator migrate`. */
+/**
+ * Reads the etcd data of a stopped Raft node, for commands such as `operator migrate`. The registry in its `member.json` lists
+ * the cluster's nodes, and says which are voters.
+ */
 import { constants, cp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';

@@ -1,7 +1,8 @@
 /**
  * Decides whether this process may act as its node, and then records its address and version in the registry (the cluster's list
  * of nodes). Other nodes refuse a process that is a copy. A directory is displaced if a copy of it has acted as the node since it
- * last ran.
+ * last ran. The roster is this node's copy of the registry. Its `standing` is 'settled' if the registry has this node's address,
+ * 'moving' if it does not have the new one yet, or 'displaced'.
  *
  * Invariants
  *   -    While any node refuses this process, it runs no etcd and has no tunnels to other nodes, because a node that cannot reach the original would accept it.

@@ -1,6 +1,7 @@
 /**
  * Parses Vault's `raft/peers.json`, which lists the nodes that remain after the quorum is rebuilt, and applies it to the registry
- * (the cluster's list of nodes). The registry's generation rises with each such recovery.
+ * (the cluster's list of nodes). The registry's generation rises with each such recovery. Raising a node's `serial` gives it a
+ * new etcd member.
  */
 import { firstInvisible } from '@holdfast/api/invisible';
 import { withoutBom } from '@holdfast/api/text';
@@ -89,8 +90,8 @@ export function withListedOnly(registry: Registry, listed: readonly PeerEntry[])
 }
 
 /**
- * The registry after the recovery. The first of the listed nodes applies the file. For the others, the cluster may have changed
- * again since then.
+ * Returns the registry after the recovery. Only the first of the listed nodes to call this applies the file. The others leave the
+ * registry unchanged, because the cluster may have changed again since.
  */
 export function recovered(registry: Registry, listed: readonly PeerEntry[], generation: number): Registry {
   if (registry.generation > generation) return registry;

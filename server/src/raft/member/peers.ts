@@ -2,7 +2,8 @@
  * The status exchange between nodes. It needs no quorum, and shows which nodes are reachable, how far each member is, and where a
  * node has moved. The node with the newer registry (the cluster's list of nodes) passes it on, which is also how a node learns
  * that it was removed. A node is identified by its pin, the hash of its public key. Copies of a node share its pin, so each
- * process also sends a claim, which gives its address and history.
+ * process also sends a claim, which gives its address and history. The roster is this node's copy of the registry. Accepting a
+ * process binds it, which lets etcd's traffic flow to it through the tunnels.
  *
  * Invariants
  *   -    A process counts as a node only after this node has dialled it and accepted its claim. A caller only suggests an address.

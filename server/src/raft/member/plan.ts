@@ -2,7 +2,7 @@
  * Plans the next step that makes etcd's membership match the registry, which is the desired list of nodes. Nodes are identified
  * by pin (a hash of their public key), and a node whose `serial` was raised gets a new etcd member. Each step is a single write,
  * and follows from the state alone, so the reconciler, which executes the steps, may crash or move to another node between any
- * two.
+ * two. `stores` has the state of each node's local copy of the data, which decides whether it may be promoted or removed.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isCurrent, isLastResort, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
@@ -22,11 +22,14 @@ import {
 } from './registry.ts';
 import type { Report } from './status.ts';
 
-/** etcd 3.4 and 3.5 allow one learner. */
+/** The most learners with etcd 3.6 or later. etcd 3.4 and 3.5 allow only one. */
 export const LEARNERS_MAX = 32;
 /** A learner that trails the leader by more entries would delay commits if it voted. */
 const TRAILING_ENTRIES_MAX = 1000;
-/** Longer than the takeover that may follow an election, ms. */
+/**
+ * How long a new etcd leader waits before it transfers its leadership, ms. It is longer than the takeover that may follow an
+ * election.
+ */
 export const TRANSFER_AFTER_MS = 4000;
 
 export type ReconcilerView = {
@@ -44,6 +47,7 @@ export type ReconcilerView = {
   readonly ledMs: number;
 };
 
+/** A step: 'record' writes the registry, and the others change etcd's membership or its leader. */
 export type Step =
   | { readonly kind: 'record'; readonly registry: Registry }
   | { readonly kind: 'add'; readonly node: NodeRecord }

@@ -1,7 +1,7 @@
 /**
- * Answers etcd's probes of another member. Every four seconds etcd opens a connection for one, and a tunnel for each would cost
- * an idle node more than anything else. Raft does not use the result. etcd only warns of a clock drift, so an occasional real
- * response has to show that there is none.
+ * Answers the HTTP probes by which etcd checks the health and clock of another member. etcd opens a connection for one every four
+ * seconds, and a TLS connection to that node for each would cost an idle node more than anything else. Raft does not use the
+ * result. etcd only warns of a clock drift, so an occasional real response has to show that there is none.
  */
 import type { Clock } from '@holdfast/core/base/env';
 

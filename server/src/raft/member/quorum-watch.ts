@@ -1,8 +1,11 @@
-/** Logs when the quorum is lost, what to do about it, and when it is back. */
+/**
+ * Logs when a Raft cluster loses its quorum, what to do about it, and when it is back. The registry lists the cluster's nodes,
+ * and `live` has the pins (public key hashes) of those that respond.
+ */
 import type { Env } from '@holdfast/core/base/env';
 import { type LivePins, quorumOf, type Registry, votes } from './registry.ts';
 
-/** Longer than an election, or a start of all nodes, ms. */
+/** How long a cluster may be without a leader before this is logged, ms. It is longer than an election, or a start of all nodes. */
 const GRACE_MS = 5000;
 const REMINDER_MS = 60_000;
 

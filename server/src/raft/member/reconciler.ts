@@ -1,6 +1,6 @@
 /**
  * Changes etcd's membership to match the registry, the cluster's desired list of nodes, by executing the steps of `plan.ts`. It
- * runs on the node whose member is etcd's leader, sealed or not.
+ * runs on the node whose member is etcd's leader, sealed or not. A 'record' step writes only the registry.
  */
 import type { Log, Signal } from '@holdfast/core/base/env';
 import type { EtcdClient } from '../../storage/etcd/client.ts';

@@ -1,7 +1,9 @@
 /**
  * Rebuilds the quorum with `peers.json`. If the listed nodes are a quorum, they remove the others through Raft. Otherwise they
  * wait for each other, and exchange offers, which describe each node's log and store. The one with the most recent log then
- * becomes the only member, and the others replicate from it. `planRecovery` says which store continues that log.
+ * becomes the only member, and the others replicate from it. `planRecovery` says which store continues that log. A node's
+ * holdings summarize the commits in its store and its log. The roster is this node's copy of the registry, in which a pin (a
+ * public key hash) identifies a node.
  *
  * Invariants
  *   -    From the start, no node that the file does not list is trusted.
@@ -166,6 +168,7 @@ export class Recovery {
     });
   }
 
+  /** This node's offer, for its status report. Undefined once the recovery is done. */
   get report(): Report['recovery'] {
     return this.#isDone ? undefined : this.#offer();
   }

@@ -1,7 +1,8 @@
 /**
  * A running member of a Raft cluster. It connects the parts and runs their background jobs: the local etcd, the tunnels that
  * carry its traffic to other nodes, the status exchange, and the reconciler, which makes etcd's membership match the registry
- * (the cluster's list of nodes). Nodes are identified by pin, the hash of their public key.
+ * (the cluster's list of nodes). Nodes are identified by pin, the hash of their public key. The roster is this node's copy of the
+ * registry. A report is a node's status in the exchange, and `room` is its level of free disk space.
  */
 import type { Signal } from '@holdfast/core/base/env';
 import { type Job, Jobs } from '@holdfast/core/base/jobs';
@@ -181,6 +182,7 @@ export class RunningMember implements RaftMember {
     });
   }
 
+  /** Starts serving the other nodes on the cluster port. */
   async listen(): Promise<void> {
     this.#listener = await this.#options.port.serve(
       this.tunnels.services(

@@ -1,6 +1,7 @@
 /**
  * Connections between the nodes, over the cluster port with mutual TLS 1.3. Each connection of etcd or of its client is one TLS
- * connection, piped to a socket of the other node's etcd.
+ * connection, piped to a socket of the other node's etcd. The status exchange is the polling by which nodes check each other. It
+ * binds a node to the process (`instance`) that it has accepted, so that a copy of that node is refused.
  *
  * Invariants
  *   -    etcd's traffic and copies of stores flow only between nodes that have each other's pin (public key hash) in their registries (lists of nodes).
@@ -100,10 +101,12 @@ export class Tunnels {
     if (isNew) this.#closeUntrusted();
   }
 
+  /** Whether this process is the accepted one of its node. */
   isBound({ pin, instance }: Remote): boolean {
     return this.#bound.get(pin)?.instance === instance;
   }
 
+  /** Stops dialing a node until the status exchange reaches it again. */
   setUnreachable(pin: string): void {
     this.#unreachable.add(pin);
   }
