@@ -25,8 +25,9 @@ const CALL_MS_MAX = 5000;
 const OTHER_NODE_MS_MAX = 60_000;
 
 /**
- * Checks the configuration for a node without data, and throws if it cannot start. Returns the sources if the node initializes
- * itself immediately. One with `retry_join` may only join, and then needs none of them.
+ * Checks the configuration for a node without data, and throws if it cannot start, as with an unsupported setting (`unobeyed`).
+ * Returns the sources if the node initializes itself immediately. One with `retry_join` may only join, and then needs none of
+ * them.
  */
 export function checkNewNode(config: ServerConfig, env: Env, environment: Environment): Sources | undefined {
   if (config.unobeyed !== undefined)
@@ -54,8 +55,8 @@ export function sourcesOf({ initialize = [] }: ServerConfig, env: Env, environme
 
 export class SelfInit {
   /**
-   * What this node reports to the other nodes while they choose a founder. Only a candidate has `sees`. See
-   * `CoreConfig.selfInit`.
+   * What this node reports to the other nodes while they choose a founder: a random ID and, for a candidate only, `sees`, which
+   * summarizes the nodes that it found in its last round. See `CoreConfig.selfInit`.
    */
   readonly shown: { readonly id: string; sees?: string };
   readonly #config: ServerConfig;

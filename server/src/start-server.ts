@@ -1,6 +1,8 @@
 /**
  * Starts and controls a server: its log, listeners and core, and their reload and shutdown. The "front" is the HTTP layer that
- * all listeners share, and the "edges" are the adapters through which core does I/O.
+ * all listeners share, and the "edges" are the adapters through which core does I/O. `vault` is core's request handler for this
+ * node. `config.written` has a digest of each setting in effect, and `config.unobeyed` lists the settings that are unsupported or
+ * invalid.
  */
 
 import { hostname } from 'node:os';

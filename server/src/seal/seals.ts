@@ -1,4 +1,8 @@
-/** The auto seals of a running server, as core uses them. */
+/**
+ * Holds the key service clients of a server's auto seals, and gives them to core as `KeyWrapper`s. A wrapper's `reread` reads the
+ * files that its seal refers to again, and reopens the client if they have changed. `unwrapForeign` decrypts a value that Vault
+ * or OpenBao wrapped.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';

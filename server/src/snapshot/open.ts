@@ -1,4 +1,8 @@
-/** Opens a snapshot file that arrives as a stream, and verifies it to its end. */
+/**
+ * Reads a snapshot file that arrives as a stream, and verifies it to its end. The file is a gzipped tar archive. Its member
+ * `state.bin`, the state, holds the data, and the small members hold metadata and checksums. A foreign snapshot is one with the
+ * data of Vault or OpenBao.
+ */
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
@@ -10,8 +14,8 @@ import { paxSize, readTarHeader, TAR_BLOCK_BYTES, type TarMember, tarPadding } f
 const SMALL_BYTES_MAX = 64 * 1024;
 const SMALL_MEMBERS_MAX = 32;
 /**
- * Under load each piece waits for a turn of the event loop. Hashing one takes about a millisecond. From 256 KiB on, malloc would map
- * new pages for each (bin/holdfast).
+ * The size of the decompressed pieces. They are large because under load each waits for a turn of the event loop. Hashing one
+ * takes about a millisecond. From 256 KiB on, malloc would map new pages for each (bin/holdfast).
  */
 const PIECE_BYTES = 248 * 1024;
 

@@ -2,9 +2,9 @@
  * Packs a snapshot in the format that clients and tools know: gzip over tar with `meta.json`, `state.bin`, `SHA256SUMS` and
  * `SHA256SUMS.sealed`. docs/formats/snapshot.md shows one.
  *
- * A tar header gives a member's size before its content, and the size is known only at the end. So the state is written to an
- * unlinked temporary file, and sent from there. A slow client then blocks nothing, and a failure is an error response rather than
- * a partial file.
+ * A tar header gives a member's size before its content, and the size is known only at the end. So the state, which is the
+ * content of `state.bin`, is written to an unlinked temporary file, and sent from there. A slow client then blocks nothing, and a
+ * failure is an error response rather than a partial file.
  */
 
 import { createHash, randomUUID } from 'node:crypto';

@@ -1,4 +1,7 @@
-/** A file of the embedded store. */
+/**
+ * A file of the embedded store. Small reads and writes run on the main thread, and all others on the thread pool. `DirectReads`
+ * sends small reads there too while the disk is slow.
+ */
 import { close, fdatasync, fstat, ftruncate, read, readSync, write, writeSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { messageOf } from '@holdfast/api/values';

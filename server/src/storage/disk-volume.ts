@@ -1,4 +1,7 @@
-/** The volume of the embedded store: a local folder, with LevelDB for the tables. */
+/**
+ * Implements `Volume`, the file system interface of the embedded store, on a local folder. Its sorted key-value tables are
+ * LevelDB databases. `spare` is a file that reserves the space to open them on a full disk.
+ */
 import { open as openDescriptor } from 'node:fs';
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

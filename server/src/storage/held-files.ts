@@ -11,7 +11,7 @@ import { Mutex } from '@holdfast/core/base/mutex';
 const POLL_INTERVAL_MS = 500;
 /** The polling interval doubles up to this while nothing changes. Polling never stops, because reads alone also start compactions. */
 const IDLE_INTERVAL_MS_MAX = 32_000;
-/** The newest files are merged first. */
+/** The most files that are kept open. The newest are chosen, because LevelDB merges them first. */
 const FILES_MAX = 1000;
 
 export class HeldFiles {

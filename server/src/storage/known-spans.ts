@@ -12,7 +12,7 @@ export type Span = { readonly from: Key; readonly to: Key; readonly keys: readon
 
 type CachedSpan = { readonly from: Key; to: Key; readonly keys: Key[]; keyBytes: number };
 
-/** Some 15,000 keys. One span may take half. */
+/** The size of the cache, which fits some 15,000 keys. One span may take half. */
 const BYTES_MAX: number = 2 * 1024 * 1024;
 /** Memory overhead of a key and of a span, besides the characters. */
 const KEY_BYTES = 56;

@@ -32,6 +32,10 @@ const TABLES_PER_SLICE = 8;
 /** LevelDB deletes a file of this name when it opens. */
 const DRAFT = '000000.dbtmp';
 
+/**
+ * Compacts the database until every table that may hold a deleted row has been rewritten, and then removes the keys from LOG and
+ * the manifest. Throws Fault if such tables remain.
+ */
 export async function eraseDeleted(database: Erasable): Promise<void> {
   const { path } = database;
   const flush = () => database.compactRange('', '');

@@ -26,7 +26,10 @@ type Row = readonly [string, Uint8Array | undefined];
 
 type NativeIterator = { _nextv(rows: number): Promise<readonly Row[]> };
 
-/** Reads a range. A keys-only read with `mayRecall` is served from `known` where possible. */
+/**
+ * Reads a range. `mayRecall` allows a cached result: such a keys-only read is served from `known`, a cache of the key spans in
+ * which every key is known, where possible.
+ */
 export async function rangeOf(
   database: Database,
   known: KnownSpans,

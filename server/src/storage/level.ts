@@ -232,6 +232,10 @@ class LevelEngine implements StorageEngine {
     return done;
   }
 
+  /**
+   * Returns whether the disk has space for `bytes` more, and counts them as written if so. An 'urgent' write may use the reserve.
+   * When space is low, this allocates the spare file, which keeps the space that reopening the folder needs.
+   */
   async takes(bytes: number, need: SpacePriority): Promise<boolean> {
     const fits = await this.#freeSpace.tryReserve(bytes, need, () =>
       this.#read((database) => database.approximateSize('', LAST_KEY)),

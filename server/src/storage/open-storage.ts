@@ -36,7 +36,7 @@ export async function openStorage(
   }
 }
 
-/** Opens a database that several nodes may share, with its leaser. */
+/** Opens a database that several nodes may share, with its leaser, which provides the leader lease. */
 export async function openSharedStorage(
   storage: PostgresqlConfig | EtcdConfig,
   env: Env,

@@ -52,6 +52,7 @@ export abstract class RemoteEngine implements RowEngine {
     return this.#reads.get(key);
   }
 
+  /** Reads `keys` linearizably, so that the result includes the last commits of other nodes. */
   async latest(keys: readonly Key[]): Promise<readonly (Bytes | undefined)[]> {
     this.#requireOpen();
     return this.readMany(keys, 'linearizable');
@@ -63,6 +64,7 @@ export abstract class RemoteEngine implements RowEngine {
     return this.readRange(range);
   }
 
+  /** Makes this engine the writer, and returns its fencing token. */
   async acquire(): Promise<FencingToken> {
     this.#requireOpen();
     const { retreated } = this;
@@ -82,6 +84,7 @@ export abstract class RemoteEngine implements RowEngine {
     );
   }
 
+  /** Gives up the writer's role. Takeovers and commits that are waiting for the database stop waiting. */
   retreat(): void {
     this.#retreated.abort();
     this.#retreated = new AbortController();

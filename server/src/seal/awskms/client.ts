@@ -1,4 +1,7 @@
-/** Encrypts with a symmetric key of AWS KMS. The ciphertext is KMS's own, which names its key. */
+/**
+ * Encrypts with a symmetric key of AWS KMS. The ciphertext is KMS's own, which names its key. A `scope` of 'configured-key'
+ * forbids decrypting with any other key than the configured one.
+ */
 import { DecryptCommand, DescribeKeyCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';

@@ -26,7 +26,8 @@ export function awsCredentials(
     ...(sharedFile !== undefined && { filepath: sharedFile }),
     ...(profile !== undefined && { profile }),
   });
-  // The chain gets no argument, or it would use the endpoint of KMS for STS. The SDK writes into the keys.
+  // Call the chain without arguments, or it would use the endpoint of KMS for STS. Copy the configured keys, because the SDK
+  // modifies them.
   const source = async () => (keys === undefined ? chain() : { ...keys });
   if (role === undefined) return source;
   return async () =>

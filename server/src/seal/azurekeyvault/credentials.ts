@@ -24,10 +24,13 @@ type HttpClient = NonNullable<TokenCredentialOptions['httpClient']>;
 /** `outage` is why the last request got no usable response. The library's own errors leave that out. */
 type Login = { readonly signal?: AbortSignal; outage?: string | undefined };
 
-/** Seals and discovery log in at the same time. */
+/** The state of the current login. It is per async context, because seals and `auto_join` may log in at the same time. */
 const logins = new AsyncLocalStorage<Login>();
 
-/** One for all seals, because the library keeps the first client of a managed identity for the whole process. */
+/**
+ * The HTTP client for Azure's library. All seals share it, because the library keeps the first client of a managed identity for
+ * the whole process.
+ */
 const httpClient: HttpClient = {
   async sendRequest(request) {
     const login = logins.getStore() ?? {};

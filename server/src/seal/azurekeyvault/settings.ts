@@ -37,7 +37,7 @@ const PUBLIC_CLOUD = {
   suffix: 'vault.azure.net',
 };
 
-/** The second name is the Azure CLI's. */
+/** The Azure clouds. `alias` is the name that the Azure CLI uses. */
 const CLOUDS: readonly Cloud[] = [
   { ...PUBLIC_CLOUD, alias: 'AzureCloud' },
   {

@@ -1,4 +1,8 @@
-/** Encrypts with a symmetric key of Google Cloud KMS, through its REST API. The key ID is the name of the key version. */
+/**
+ * Encrypts with a symmetric key of Google Cloud KMS, through its REST API. The key ID is the name of the key version. Decryption
+ * tries the configured key, and then the key that the value names, unless `scope` is 'configured-key'. `unwrapForeign` decrypts a
+ * value that Vault or OpenBao wrapped.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf, textAt } from '@holdfast/core/base/parsed';

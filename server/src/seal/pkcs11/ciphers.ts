@@ -1,4 +1,7 @@
-/** Encrypts and decrypts with the keys in a PKCS#11 token (an HSM), by AES-GCM, AES-CBC with an HMAC, or RSA. */
+/**
+ * Encrypts and decrypts with the keys in a PKCS#11 token (an HSM), by AES-GCM, AES-CBC with an HMAC, or RSA. An envelope is the
+ * ciphertext with the key names and parameters that its decryption needs.
+ */
 import { constants, createPublicKey, publicEncrypt, randomBytes, timingSafeEqual } from 'node:crypto';
 import { type KeyScope, SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { covers, type Envelope, GCM_IV_BYTES } from './envelope.ts';

@@ -1,6 +1,7 @@
 /**
- * Encrypts with a key in an HSM. The vendor's library runs in a process of its own, because it may block, crash or keep a
- * dead connection. After any failure that process is ended, so the next call loads the library and logs in again.
+ * Encrypts with a key in an HSM. The vendor's library runs in a process of its own, because it may block, crash or keep a dead
+ * connection. After any failure that process is ended, so the next call loads the library and logs in again. `unwrapForeign`
+ * decrypts a value that OpenBao wrapped.
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

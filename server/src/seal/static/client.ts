@@ -1,4 +1,7 @@
-/** AES-256-GCM with a key from the configuration. The ciphertext is nonce, encrypted value and tag. */
+/**
+ * AES-256-GCM with a key from the configuration. The ciphertext is nonce, encrypted value and tag. `unwrapForeign` decrypts a
+ * value that OpenBao wrapped.
+ */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';

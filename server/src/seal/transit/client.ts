@@ -1,4 +1,7 @@
-/** Encrypts with a key of the transit engine of Vault, OpenBao or Holdfast. The ciphertext is JSON that names mount and key. */
+/**
+ * Encrypts with a key of the transit engine of Vault, OpenBao or Holdfast. The ciphertext is JSON that names mount and key.
+ * `unwrapForeign` decrypts a value that Vault or OpenBao wrapped, which is the engine's plain ciphertext.
+ */
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log } from '@holdfast/core/base/env';
 import type { TrackerEnv } from '@holdfast/core/base/jobs';

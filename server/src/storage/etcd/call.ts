@@ -1,6 +1,7 @@
 /**
  * One call to the cluster, tried on one member after another until its deadline. A stalled attempt is not cancelled when the next
- * begins. The first response wins, so a slow cluster still makes progress.
+ * begins. The first response wins, so a slow cluster still makes progress. A link is the connection to one member. A failure is
+ * 'lost' if the request may have taken effect, 'unavailable' if it had none, and 'refused' if etcd rejected it for good.
  */
 
 import { backoffMs } from '@holdfast/api/retry';
@@ -44,6 +45,10 @@ export type CallPlan<M extends Method> = CallOptions & {
   links(): readonly Link[];
 };
 
+/**
+ * An attempt without a response so far. It is 'awaited' at first, 'stalled' once a response is unlikely, and 'superseded' if the
+ * request may be sent to the same member again, as after an election.
+ */
 type RunningAttempt = {
   readonly link: Link;
   readonly pending: Pending;

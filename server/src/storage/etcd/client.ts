@@ -1,6 +1,7 @@
 /**
  * A client of an etcd cluster, over a list of endpoints that may change. It prefers the local member, and fails over from one
- * that is down, paused, without a leader, behind, or a learner. Every method rejects with EtcdProblem.
+ * that is down, paused, without a leader, behind, or a learner. Every method rejects with EtcdProblem, whose kind is 'lost' if
+ * the request may have taken effect.
  */
 import {
   ALARM_ACTIONS,

@@ -1,4 +1,8 @@
-/** The storage engine in etcd. A commit is one transaction (writer.ts), or is staged if it does not fit into one (staging.ts). */
+/**
+ * The storage engine in etcd. A commit is one transaction, guarded by the writer row, the key that holds the writer's fencing
+ * token (writer.ts). One that is too large is staged: stored in pieces, committed by setting one key, and then applied
+ * (staging.ts). A commit's `need` is 'ordinary', or 'urgent' if it may exceed the size limit.
+ */
 
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
@@ -100,6 +104,7 @@ export class EtcdEngine extends RemoteEngine {
     return this.#erasures.run(async () => (await this.#options.erase?.()) ?? false);
   }
 
+  /** Gives up the writer's role, and stops waiting for pending writes. */
   override retreat(): void {
     super.retreat();
     this.#writing = undefined;

@@ -1,4 +1,7 @@
-/** Unary gRPC calls to one etcd member, over HTTP/2 on a stream that the caller opens. */
+/**
+ * Unary gRPC calls to one etcd member, over HTTP/2 on a stream that the caller opens. A failure of the kind 'lost' means that the
+ * request may have taken effect.
+ */
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { decode, type Schema } from '@holdfast/api/protobuf';

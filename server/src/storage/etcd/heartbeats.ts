@@ -58,6 +58,7 @@ export class Heartbeats {
     });
   }
 
+  /** Lists the active node, and the nodes with a recent heartbeat. */
   async members(activeId: string | undefined): Promise<readonly Member[]> {
     const { kvs } = await this.#client.range(
       { ...this.#layout.nodes, serializable: true },

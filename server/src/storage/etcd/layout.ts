@@ -1,4 +1,7 @@
-/** The etcd keys of the engine and the leaser. docs/formats/etcd.md describes them. */
+/**
+ * The etcd keys of the engine and the leaser. docs/formats/etcd.md describes them. A large value is stored in `parts`. A commit
+ * that is too large for one transaction is staged as `pieces`. `nodes` holds the heartbeats.
+ */
 import { createHash } from 'node:crypto';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';

@@ -142,7 +142,7 @@ export class Link {
       },
     );
     return {
-      // A getter would keep the request until a full garbage collection.
+      // This is a method because a getter would keep the request in memory until a full garbage collection.
       wasSent: () => tracked.cancel !== undefined,
       cancel: () => {
         if (this.#tracked.delete(tracked)) tracked.cancel?.();

@@ -1,6 +1,7 @@
 /**
  * Reads ranges of rows. Whatever the limit, etcd walks its index over the whole range of a request, has no limit in bytes, and
- * loads every value to sort in descending order. So a large range is read in narrow windows, and backwards by bisection.
+ * loads every value to sort in descending order. So a large range is read in narrow windows, and backwards by bisection. A window
+ * is the part of the range whose keys share a prefix. A `View` runs range requests at one revision.
  */
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import type { Entry, Key, Range } from '@holdfast/core/storage/engine/engine';

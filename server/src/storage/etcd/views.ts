@@ -1,6 +1,7 @@
 /**
  * Consistent read views of etcd. Reads are serializable by default, so they need no quorum, but they are never older than a
- * revision that this engine has seen. All requests of one view see one revision, and never a part of a staged commit.
+ * revision that this engine has seen. All requests of one view see one revision, and never a part of a staged commit. That is a
+ * commit too large for one transaction, which is applied in pieces while the key `staged` exists.
  */
 import type { Consistency } from '../remote-engine.ts';
 import { type Request, type Response, revisionOf } from './api.ts';

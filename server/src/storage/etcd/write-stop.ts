@@ -14,6 +14,10 @@ export class WriteStop {
     return this.#until !== undefined;
   }
 
+  /**
+   * Records that writes are refused, and returns the error to throw. `until` completes the sentence "the storage is read-only
+   * until".
+   */
   refuse(reason: string, until: string): NoFreeSpace {
     if (this.#until !== until)
       this.#log?.write('error', `the storage is read-only until ${until}`, { reason });
@@ -21,6 +25,7 @@ export class WriteStop {
     return new NoFreeSpace(reason, until);
   }
 
+  /** Records that a write has succeeded again. */
   end(): void {
     if (this.isStopped) this.#log?.write('info', 'the database is writable again');
     this.#until = undefined;

@@ -1,7 +1,8 @@
 /**
- * Writes to etcd that are guarded by the writer row. Every transaction of the engine compares the row and advances it, so a
- * transaction that is based on an older row writes nothing. That makes it safe to resend a transaction whose response was lost:
- * it finds either the row that it is based on, and is applied, or the row that it would have written, and was applied before.
+ * Writes to etcd that are guarded by the writer row, the key that holds the writer's fencing token and a count of commits. Every
+ * transaction of the engine compares the row and advances it, so a transaction that is based on an older row writes nothing. That
+ * makes it safe to resend a transaction whose response was lost: it finds either the row that it is based on, and is applied, or
+ * the row that it would have written, and was applied before.
  */
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';

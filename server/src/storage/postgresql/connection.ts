@@ -3,7 +3,8 @@
  * and each is its own transaction. Through a pooler, each statement waits for the previous response, because the pooler may
  * reassign the session while the next statement is still arriving.
  *
- * Of several hosts, the writable one is used (hosts.ts): a replica may lack the latest writes.
+ * Of several hosts, the writable one is used (hosts.ts): a replica may lack the latest writes. A problem is 'unreached' if
+ * nothing was sent, 'rejected' if the login or its settings cannot work, and 'lost' if the outcome of a statement is unknown.
  */
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';

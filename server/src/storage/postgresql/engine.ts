@@ -1,9 +1,11 @@
 /**
- * The storage engine in PostgreSQL. A commit is one statement, which first advances the writer row by compare-and-swap. Whatever
- * happened to the database or to this process, a commit that is not based on the newest one writes nothing.
+ * The storage engine in PostgreSQL. A commit is one statement, which first advances the writer row by compare-and-swap. That row
+ * holds the writer's fencing token and a count of commits. Whatever happened to the database or to this process, a commit that is
+ * not based on the newest one writes nothing.
  *
  * If the connection ends before the response, the same commit is sent again. It finds either the row that it is based on, and is
- * applied, or the row that it would have written, and was applied before.
+ * applied, or the row that it would have written, and was applied before. Such a problem has the kind 'lost', whereas after
+ * 'refused' nothing was written.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '@holdfast/api/retry';
@@ -109,6 +111,7 @@ export class PostgresqlEngine extends RemoteEngine {
     for (const connection of connections.reading) connection.onOpen((query) => this.#checkNotReverted(query));
   }
 
+  /** Gives up the writer's role, and stops waiting for pending commits. */
   override retreat(): void {
     super.retreat();
     this.#writerRow = undefined;

@@ -1,7 +1,7 @@
 /**
  * The leader lease, stored as a row beside the writer row, so that every node on the same data competes for it regardless of its
- * settings. With HA enabled, each live node also has a row in Vault's lock table. Only the database's clock decides expiry. A
- * holder counts on its own clock from before it sent the request, so it stops first.
+ * settings. With HA enabled, each live node also has a row in Vault's lock table, which its heartbeat (`echo`) refreshes. Only
+ * the database's clock decides expiry. A holder counts on its own clock from before it sent the request, so it stops first.
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

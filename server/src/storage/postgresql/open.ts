@@ -46,7 +46,7 @@ export async function openPostgresqlEngine(
   return new PostgresqlEngine({ writing, reading }, { table, ...options });
 }
 
-/** Adds the leaser to an open engine. */
+/** Adds the leaser, which provides the leader lease, to an open engine. `alone` means that HA is not enabled. */
 export function sharePostgresql(storage: PostgresqlConfig, engine: RowEngine, env: Env): SharedStorage {
   const leaser = postgresqlLeaser(storage, { clock: env.clock, log: env.log.named('storage') });
   const close = async (): Promise<void> => {
