@@ -60,7 +60,10 @@ export function isQuick(key: GivenKey, message: Bytes): boolean {
   return kind === 'ed25519' || key.asymmetricKeyDetails?.namedCurve === 'prime256v1';
 }
 
-/** Whether signing or verifying takes a few milliseconds at most. */
+/**
+ * Whether signing or verifying takes a few milliseconds at most. This is a weaker test than `isQuick` for ECDSA and RSA: it
+ * accepts any named curve, and private RSA keys of up to 4096 bits.
+ */
 export function isBrief(key: GivenKey, message: Bytes): key is KeyObject {
   if (key instanceof Uint8Array || message.length > MESSAGE_BYTES_MAX) return false;
   return key.asymmetricKeyDetails?.namedCurve !== undefined || isUsualRsa(key);

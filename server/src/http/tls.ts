@@ -22,7 +22,7 @@ export type LoadedTls = {
 /** A certificate that expires within this time is worth a warning, ms. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
-/** As Node takes them: a name, an HMAC key and an AES key. */
+/** The size of the session ticket keys, as Node takes them: a name, an HMAC key and an AES key. */
 const TICKET_KEYS_BYTES = 48;
 
 /** TLS 1.2 suites with forward secrecy and authenticated encryption, then all of TLS 1.3. */
