@@ -1,4 +1,7 @@
-/** The caveats of a recovery: what regains access, and what is not recovered. */
+/**
+ * Shows the caveats of recovering items from a backup, for a dry run or the real run: the credentials and permissions that work
+ * again because they are recovered ("regain access"), and the items that are left out.
+ */
 import '../../components/daily.css';
 import type { Deletion, LeftOut, Recovery } from '@holdfast/api/recovery';
 import { firstOfSeries, leftOut, leftOutCount } from '@holdfast/api/recovery-outcome';
@@ -79,6 +82,10 @@ export function LeftOutItems({ run }: { readonly run: Recovery }) {
   );
 }
 
+/**
+ * Warns, when a namespace is recovered, that some of its contents had been deleted before the snapshot was taken. It suggests a
+ * time before the first of those deletions.
+ */
 export function DeletedEarlier({ earlier }: { readonly earlier: readonly Deletion[] }) {
   const first = firstOfSeries(earlier);
   if (first === undefined) return null;

@@ -1,4 +1,4 @@
-/** The progress of a dry run or a recovery, then its items and notes. */
+/** Shows the progress of recovering items from a backup, or of its dry run, and afterwards the result for each item. */
 import '../../components/daily.css';
 import { sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';

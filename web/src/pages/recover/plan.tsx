@@ -1,4 +1,7 @@
-/** The dry run for one path, and the recovery of exactly that plan. */
+/**
+ * Steps 3 and 4 of recovering a path from a backup: the dry run, whose result is the plan, and the recovery of exactly that plan.
+ * `id` is the loaded snapshot, and `chosen` the path selected in step 2, whose dry run starts at once.
+ */
 import { sysRecoveryRecover, sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
 import type { Deletions, Recovery } from '@holdfast/api/recovery';

@@ -1,4 +1,7 @@
-/** An activation token, shown once, with what to do with it on the other cluster. */
+/**
+ * Shows a new activation token once, with the steps and commands for using it on the other cluster. `callsBack` means that the
+ * other cluster must call this one's API to unwrap the token.
+ */
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
 import { readActivationToken } from '../../cluster/activation-token.ts';

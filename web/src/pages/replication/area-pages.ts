@@ -18,7 +18,7 @@ function canonical(path: string, type: Type): string {
   return path === '/replication/dr/stranded' ? '/replication/dr/recovery' : path;
 }
 
-/** The page at `path`, or else the entry that it lies below. */
+/** Returns the page at `path`, or else the page with the longest URL that is a prefix of it. */
 export function pageAt(path: string, type: Type): ReplicationPage | undefined {
   const route = canonical(path, type);
   return REPLICATION_PAGES.filter(({ to }) => route === to || route.startsWith(`${to}/`))
@@ -49,7 +49,7 @@ export function pagesOf(
   );
 }
 
-/** The groups of the navigation that have one of `pages`. */
+/** Sorts `pages` into the groups of the navigation, and omits the empty groups. */
 export function entryGroups(
   pages: readonly ReplicationPage[],
 ): readonly { readonly label: string; readonly shown: readonly ReplicationPage[] }[] {

@@ -27,6 +27,7 @@ type RoleProps = { readonly type: ReplicationType };
 const MODES = ['primary', 'secondary'].map((value) => ({ value, label: value }));
 const WARM_STANDBY = { value: 'warm-standby', label: 'warm standby of Vault or OpenBao' };
 
+/** Returns the type of replication that the URL selects, if any. */
 export function useChosenType(): ReplicationType | undefined {
   const [search] = useSearchParams();
   return REPLICATION_TYPES.find((type) => type === search.get('type'));
@@ -122,7 +123,7 @@ function AsSecondary({ type }: RoleProps) {
       TYPES[type].hasJoined,
       answer,
     );
-    // That page shows the progress.
+    // The status page shows the progress of the initial sync.
     go(`/replication/${type}`);
   };
   return (

@@ -1,4 +1,7 @@
-/** Leases that look expired after a crash failover, because their renewal may be among the lost writes. */
+/**
+ * Lists the leases that are in a grace period after an unplanned failover. They look expired, but are not revoked yet, because
+ * their renewal may be among the lost writes.
+ */
 import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';

@@ -10,6 +10,7 @@ export type Joining = {
   readonly apiAddress: string;
 };
 
+/** Derives the progress of the secondary `id` from this primary's status. */
 export function joiningOf(cluster: Cluster, type: ReplicationType, id: string): Joining {
   const link = linkOf(cluster, type, id);
   const facts = { hasConnected: link !== undefined, apiAddress: link?.apiAddress ?? '' };
@@ -22,7 +23,8 @@ function linkOf({ dr, performance }: Cluster, type: ReplicationType, id: string)
   if (type === 'dr') {
     const row = dr?.secondaries.find((other) => other.id === id);
     if (dr === undefined || row === undefined || (!row.connected && !row.lastHeartbeat)) return undefined;
-    // Under write load the Merkle roots seldom belong to the same WAL entry, so only a mismatch counts.
+    // Count both matching Merkle roots (`success`) and writes in flight (`info`) as in sync. Under write load the two roots
+    // seldom belong to the same WAL entry.
     const { tone } = rowAgreement(dr, row);
     const inSync = row.state === 'stream' && !row.isUnverified && (tone === 'success' || tone === 'info');
     return { connected: row.connected, apiAddress: row.apiAddress, inSync };

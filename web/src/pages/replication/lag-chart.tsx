@@ -33,7 +33,8 @@ function LagChart({ title, samples, omitsLatest, marks }: Chart & { readonly mar
   const value = measure === 'Seconds' ? 'seconds' : 'records';
   const axis = lagAxis(measure, Math.max(0, ...samples.map((sample) => sample[value] ?? 0)));
   const newest = samples.at(-1)?.[value];
-  // Samples count from the opening of the page; events and ticks go by the server's clock.
+  // Convert the time of the last sample, which counts from when the page was opened, to the server's clock, which events and axis
+  // labels use.
   const to = serverNow() - Math.round(performance.now() - at);
   return (
     <figure className="lag" aria-labelledby={id}>

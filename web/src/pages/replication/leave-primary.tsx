@@ -19,13 +19,16 @@ import { demotionTexts, disablingTexts } from './leaving-texts.ts';
 import { awaitDisabled, Lines, RoleButton } from './role-button.tsx';
 
 type Props = {
-  /** Why the session's token may not, by path. */
+  /** Returns why the session's token may not write to an API path, or undefined if it may. */
   readonly mayNot?: (path: string) => string | undefined;
   /** Ask for a token in the dialog: nobody is logged in. */
   readonly askToken?: boolean;
 };
 
-/** The cluster that serves according to the summary, unless it is this one. */
+/**
+ * Returns the cluster that serves clients according to the deployment's health summary. Undefined if there is none, or it is this
+ * cluster.
+ */
 export function useSuccessor(): Cluster | undefined {
   const { id } = useThisCluster();
   const serving = useStore(summaryStore)?.serving;

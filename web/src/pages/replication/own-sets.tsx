@@ -6,7 +6,10 @@ import { useRead } from '../../api/use-read.ts';
 import { StrandedSets } from './stranded-sets.tsx';
 import type { ReplicationType } from './types.ts';
 
-/** The stranded sets that this cluster keeps itself. */
+/**
+ * Lists the stranded sets that are stored on this cluster, with the session's token. In the capability checks, `x` is a
+ * placeholder for a set's ID.
+ */
 export function OwnSets({ type }: { readonly type: ReplicationType }) {
   const path = `sys/replication/${type}/stranded`;
   const whyNot = useDenialReason([`${path}/x`, `${path}/x/records`]);

@@ -1,6 +1,7 @@
 /**
  * Lists stranded writes, and puts back those that the user selects. The server fetches them from the cluster that stores them.
- * Their values never reach the browser.
+ * Their values never reach the browser. A write is `ready` to be put back, in `conflict` with a later change here, already in
+ * place (`same`), or was put back earlier (`done`).
  */
 
 import { call } from '../../api/call.ts';
@@ -107,7 +108,8 @@ function OneSet({
   );
   const conflicts = chosen.filter(({ state }) => state !== 'ready').length;
   const putBack = async (): Promise<Outcome> => {
-    // A path has one check-and-set value. If it has several writes, one that overwrites something provides it.
+    // The request has one check-and-set value for each path. Sort the writes that would overwrite something last, so that their
+    // value is the one sent.
     const last = chosen.toSorted(
       (one, other) => Number(one.state !== 'ready') - Number(other.state !== 'ready'),
     );
@@ -185,7 +187,7 @@ function OneSet({
   );
 }
 
-/** Where the secondary `id` shows the stranded sets that it keeps. */
+/** Returns the address and page at which the secondary `id` shows the stranded sets that it stores. */
 function strandedPageOf({ dr, performance }: Cluster, type: ReplicationType, id: string) {
   if (type === 'dr')
     return {

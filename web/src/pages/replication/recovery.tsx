@@ -1,4 +1,7 @@
-/** The one page for lost writes: what a failover or a restore left to do, on the cluster that serves. */
+/**
+ * The Lost writes page of the serving cluster, for cleaning up after a failover or restore. It lists revived credentials, writes
+ * that can be put back, this cluster's own stranded sets, and leases in their grace period.
+ */
 
 import { Fragment } from 'react';
 import { useSearchParams } from 'wouter';

@@ -13,7 +13,7 @@ import { ActionButton } from '../../components/dialog.tsx';
 import { Card } from '../../components/page.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
-/** By the name of the command in the status. */
+/** The texts of each repair action, keyed by its command name in the DR status. */
 const REPAIRS = {
   recover: {
     title: 'Recover',
@@ -40,6 +40,7 @@ const REPAIRS = {
   },
 };
 
+/** One repair action with its confirmation dialog. It is disabled if the cluster's DR role does not allow the command. */
 export function Repair({
   type = 'dr',
   command,

@@ -25,7 +25,8 @@ function Choice() {
   const { dr, redacted } = useCluster();
   const mayEnable = useOffered()({ needs: REPLICATION_TYPES.flatMap(enableAreas) });
   const chosen = useChosenType();
-  // Sets that were kept stay when the cluster leaves its replication set, but its status no longer counts them.
+  // Read the stranded sets directly. They remain after the cluster has left its replication set, but its status no longer counts
+  // them.
   const { answer } = useRead(sysReplicationDrStranded, {}, { when: dr?.mode === 'disabled' });
   const stranded = answer === undefined ? 0 : parseSets(answer.data).length;
   return (

@@ -1,4 +1,7 @@
-/** Buttons that change the role of this cluster. Their dialog names it, and asks for its name. */
+/**
+ * Buttons that change the role of this cluster. Their dialog shows which cluster this is, and the user must type its name to
+ * confirm.
+ */
 
 import type { ReactNode } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
@@ -8,7 +11,7 @@ import { awaitChange } from '../../cluster/watch.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 
 type Props = Omit<Parameters<typeof ActionButton>[0], 'typed' | 'title' | 'danger'> & {
-  /** The question with the name of this cluster in it. */
+  /** Builds the dialog's title from the name of this cluster. */
   readonly title: (here: string) => string;
 };
 

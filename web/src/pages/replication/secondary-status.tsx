@@ -30,7 +30,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
   const now = useNow();
   const ownLag = lag.get(OWN_LAG);
-  // A dead host leaves its link open for a while.
+  // The connection looks open but no heartbeats arrive, as happens for a while after the primary's host has died.
   const hangs = dr.connectionState === 'ready' && dr.lagUnknownSince !== undefined;
   const state = hangs ? SILENT : stateLabel(dr.state);
   const connection = hangs ? SILENT : connectionLabel(dr.connectionState);
@@ -109,7 +109,10 @@ function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
   );
 }
 
-/** A second Merkle root or WAL index has a row only while it differs from this cluster's. */
+/**
+ * Returns the rows that compare this cluster with its primary. The primary's Merkle root and WAL index, and the durable index,
+ * are shown only while they differ from this cluster's applied values.
+ */
 function comparedRows(dr: DrStatus): readonly Row[] {
   const agreement = secondaryAgreement(dr);
   const root = (text: string) => (text === '' ? 'unknown' : <code>{text}</code>);

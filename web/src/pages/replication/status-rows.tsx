@@ -13,7 +13,7 @@ export function StatusRows({
 }: {
   readonly dr: DrStatus;
   readonly more?: readonly Row[];
-  /** The page shows the Merkle root beside that of the primary. */
+  /** Omits the Merkle root, because the page shows it beside that of the primary. */
   readonly isCompared?: boolean;
 }) {
   return (
@@ -63,7 +63,7 @@ function strandedRoute(dr: DrStatus): string {
   return dr.mode === 'secondary' ? '/dr-secondary/stranded' : '/replication/dr/recovery';
 }
 
-/** A sync, a verification or a reindex while it runs. */
+/** Shows the progress of a running sync, reindex, or verification of data that the initial sync copied as files. */
 export function Running({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
@@ -106,7 +106,7 @@ function syncLabel({ total, totalBytes, round }: SyncProgress): string {
   return total === 0 ? 'Comparing' : `Sync progress, round ${round}`;
 }
 
-/** Percentage, what is left, how fast, and for how long. */
+/** Formats the progress of a sync: the percentage, the remaining keys, the rate and the estimated time left. */
 function syncText(sync: SyncProgress): string {
   const bytes = sync.bytes > 0 ? `${bytesText(sync.bytes)} received` : '';
   if (sync.total === 0) return ['comparing both sides', bytes].filter((part) => part !== '').join(' · ');

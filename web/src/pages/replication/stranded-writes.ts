@@ -17,6 +17,10 @@ type Mounts = ReadonlyMap<string, string>;
 /** The changes of one request to one item. */
 type Group = [StrandedChange, ...StrandedChange[]];
 
+/**
+ * Returns one write for the changes that one WAL entry (`index`) made to one secret or path. It is described by its first change
+ * that is not internal bookkeeping, such as an index update.
+ */
 export function writesOf(changes: readonly StrandedChange[], mounts: Mounts): readonly StrandedWrite[] {
   const groups = new Map<string, Group>();
   for (const change of changes) {
@@ -56,7 +60,8 @@ function secretWrite(group: Group, mounts: Mounts): Partial<Pick<StrandedWrite, 
   if (parts.some(({ version, deleted }) => version === undefined && deleted)) {
     return { what: `${name}, with all versions`, deleted: true };
   }
-  // A new version may push out the oldest one, which nobody asked to delete.
+  // Report written versions in preference to deleted ones, because a new version may evict the oldest, which the user did not ask
+  // to delete.
   for (const isDeleted of [false, true]) {
     const versions = parts.flatMap(({ version, deleted }) =>
       version !== undefined && deleted === isDeleted ? [version] : [],

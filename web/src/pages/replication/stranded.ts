@@ -5,17 +5,20 @@ import { list, number, object, text } from '../../cluster/json-fields.ts';
 
 export type StrandedSet = {
   readonly id: string;
-  /** RFC 3339. */
+  /** When the set was saved (RFC 3339). */
   readonly kept: string;
   readonly firstIndex: number;
   readonly lastIndex: number;
   readonly records: number;
   readonly changes: number;
-  /** RFC 3339; empty when there is no WAL entry. */
+  /** The time of its first WAL entry (RFC 3339); empty when it has none. */
   readonly firstTime: string;
   readonly lastTime: string;
   readonly epoch: number | undefined;
-  /** False if the WAL did not reach back to the fork, so the replaced entries were kept as well. */
+  /**
+   * False if the WAL no longer reached back to where the two clusters diverged. Only the last state of each key is then kept for
+   * the missing part.
+   */
   readonly complete: boolean;
 };
 
@@ -25,9 +28,9 @@ export type StrandedChange = {
   readonly key: string;
   /** The API path of the request that writes there. */
   readonly path: string;
-  /** Tells writes at one path apart. */
+  /** Distinguishes several items that are written through the same API path, such as secret IDs. */
   readonly name: string;
-  /** An index entry that goes with another change. */
+  /** Whether this is an internal entry, such as an index, that accompanies another change. */
   readonly isBookkeeping: boolean;
   readonly deleted: boolean;
 };
@@ -70,7 +73,10 @@ export function parseChanges(data: Json): {
 const KEY_VALUE =
   /^(?:shared|local)\/logical\/([^/]+)\/(?:(?:versions\/(.+)\/\d+)|(?:metadata\/(.+))|(?:v1\/(.+)))$/;
 
-/** Paths of key-value engines by their UUIDs, as the paths of changes tell them. */
+/**
+ * Returns the mount paths of KV engines by their UUIDs. They are derived by comparing each change's storage key with its API
+ * path.
+ */
 export function mountsOf(changes: readonly StrandedChange[]): ReadonlyMap<string, string> {
   const mounts = new Map<string, string>();
   for (const { key, path } of changes) {

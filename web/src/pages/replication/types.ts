@@ -1,4 +1,7 @@
-/** The two types of replication: what differs in the pages and forms that serve both. */
+/**
+ * Describes the two types of replication, DR and performance, for the pages and forms that serve both: their titles, and the
+ * endpoint of each operation.
+ */
 import type { Endpoint } from '@holdfast/api';
 import * as dr from '@holdfast/api/endpoints/sys-replication';
 import * as drHistory from '@holdfast/api/endpoints/sys-replication-history';
@@ -29,9 +32,9 @@ type Operation =
 
 type Description = Readonly<Record<Operation, Endpoint>> & {
   readonly title: string;
-  /** Its radio button. */
+  /** The label and description of the type's radio button. */
   readonly choice: { readonly label: string; readonly text: string };
-  /** The initial sync of a new secondary has ended, or has failed. */
+  /** Whether this cluster has finished its initial sync as a new secondary, or has failed in it. */
   readonly hasJoined: (cluster: Cluster) => boolean;
 };
 

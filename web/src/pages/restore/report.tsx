@@ -7,7 +7,7 @@ import { Button } from '../../components/button.tsx';
 import { Rows, Table } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 
-/** The exclusions in a form that is not sent yet. */
+/** The paths that the user has chosen to leave out of the conversion, in a form that is not sent yet, and their setter. */
 export type Excluding = {
   readonly paths: readonly string[];
   readonly set: (paths: readonly string[]) => void;
@@ -102,7 +102,8 @@ export function pathsIn(text: string): readonly string[] {
 }
 
 function Exclude({ paths, excluding }: { readonly paths: readonly string[]; readonly excluding: Excluding }) {
-  // The users of the source chose the paths. One with a line break would exclude other data.
+  // The exclusions are one trimmed path per line, and users of the source cluster chose these paths. One with a line break or
+  // outer whitespace would exclude other data.
   if (paths.some((path) => path !== path.trim() || /[\r\n]/.test(path))) return 'Use the CLI';
   const isExcluded = paths.every((path) => excluding.paths.includes(path));
   const others = excluding.paths.filter((path) => !paths.includes(path));

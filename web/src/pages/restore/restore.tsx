@@ -1,4 +1,7 @@
-/** Restores a snapshot of Vault or OpenBao, or tries it first. The cluster then counts as sealed, and `pending.tsx` takes over. */
+/**
+ * Restores a Vault or OpenBao snapshot, which converts its data, or does a dry run of that. During the restore the cluster
+ * reports itself as sealed, and the page in `pending.tsx` replaces this one.
+ */
 import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
 import {
   sysStorageRaftConversion,
@@ -48,7 +51,7 @@ export default function Restore() {
       await sendFile(sysStorageRaftSnapshotConvert, file, choices).finally(() =>
         refresh().then(reading.again),
       );
-    // With an auto seal, it may complete before any status shows it.
+    // With an auto seal the restore may complete before any status poll shows it, so announce the success here.
     if (clusterStore.get().seal?.restore === undefined) warningsStore.set([RESTORED]);
   };
   return (

@@ -119,7 +119,10 @@ function Rekey({ seal }: { readonly seal: Seal }) {
   );
 }
 
-/** The last current key yields the new keys, and the last verified key activates them. */
+/**
+ * Updates the outcome from a response that completes a stage. The last of the current key shares returns the new keys, and the
+ * last share of the verification activates them.
+ */
 function outcomeOf({ data, warnings }: ApiResponse, before: Outcome): Outcome {
   const keys = list(data['keys_base64']).map(String);
   return {

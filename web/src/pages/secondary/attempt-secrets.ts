@@ -1,4 +1,7 @@
-/** This browser's secrets from an attempt to generate an operation token. None may be mistaken for those of the next attempt. */
+/**
+ * Manages the secrets that this browser holds from an attempt, the key ceremony that generates a DR operation token. They are
+ * discarded together, so that none is mistaken for those of the next attempt.
+ */
 import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts';
 
 /** Stores the token that the attempt generated, and makes it the current operation token. */

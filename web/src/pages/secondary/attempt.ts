@@ -1,4 +1,7 @@
-/** An attempt to generate an operation token, and what this browser shows of it. Pure. */
+/**
+ * Parses the status of an attempt, the key ceremony that generates a DR operation token, and derives its stage as this browser
+ * sees it. Pure.
+ */
 
 import type { Json } from '../../api/call.ts';
 import { number, object, text } from '../../cluster/json-fields.ts';
@@ -39,7 +42,10 @@ export function parseAttempt(json: Json): Attempt {
   };
 }
 
-/** What this browser holds. */
+/**
+ * The secrets of an attempt that this browser holds: the one-time password, the nonce, and the encoded token if the last key was
+ * entered here.
+ */
 export type Held = {
   readonly otp: string | undefined;
   /** Nonce of the attempt that was started here. */
@@ -57,6 +63,10 @@ export type Stage =
   | 'finished'
   | 'finished-elsewhere';
 
+/**
+ * Returns the stage to show. It is `finished` if this browser received the encoded token, and `finished-elsewhere` if the attempt
+ * was started here but its last key was entered in another browser.
+ */
 export function attemptStage(attempt: Attempt, held: Held): Stage {
   if (held.encoded !== undefined) return 'finished';
   if (attempt.started) {

@@ -1,6 +1,7 @@
 /**
- * Generating a DR operation token. The attempt lives on the server: each key holder may use another browser, and
- * all of them see how far it is. The one-time password exists only in the browser that started.
+ * The page that generates a DR operation token. The key ceremony, called an attempt, is stored on the server, so each key holder
+ * may use another browser and all of them see its progress. The one-time password exists only in the browser that started the
+ * attempt.
  */
 
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
@@ -122,7 +123,7 @@ function Ended({
   );
 }
 
-/** For key holders who entered a share and wait: what became of the attempt they saw. */
+/** Tells a key holder how the attempt that this browser last displayed has ended. */
 function EndOfSeen({ attempt: { last } }: { readonly attempt: Attempt }) {
   const seen = useSecret('seen-nonce');
   if (last === undefined || last.nonce !== seen) return null;
@@ -135,7 +136,7 @@ function EndOfSeen({ attempt: { last } }: { readonly attempt: Attempt }) {
   );
 }
 
-/** Steps 1 and 2: a one-time password or a PGP key, then the attempt. */
+/** The form that starts an attempt, after the user has generated a one-time password or entered a PGP key. */
 function Start({
   attempt,
   why,
@@ -156,7 +157,8 @@ function Start({
     const answer = await call(sysGenerateOperationTokenAttempt, 'update', body, { token: null });
     const started = parseAttempt(answer.data);
     onStarted(started);
-    // A hardened server takes the key shares only with the token that has started the attempt.
+    // Keep the current token for status requests. A server that requires a token for key ceremonies accepts the shares only with
+    // the one that started the attempt.
     const held = secretsStore.get()['operation-token'];
     if (held) keepSecret('status-token', held);
     dropSecrets('operation-token', 'attempt-token');
@@ -212,7 +214,7 @@ function Start({
   );
 }
 
-/** Step 3, for every key holder. */
+/** The form in which each key holder enters a share for the running attempt. */
 function Running({ attempt, again }: { readonly attempt: Attempt; readonly again: () => void }) {
   const startedHere = useSecret('otp-nonce') === attempt.nonce;
   const otp = useSecret('otp');

@@ -40,7 +40,8 @@ export default function Promote() {
   if (dr === undefined) return null;
   const { ifPromoted, serving } = dr;
   const words = promotionTexts(dr, contactOf(dr, now), here);
-  // A text with a confirmation checkbox already names the other cluster.
+  // Omit the general failover warnings if the promotion's own text has a confirmation checkbox, which already names the other
+  // cluster.
   const doubts =
     who === undefined || words.agree !== undefined ? [] : failoverWarnings(who, now, dr.source !== undefined);
   const needsForce = ifPromoted?.possible === 'force';
@@ -126,7 +127,7 @@ export default function Promote() {
   );
 }
 
-/** What force overrides and what can be lost, by the role; other reasons come in the server's words. */
+/** The explanation of force, by this cluster's role. For other roles the server's reason is shown. */
 const FORCE: Readonly<Record<string, string>> = {
   syncing:
     'Force overrides the wait for the sync in progress. This cluster then serves the data that it had before the sync, and the later writes are missing.',

@@ -1,4 +1,7 @@
-/** The warnings before a promotion: what it does to the other cluster, and which writes it loses. Pure. */
+/**
+ * Builds the warnings before a promotion: what it does to the other cluster, and which writes it loses. `Contact` is the state of
+ * the primary as this secondary sees it, and `here` is this cluster's display name. Pure.
+ */
 import type { Contact } from '../../cluster/contact.ts';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { NO_FENCING } from '../../cluster/labels.ts';
@@ -58,7 +61,7 @@ export function promotionTexts(dr: DrStatus, contact: Contact, here: string): Pr
   return { tone, title, text, losses, agree };
 }
 
-/** The last contact with the primary, for those who authorize a promotion. `here` is how this cluster is called. */
+/** Returns the sentence on the primary's state and the last contact with it. */
 export function contactTitle(dr: DrStatus, contact: Contact, here: string): string {
   const label = servingLabel(dr.serving, primaryRoleLabel(contact));
   const primaryName = atStart(label);

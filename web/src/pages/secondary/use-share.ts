@@ -1,4 +1,7 @@
-/** The state of a key holder's form, which submits one share to an attempt. */
+/**
+ * The state of the form in which a key holder submits one share to an attempt, the key ceremony that generates a DR operation
+ * token.
+ */
 
 import { sysGenerateOperationTokenUpdate } from '@holdfast/api/endpoints/sys-generate-root';
 import { type FormEvent, useRef, useState } from 'react';
@@ -8,8 +11,9 @@ import { dropSecrets, keepSecret, secretsStore } from '../../session/secrets.ts'
 import { type Attempt, parseAttempt } from './attempt.ts';
 
 /**
- * With `deliver`, the browser that started the attempt fetches the encoded token by itself. Set it only where the key holder
- * knows who started the attempt.
+ * Returns the form's state and its submit handler. With `deliver`, the server keeps the encoded token for the browser that
+ * started the attempt; otherwise the browser that enters the last share stores it. Set `deliver` only where the key holder knows
+ * who started the attempt.
  */
 export function useShare(attempt: Attempt, again: () => void, deliver?: true) {
   const [key, setKey] = useState('');

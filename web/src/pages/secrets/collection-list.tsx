@@ -25,7 +25,7 @@ export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode 
   };
   if (!isDenied(shown.list.error) || shown.list.names.length > 0)
     return <NameList {...shown} to={(name) => routeOf(folder + name)} />;
-  // The status of a library set has a path like that of a nested set.
+  // Ignore rules for the `status` endpoint of an LDAP library set, whose path looks like the name of a nested set.
   const granted = grantedNames(acl, uses, of.isNested).filter((name) => !name.endsWith('/status'));
   const patterns = granted.filter(isPattern).map(patternText);
   if (granted.length === 0) {

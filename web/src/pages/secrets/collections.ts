@@ -34,6 +34,7 @@ export type Collection = {
   readonly path: string;
   /** The operations on an item, other than reading its settings. */
   readonly uses: readonly Use[];
+  /** Whether names may contain slashes, and so form folders. */
   readonly isNested?: boolean;
   readonly listRoute: string;
   readonly route: (name: string, acl: Json) => string;
@@ -165,7 +166,10 @@ export const TOKEN_ROLES: Collection = {
   route: (name) => createTokenRoute(name),
 };
 
-/** The ways to issue or sign with a role: with the role's own issuer first, then with each issuer that a rule names. */
+/**
+ * Returns the API paths through which a role can issue or sign: first the one that uses the role's own issuer, then one for each
+ * issuer that an ACL rule names.
+ */
 export function pkiUses(
   mount: string,
   acl: Json,
@@ -186,6 +190,10 @@ export function pkiUses(
   ];
 }
 
+/**
+ * The roles of a PKI engine. For a token that may only issue or only sign with a role and cannot read it, the link leads straight
+ * to that form.
+ */
 export function pkiRolesOf(mount: string, acl: Json): Collection {
   const path = `${mount}roles/`;
   const actions = ['issue', 'sign'] as const;
@@ -216,6 +224,7 @@ export function sshRolesOf(mount: string): Collection {
   };
 }
 
+/** The keys of a transit engine. For a token that may use a key but not read it, the link leads to its first allowed operation. */
 export function transitKeysOf(mount: string): Collection {
   const path = `${mount}keys/`;
   const uses = Object.entries(TRANSIT_USES).flatMap(([folder, label]): readonly Use[] => {

@@ -1,4 +1,4 @@
-/** Writing a secret to a path where none is. */
+/** The page that creates a KV secret. It refuses to overwrite an existing one. */
 import { useState } from 'react';
 import { isDenied } from '../../api/denied.ts';
 import { ANY_SUFFIX } from '../../api/reach.ts';
@@ -29,7 +29,7 @@ export default function CreateSecret() {
   const [unreadable, setUnreadable] = useState<{ readonly at: string; readonly isAgreed: boolean }>();
   const at = mountPath + path;
   const acl = useAcl();
-  // No warning while the path may still grow into one that is granted.
+  // Warn that the token may not create the secret, but not while the typed text is still a prefix of a path where it may.
   const lack =
     mount && creatableFolder(acl, mount, path) === undefined
       ? lackText(acl, mount, isFolder(path) ? path + ANY_SUFFIX : path, 'create')

@@ -1,4 +1,7 @@
-/** The document of a secret: as rows, as JSON text, and back, with every value unchanged. Pure. */
+/**
+ * Converts a secret's document, the JSON object of its keys and values, to and from editor rows and JSON text, without changing
+ * any value. Pure.
+ */
 import { messageOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import { isJsonObject, jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
@@ -10,12 +13,15 @@ export function shownText(value: unknown): string {
   return typeof value === 'string' ? value : jsonText(value);
 }
 
-/** Control characters, lone surrogates, and the no-break and zero-width spaces of a web page. Emoji contain U+200D. */
+/**
+ * Whether a text contains control characters, lone surrogates, or no-break or zero-width spaces. Tabs, line breaks and U+200D,
+ * which is part of emoji, do not count.
+ */
 export function hasInvisible(text: string): boolean {
   return /(?![\t\n\u200d]|\r\n)[\p{Cc}\p{Cf}\p{Cs}\u00a0]/u.test(text);
 }
 
-/** Describes what is invisible in `shownText`, worded as the end of a sentence about the value. */
+/** Describes what the user cannot see in a displayed value, as words that follow "This value". Undefined if there is nothing. */
 export function unseenIn(value: unknown): string | undefined {
   if (typeof value !== 'string') return undefined;
   if (hasInvisible(value)) return 'has invisible characters';
@@ -23,7 +29,7 @@ export function unseenIn(value: unknown): string | undefined {
   return blankEdge(value)?.text ?? (value.includes('\r\n') ? 'has CRLF line endings' : undefined);
 }
 
-/** Throws Error with what is wrong and at which line; its text never repeats the document. */
+/** Parses a JSON object. Throws an Error that names the problem and its line, and never quotes the document. */
 export function parseDocument(text: string): Json {
   const value = parseJson(text.replace(/^\ufeff/, ''));
   if (!isJsonObject(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
@@ -72,7 +78,10 @@ export function readRows(pairs: readonly Pair[]): { readonly document: Json; rea
   return { document: Object.fromEntries(fields), errors };
 }
 
-/** The merge patch (RFC 7386) that turns `before` into `after`. Throws Error where none does. */
+/**
+ * Returns the merge patch (RFC 7386) that turns `before` into `after`. Throws Error if a value is set to null, which a patch
+ * cannot express.
+ */
 export function patchBetween(before: Json, after: Json): Json {
   const patch = new Map<string, unknown>(Object.keys(before).map((key) => [key, null]));
   for (const [key, value] of Object.entries(after)) {

@@ -1,4 +1,7 @@
-/** Changing a secret; with versions, the result is a new one. A token that may not replace it, or cannot see it, patches it. */
+/**
+ * The page that edits a KV secret. In KV version 2, saving creates a new version. The change is sent as a patch if the token may
+ * not replace the secret, or cannot read it and the user keeps the other keys.
+ */
 import { messageOf } from '@holdfast/api/values';
 import { useState } from 'react';
 import { useSearchParams } from 'wouter';
@@ -37,7 +40,10 @@ function Edit({ mount, path, version, may }: Props) {
   const go = useGo();
   const secret = useSecret(mount, path, version, may);
   const [keepsOthers, setKeepsOthers] = useState(true);
-  /** Asked for only when the server requires check-and-set and the token cannot find the version out. */
+  /**
+   * The current version as the user types it. It is asked for only if the server requires check-and-set and the token cannot read
+   * the version.
+   */
   const [typedBase, setTypedBase] = useState<string>();
   /** The version that the draft began with, once a newer one has made a save fail. */
   const [outdated, setOutdated] = useState<number>();

@@ -1,4 +1,7 @@
-/** The folders and secrets of a KV engine that a token's rules name. Pure. */
+/**
+ * Derives from a token's ACL rules which folders and secrets of a KV engine it can use, without listing them. A pattern is a path
+ * in which `ANY_SEGMENT` and `ANY_SUFFIX` stand for a rule's `+` and `*`. Pure.
+ */
 import type { Json } from '../../api/call.ts';
 import { lackingText } from '../../api/denied.ts';
 import { isPattern, patternText } from '../../api/granted-names.ts';
@@ -16,7 +19,7 @@ export type GrantedPath = {
   readonly access: 'Read and write' | 'Read' | 'Write' | 'List' | 'Read metadata';
 };
 
-/** How many of the token's own paths a refusal names. */
+/** The most granted paths that `lackText` suggests as alternatives. */
 const PATHS_MAX = 5;
 
 /** The first segments of the API of version 2. */
@@ -31,6 +34,7 @@ const VERSION_2_PARTS = [
   'undelete',
 ];
 
+/** Returns the API path prefixes for the data and the metadata of a mount's secrets. In KV version 1 both are the mount path. */
 export function kvPrefixes({ path, version }: Kv): { readonly data: string; readonly metadata: string } {
   return version === 2
     ? { data: `${path}data/`, metadata: `${path}metadata/` }
@@ -123,7 +127,7 @@ export function lackText(
   const own = [...grantsBelow(acl, data)]
     .filter(({ capabilities }) => capabilities.includes(capability))
     .map((grant) => mount.path + patternText(withoutWildLeaf(grant.path.slice(data.length))))
-    // A rule above the path is overridden here, so it is no alternative.
+    // Omit granted folders that contain the path: a more specific rule overrides them here, so they are no alternative.
     .filter((granted) => !isFolder(granted) || !(mount.path + path).startsWith(granted));
   const grantedNames = [...new Set(own)].sort();
   const more = grantedNames.length > PATHS_MAX ? ', and more' : '';
@@ -134,7 +138,10 @@ export function lackText(
   return lackingText(patternText(data + path), capability) + hint;
 }
 
-/** Rules on a version 2 engine that are written for version 1, and so grant nothing. Below the mount, as in the policy. */
+/**
+ * Returns the paths of the rules on a version 2 engine that were written for version 1, without `data/`, and so grant nothing.
+ * They are relative to the mount, with wildcards as in the policy.
+ */
 export function version1Rules(acl: Json, mount: Kv): readonly string[] {
   if (mount.version === 1) return [];
   return [...grantsBelow(acl, mount.path)]

@@ -1,4 +1,7 @@
-/** The icon of a type of secrets engine or auth method. Apart from `mount-types.ts`, which is in the first load. */
+/**
+ * The icon of a type of secrets engine or auth method. The icons are kept out of `mount-types.ts`, to keep the initial bundle
+ * small.
+ */
 import {
   AppWindow,
   Archive,

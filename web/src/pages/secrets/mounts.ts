@@ -59,7 +59,7 @@ export function mountTypeLabel({ type, version, plugin }: Mount): string {
   return type === 'kv' ? `${label} version ${version}` : label;
 }
 
-/** Writing secrets of a KV engine, at or below `path`: for buttons that lead there. */
+/** Returns the access needed to write secrets at or below `path` in a KV engine. */
 export function writingArea({ path: mount, version }: Mount, path = ''): Area {
   return { path: `${mount}${version === 2 ? 'data/' : ''}${path}`, change: true };
 }

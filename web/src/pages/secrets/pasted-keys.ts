@@ -18,14 +18,17 @@ export type PastedKeys = { readonly document: Json; readonly remarks: readonly R
 
 type Value = { readonly value: string; readonly remarks: readonly Omit<Remark, 'key'>[] };
 
-/** Whether text that is pasted as a key is rather a whole file, or a line of one. */
+/** Whether text that is pasted into a key field looks like a .env or JSON file, or a line of one, instead of a single key. */
 export function holdsKeys(text: string): boolean {
   return /^\{\s*"|^(?:export\s+)?[\w.-]+\s*=|[\r\n]/.test(text.trim());
 }
 
-/** `before` is the document that takes the keys. Throws Error that names the line and the remedy. */
+/**
+ * Parses pasted .env or JSON text. `before` is the document to which the keys will be added. Throws an Error that names the line
+ * and the remedy.
+ */
 export function parsePasted(whole: string, before: Json = {}): PastedKeys {
-  // The line break after a Markdown fence stays, and so do the line numbers.
+  // Strip a Markdown code fence, but keep its line breaks, so that the line numbers stay the same.
   const text = whole.replace(/^(\s*)```[\w.]*([\r\n].*[\r\n])```\s*$/s, '$1$2');
   const isJson = /^\s*(?:(?:\/[/*]|#).*[\r\n]\s*)*[{[]/.test(text);
   const pasted = isJson
@@ -41,7 +44,10 @@ export function parsePasted(whole: string, before: Json = {}): PastedKeys {
   return { ...pasted, remarks: [...pasted.remarks, ...invisible] };
 }
 
-/** A .env file has only text. A line that repeats a number or another JSON value leaves it as it is. */
+/**
+ * Preserves the types of existing values, because a .env file has only text. If a pasted value equals the JSON of the stored
+ * number, boolean or object, the stored value is kept. Otherwise it becomes text, with a remark.
+ */
 function withTypesOf(before: Json, pasted: PastedKeys): PastedKeys {
   const remarks = [...pasted.remarks];
   const entries = Object.entries(pasted.document).map(([key, value]) => {
@@ -154,7 +160,7 @@ function quotedValue(quoted: string, rest: string, line: number): Value {
       : [];
     return { value: literal, remarks: [...continued, ...variables(literal)] };
   }
-  // Such as "C:\new\folder".
+  // Only some backslashes are valid escapes, as in "C:\new\folder", so the value is ambiguous.
   if (meanings.includes(undefined))
     throw new LineError(
       [line],

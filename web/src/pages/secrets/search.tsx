@@ -67,7 +67,10 @@ export default function Search() {
   );
 }
 
-/** The server finds what can be listed. A policy may also name a single secret in a folder that cannot. */
+/**
+ * Adds the matching secrets that the token's rules name in folders that it cannot list. The server searches only folders that it
+ * can list.
+ */
 function useWithGranted(found: SearchState, query: string, below: string): SearchState {
   const acl = useAcl();
   const { answer, error, loading } = useRead(

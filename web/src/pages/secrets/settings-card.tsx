@@ -30,11 +30,11 @@ export function SettingsCard({
   readonly endpoint: Endpoint;
   readonly values?: Readonly<Record<string, unknown>>;
   readonly options?: { readonly mount?: string };
-  /** The form over what the server has now. */
+  /** Returns the form's layout and initial values for the stored settings. */
   readonly form: (settings: Json) => SettingsForm;
   /** A constant that stands for the settings before their first write, when a read gives 404. */
   readonly unset?: Json;
-  /** It works without being set, so the card does not open as a form. */
+  /** The mount works without these settings, so the card does not open as a form while they are unset. */
   readonly isOptional?: boolean;
   readonly facts?: readonly Row[];
   readonly why: string | undefined;

@@ -28,7 +28,7 @@ type Errors = {
   readonly values?: PairErrors;
   readonly text?: string;
   readonly pasted?: string;
-  /** Those that `text` or `pasted` names. */
+  /** The line numbers that the error in `text` or `pasted` refers to. */
   readonly lines?: readonly number[];
 };
 
@@ -75,7 +75,10 @@ export function useEditor(initial: Json, base: number | undefined) {
     if (next.view === wanted) set(next);
     else setErrors({ text: 'Rows cannot show a key that is empty or has a line break.' });
   };
-  /** Text that cannot be taken stays in the paste box, where it can be corrected. */
+  /**
+   * Merges pasted keys into `into`, or else into the current document. Text that cannot be parsed stays in the paste box, where
+   * it can be corrected.
+   */
   const paste = (pasted: string, into?: Json): void => {
     set({ pasted });
     setReport(undefined);
@@ -111,7 +114,7 @@ function inputFor(document: Json, wanted: View): Pick<EditorInput, 'view' | 'pai
   return { view: pairs === undefined ? 'JSON' : wanted, pairs: pairs ?? [], text: jsonText(document) };
 }
 
-/** Empty rows are as good as none. */
+/** Whether the input is unchanged. Empty rows are ignored, and text in the paste box counts as a change. */
 function same(now: EditorInput, before: EditorInput): boolean {
   return !now.pasted && (now.view === 'JSON' ? now.text === before.text : samePairs(now.pairs, before.pairs));
 }

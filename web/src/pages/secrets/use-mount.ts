@@ -10,7 +10,8 @@ import { type Mount, parseMount, parseMounts } from './mounts.ts';
 /** The mount at `path`, or why it cannot be known. */
 export function useMount(path: string): { readonly mount: Mount | undefined; readonly error: unknown } {
   const { answer, error } = useRead(sysInternalUiMount, { path });
-  // The server describes a mount only to a token with a rule inside it. One that manages mounts finds it in a list.
+  // The server describes a single mount only to a token with a rule inside it. After a 403, look for it in the list of mounts,
+  // which a token that manages mounts can read.
   const isMethod = path.startsWith('auth/');
   const table = isMethod ? sysAuth : sysMounts;
   const mayReadTable = reaches(useAcl(), { path: `sys/${table.path}`, can: 'read' });

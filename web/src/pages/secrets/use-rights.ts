@@ -6,10 +6,17 @@ import type { Mount } from './mounts.ts';
 
 const PARTS = ['data', 'metadata', 'delete', 'undelete', 'destroy'] as const;
 
-/** Whether it has one of the capabilities. True for a token that may not ask: the server enforces the rules. */
+/**
+ * Whether the token has one of the capabilities on a part of the KV API, such as `data` or `metadata`, for this secret.
+ * Capabilities that the KV version lacks are false. The others are true if the token cannot query its capabilities, because the
+ * server enforces the rules.
+ */
 export type May = (part: (typeof PARTS)[number], ...capabilities: readonly Capability[]) => boolean;
 
-/** Undefined until the mount and the capabilities are known. Both are requested at once, so this asks for either KV version. */
+/**
+ * Returns the check, or undefined until the KV version and the capabilities are known. Both are loaded at the same time, so the
+ * request covers the paths of both versions.
+ */
 export function useRights(
   mountPath: string,
   path: string,

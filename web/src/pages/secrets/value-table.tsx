@@ -11,7 +11,7 @@ export function ValueTable({
   shown,
 }: {
   readonly document: Readonly<Record<string, unknown>>;
-  /** A row can be opened alone; a change of this sets all of them anew. */
+  /** Whether all values are revealed. Each row can also be toggled, until this changes. */
   readonly shown: boolean;
 }) {
   return (

@@ -58,7 +58,10 @@ export default function Source() {
   );
 }
 
-/** Nobody can log in any more, but this cluster's own tokens still authorize DR operations. */
+/**
+ * The settings during the initial sync. Logins no longer work then, but this cluster's existing tokens still authorize DR
+ * operations.
+ */
 function InitialSync({ source }: SourceProps) {
   const isLoggedIn = useCluster().screen === 'app';
   const [token, setToken] = useState('');
