@@ -11,11 +11,12 @@ export type ReplicationPage = {
   readonly label: string;
   /** Other words by which the search finds it. */
   readonly words?: string;
+  /** The cluster states in which the page exists: `app` (logged in), `dr-secondary` or `fenced`. */
   readonly screens: readonly Screen[];
   readonly type: 'dr' | 'performance';
   /** Its entry in the navigation. Pages that are reached from another page have `below` instead. */
   readonly entry?: Entry;
-  /** The entry that is marked while it is open. */
+  /** For a page without its own entry: the navigation entry that is highlighted while it is open. */
   readonly below?: Entry;
   /** Only in these replication modes; in all when absent. */
   readonly modes?: readonly string[];
@@ -23,7 +24,7 @@ export type ReplicationPage = {
   readonly needs?: readonly Area[];
   /** Only on a server with this storage type. */
   readonly storage?: string;
-  /** Only on a warm standby, or never on one. */
+  /** True shows the page only on a warm standby, and false never on one. Absent means both. */
   readonly warmStandby?: boolean;
 };
 
@@ -63,7 +64,7 @@ const MANAGE_KEYWORDS = 'restart reindex demote disable';
 
 const MANAGE: readonly Area[] = [{ path: 'sys/replication/', change: true }];
 
-/** An endpoint of replication that requires `sudo`. */
+/** Returns the access needed for a replication endpoint that requires `sudo`. */
 export function sudoArea(type: ReplicationPage['type'], can: 'read' | 'update', path: string): Area {
   return { path: `sys/replication/${type}/${path}`, can, sudo: true };
 }

@@ -1,6 +1,6 @@
 /**
- * Every URL of the interface, below /ui. A route belongs to one screen (`cluster/screen.ts`): the cluster's state decides which
- * can be seen. Pages are loaded when they are first opened.
+ * Every URL of the Web UI, below /ui. Each route belongs to a screen, the state of the cluster and session in which it can be
+ * opened. `app` needs a login, and `unsealed` works in every role without one. Pages are loaded when they are first opened.
  */
 import { HOME, type RouteScreen, type Screen } from './cluster/screen.ts';
 import { type LazyPage, lazyPage } from './lazy-page.tsx';
@@ -57,13 +57,13 @@ export const ROUTES: readonly RouteEntry[] = [
   { path: '/init/join', screen: 'uninitialized', page: lazyPage(() => import('./pages/start/join.tsx')) },
   { path: '/unseal', screen: 'sealed', page: lazyPage(() => import('./pages/start/unseal.tsx')) },
   { path: '/login', screen: 'login', page: lazyPage(() => import('./pages/start/login.tsx')) },
-  // The same address as in Vault's interface: issuers know it.
+  // The same URL as in Vault's UI, because it is already registered at OIDC providers as the redirect URI.
   {
     path: '/vault/auth/*/callback',
     screen: 'login',
     page: lazyPage(() => import('./pages/start/oidc-callback.tsx')),
   },
-  // Vault's address too. The page shows the login form itself, so it outlives a login.
+  // Also the same URL as in Vault's UI. The page shows the login form itself, so it stays open across a login.
   {
     path: '/vault/identity/oidc/provider/:name/authorize',
     screen: 'unsealed',

@@ -18,10 +18,13 @@ import {
   updateSession,
 } from './session.ts';
 
-/** A token, or what a second factor must add to get one. */
+/** The result of a login: a token, or the MFA requirement that must be met to get one. */
 export type LoginOutcome = string | MfaRequirement;
 
-/** The server finds a token's namespace by itself, and the current one may have been deleted. */
+/**
+ * Requests about the token itself go to the root namespace. The server finds the token's namespace by itself, and the current one
+ * may have been deleted.
+ */
 const OF_TOKEN = { namespace: '' } as const;
 
 /** Looks the token up and starts a session. Throws ServerError when it is not valid. */
@@ -70,7 +73,8 @@ async function lookUp(token: string): Promise<Session> {
     return sessionOf(token, (await call(tokenLookupSelf, 'read', {}, { token, ...OF_TOKEN })).data);
   } catch (error) {
     if (!isDenied(error)) throw error;
-    // A token without the default policy is still of use if it reaches an engine. Only a valid token is shown accessors.
+    // A token without the default policy may not look itself up, but can be valid. Accept it if it can access a secrets engine:
+    // the server shows mount accessors only to a valid token.
     const { data } = await call(sysInternalUiMounts, 'read', {}, { token });
     const mounts = Object.values(object(data['secret']) ?? {}).map(object);
     if (!mounts.some((mount) => mount?.['accessor'] && !/cubbyhole$|system$/.test(String(mount['type']))))
@@ -108,7 +112,7 @@ function sessionOf(token: string, data: Json): Session {
  */
 export function identityOf(data: Json, token: string): string {
   const { entity_id: entity, path, display_name: name } = data;
-  // The administrator of a namespace can choose the IDs of its entities.
+  // Include the namespace, because its administrator can choose entity IDs that equal those of another namespace.
   const where = data['namespace_path'] ? `${String(data['namespace_path'])} ` : '';
   if (typeof entity === 'string' && entity !== '') return `${where}entity ${entity}`;
   const named = name !== undefined && name !== '';

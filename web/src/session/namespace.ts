@@ -17,7 +17,7 @@ export function learnChroot(data: Readonly<Record<string, unknown>>): void {
   chrootStore.set(parseNamespace(String(data['chroot_namespace'] ?? '')));
 }
 
-/** The value of X-Vault-Namespace. */
+/** Returns the value of X-Vault-Namespace for a namespace: its path relative to the listener's chroot namespace. */
 export function namespaceHeader(namespace: string): string {
   const chroot = chrootStore.get();
   return isWithin(namespace, chroot) ? namespace.slice(chroot.length).replace(/^\//, '') : namespace;
@@ -74,7 +74,10 @@ export function addressOf(to: string, current: string): string {
   return withParameter(to, (named) => named ?? current, false);
 }
 
-/** The other parameters stay as they are written. */
+/**
+ * Sets the namespace parameter of a URL to what `choose` returns, and leaves the other parameters unchanged. The root namespace
+ * is written only if `namesRoot` is set.
+ */
 function withParameter(to: string, choose: (named: string | null) => string, namesRoot: boolean): string {
   const [, path = '', query = '', fragment = ''] = /^([^?#]*)(?:\?([^#]*))?(#.*)?$/s.exec(to) ?? [];
   const namespace = choose(new URLSearchParams(query).get(PARAMETER));

@@ -1,7 +1,7 @@
 /**
  * Logs in at an OpenID Connect issuer. A second window goes to the issuer, and passes the callback parameters to this page over a
- * same-origin channel. This page so keeps its unsaved input, and the headers of both sides cut the window off from its opener
- * anyway.
+ * same-origin channel. That way this page keeps its unsaved input. A channel is used because the security headers of both sites
+ * disconnect the window from its opener.
  */
 
 import { jwtOidcAuthUrl, jwtOidcCallback } from '@holdfast/api/endpoints/jwt';

@@ -1,6 +1,7 @@
 /**
- * Secrets that several pages share: one-time passwords, operation tokens, keys that are shown once. In memory, and gone at logout
- * and at a change of the cluster's role, except for `retainedToken`. `ceremony.ts` says which outlive a reload.
+ * Holds the secrets that several pages share. They belong to a DR operation token, or to an attempt, the key ceremony that
+ * generates one. They are kept in memory, and cleared at logout and when the cluster's role changes, except for a token that
+ * `retainedToken` selects. `ceremony.ts` decides which of them survive a reload.
  */
 import { createStore, type Store } from './store.ts';
 
@@ -12,11 +13,14 @@ export type SecretName =
   | 'encoded-token'
   /** The nonce of the attempt that was last seen to run, wherever it was started. */
   | 'seen-nonce'
-  /** What the attempt has produced, once it is decoded or decrypted. */
+  /** The token that the attempt generated, once it is decoded or decrypted. */
   | 'attempt-token'
-  /** The operation token from before a role change or a new attempt. A hardened server still needs it. */
+  /**
+   * The operation token from before a role change or a new attempt. It is still sent to a listener that requires a token for its
+   * status.
+   */
   | 'status-token'
-  /** The one that operations use. It may also have been pasted. */
+  /** The token that DR operations use. It was generated here or pasted. */
   | 'operation-token';
 
 export const secretsStore: Store<Readonly<Partial<Record<SecretName, string>>>> = createStore({});
@@ -36,7 +40,7 @@ export function dropSecrets(...names: readonly SecretName[]): void {
   secretsStore.set(left);
 }
 
-/** Enough for what is shown at one time, so that no secret is held longer than necessary. */
+/** The most copied secrets that are remembered. It covers what one page shows, so that no secret is held longer than necessary. */
 const COPIES_MAX = 10;
 
 /** The last secrets that the user has copied here. */

@@ -1,7 +1,7 @@
 /**
- * Who is logged in here. The token lives in memory; in session storage only when the user ticked it, so that a reload
- * keeps it and closing the tab forgets it. Never in local storage, cookies or addresses, because those outlive the
- * tab.
+ * Holds the session of the logged-in user. The token is kept in memory and, only if the user asks for it, in session storage, so
+ * that it survives a reload but not closing the tab. It is never put into local storage, cookies or URLs, because those outlive
+ * the tab.
  */
 import { claimDrafts, dropDrafts, saveDrafts } from './drafts.ts';
 import { homeStore } from './namespace.ts';
@@ -24,7 +24,10 @@ export type Session = {
   readonly renewable: boolean;
 };
 
-/** Why there is no session. `again`: an OIDC client needs a new login. */
+/**
+ * Why there is no session. `never`: nobody has logged in yet. `role`: the cluster changed its role. `again`: an OIDC client needs
+ * a new login.
+ */
 export type Ended = 'never' | 'logout' | 'expired' | 'sealed' | 'role' | 'again';
 
 export type SessionState = { readonly session: Session | undefined; readonly ended: Ended };
@@ -36,7 +39,7 @@ export const sessionStore: Store<SessionState> = createStore<SessionState>({
   ended: 'never',
 });
 
-/** The token to send, also before `lookup-self` has told more about it. */
+/** The session's token, or undefined if nobody is logged in. */
 export function currentToken(): string | undefined {
   return sessionStore.get().session?.token;
 }
@@ -44,7 +47,7 @@ export function currentToken(): string | undefined {
 export function beginSession(session: Session, keep: boolean): void {
   if (keep) globalThis.sessionStorage?.setItem(STORAGE_KEY, session.token);
   claimDrafts(session.identity);
-  // A tab of the version before namespaces shares a session without one.
+  // A session that is shared by a tab running an older version of the UI has no namespace.
   homeStore.set(session.namespace ?? '');
   sessionStore.set({ session, ended: 'never' });
 }

@@ -1,4 +1,7 @@
-/** The token for endpoints that are public by default, and that a hardened server opens only to a valid token. */
+/**
+ * Chooses the token for the status and key ceremony endpoints. They are public by default, but a "hardened" listener is
+ * configured to require a valid token for them.
+ */
 import { accessIn, type Endpoint, type OperationName } from '@holdfast/api';
 import { secretsStore } from './secrets.ts';
 import { currentToken } from './session.ts';

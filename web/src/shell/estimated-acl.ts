@@ -36,7 +36,7 @@ const BUTTONS: readonly Pick<NavigationEntry, 'needs' | 'rootOnly'>[] = [
 export async function estimateAcl(): Promise<Json> {
   const [{ data }, found] = await Promise.all([
     call(sysInternalUiMounts, 'read'),
-    // Every path has a slash. A token with limited uses may not search.
+    // Search for "/", which every path contains. The search fails for a token with a use limit.
     call(sysSearch, 'read', { query: '/', limit: SECRETS_MAX }).catch(() => undefined),
   ]);
   const matches = list(found?.data['matches']).map(object);
@@ -52,7 +52,7 @@ export async function estimateAcl(): Promise<Json> {
         topmostFolders(mount, matches).map((folder) => ({ path: kvPrefixes(mount).metadata + folder })),
       ),
   ];
-  // The probes would use up a token with limited uses.
+  // Skip the probes if the search failed, because they would use up a token with a use limit.
   const probed = found === undefined ? [] : await probeRules(areas);
   const assumed = engines.flatMap((mount) => assumedRules(mount, matches));
   const byPath = (rules: readonly Grant[]) =>
@@ -87,7 +87,7 @@ function topmostFolders(mount: Mount, matches: Matches): readonly string[] {
     .map((folder) => `${folder}/`);
 }
 
-/** What the entries of the navigation need, and the items of their lists. */
+/** Returns the API paths that the navigation entries and `BUTTONS` need. For a list, the items in it are included. */
 function navigationAreas(): readonly Area[] {
   return [...NAVIGATION.flatMap(({ entries }) => entries), ...BUTTONS]
     .filter(({ rootOnly }) => !rootOnly || namespaceStore.get() === '')

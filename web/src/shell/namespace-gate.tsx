@@ -1,4 +1,4 @@
-/** Shows the pages of a namespace once it is known to exist and to be open. */
+/** Shows the pages of a namespace once it is known to exist and not to be locked. */
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { type ReactNode, useEffect } from 'react';
 import { useLocation } from 'wouter';
@@ -17,7 +17,7 @@ export default function NamespaceGate({ children }: { readonly children: ReactNo
   const namespace = useNamespace();
   const home = useStore(homeStore);
   const [path] = useLocation();
-  // Without a token the listing is short, and spends no token use.
+  // Probe the namespace without a token: the response is then short, and consumes none of the token's uses.
   const reading = useRead(sysInternalUiMounts, {}, { token: null });
   const trouble = namespaceProblem(reading);
   useEffect(() => namespacesChanged.subscribe(reading.again), [reading.again]);

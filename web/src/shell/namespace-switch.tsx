@@ -1,4 +1,4 @@
-/** Names the namespace that shows, and leads to the others that the token reaches. */
+/** The header's menu that shows the current namespace, and switches to the others that the token can access. */
 import { ChevronDown } from 'lucide-react';
 import { type KeyboardEvent, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
@@ -61,7 +61,7 @@ function Choices({
   const [typed, setTyped] = useState('');
   const frame = useRef<HTMLDivElement>(null);
   const found = matchingNamespaces(names, typed);
-  // The same area, but not the same secret or policy: the other namespace has its own.
+  // Switch to the same section of the navigation, but not to the same secret or policy, because the other namespace has its own.
   const area = NAVIGATION.flatMap(({ entries }) => entries).find(
     (entry) => !entry.rootOnly && isHere(entry, path),
   );

@@ -18,7 +18,10 @@ export type ProbedRule = {
   readonly capabilities: readonly string[];
 };
 
-/** Only a wildcard grants this name, and it explains the request in the audit log. */
+/**
+ * The made-up item name with which a folder is probed. Only a wildcard rule grants it, and it explains the request to a reader of
+ * the audit log.
+ */
 const ANY_NAME = 'holdfast-ui-access-check';
 const AREAS_MAX = 100;
 
@@ -50,7 +53,8 @@ async function probeWithGet(area: Area): Promise<readonly string[]> {
   const path = encodePath(samplePath(area)) + (area.can === 'list' ? '?list=true&limit=1' : '');
   const isAllowed = await callPath({ method: 'GET', path, body: undefined, contentType: '' }, {}).then(
     () => true,
-    // The server checks the policies before it looks for the name or the operation.
+    // These errors mean that access was granted, because the server checks the policies before it looks for the item or the
+    // operation.
     (error: unknown) => error instanceof ServerError && [400, 404, 405].includes(error.status),
   );
   if (!isAllowed) return [];

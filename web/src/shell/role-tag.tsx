@@ -42,7 +42,10 @@ export function RoleTag() {
   );
 }
 
-/** A child namespace's rules say nothing of the cluster, so there any token of the root namespace counts. */
+/**
+ * Whether the token may open any page for operating the cluster. In a child namespace the loaded rules do not show that, so any
+ * token of the root namespace counts there.
+ */
 function useIsOperator(): boolean {
   const acl = useStore(aclStore);
   const isInChild = useStore(namespaceStore) !== '';

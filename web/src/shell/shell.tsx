@@ -58,7 +58,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
   useArrival(main);
   const title = useStore(titleStore);
   const guarded = useStore(guardedStore);
-  // The links of the frame name the namespace.
+  // Re-render when the namespace changes, because the links of the frame contain it.
   useNamespace();
   const isLoggedIn = cluster.screen === 'app';
   const withNavigation = isLoggedIn || cluster.screen === 'dr-secondary' || cluster.screen === 'fenced';
@@ -217,7 +217,8 @@ function OperationInProgress() {
   const watches =
     useStore(summaryShownStore) ||
     (screen === 'app' ? hasAcl && isOperator : screen === 'dr-secondary' || screen === 'fenced');
-  // The browser may reach a cluster that this one has no link to, and find that it serves.
+  // Probe the other clusters from the browser while a replication link is down. The browser may reach one that this cluster
+  // cannot, and find that it serves.
   const isLinked =
     dr?.role === 'primary'
       ? dr.protection?.connected === dr.protection?.known && dr.lostWrites?.state !== 'unknown'

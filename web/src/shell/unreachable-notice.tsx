@@ -20,7 +20,8 @@ export function UnreachableNotice({ who }: { readonly who: WhoServes | undefined
     who?.clusters.map((seen) => ({
       label: clusterLabel(seen),
       apiAddress: seen.api_address,
-      // A peer may also refuse this browser, or have a certificate that it does not trust.
+      // Show "unknown" rather than "unreachable": the peer may be up but refuse this browser, or have a certificate that it does
+      // not trust.
       state: seen.state === 'unreachable' ? UNKNOWN : CLUSTER_STATE_LABELS[seen.state].text,
     })) ?? otherClusters(dr).map((other) => ({ ...other, state: UNKNOWN }));
   return (

@@ -1,6 +1,7 @@
 /**
  * The status page of performance replication in every role, with readiness and topology. Its notices cover mount filters that
- * await an operator's decision, shared mounts that a local one hides, and data that this cluster still retains.
+ * await an operator's decision, shared mounts that a local one hides, and local data that this cluster retains although its
+ * shared mount, entity or role is absent.
  */
 
 import { FILTER_PURGE_TEXT } from '@holdfast/api/paths-filter';

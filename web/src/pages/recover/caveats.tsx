@@ -84,7 +84,7 @@ export function LeftOutItems({ run }: { readonly run: Recovery }) {
 
 /**
  * Warns, when a namespace is recovered, that some of its contents had been deleted before the snapshot was taken. It suggests a
- * time before the first of those deletions.
+ * time before the latest series of those deletions began.
  */
 export function DeletedEarlier({ earlier }: { readonly earlier: readonly Deletion[] }) {
   const first = firstOfSeries(earlier);

@@ -14,7 +14,7 @@ import { initialisingStore, initialKeysStore } from '../../session/initial-keys.
 import { JoinOffer } from './join-offer.tsx';
 import { checkShares } from './shares.ts';
 
-/** With several keys, the error names the invalid one. */
+/** Parses a PGP public key. Its error begins with `label`, to show which of several keys is invalid. */
 function readKey(label: string, text: string): string {
   try {
     return pgpKeyFromText(text);
@@ -35,7 +35,7 @@ export default function Init() {
     rootKey: '',
   });
   const { shares, threshold, encrypt, pgpKeys, encryptRoot, rootKey } = typed.value;
-  // The server's configuration may demand the strict mode.
+  // In strict mode the recovery keys cannot decrypt the data. The server's configuration may enforce it.
   const strict = typed.value.strict || auto?.strict === true;
   const errors = checkShares(shares, threshold);
   const wrong = errors.shares !== undefined || errors.threshold !== undefined;

@@ -26,7 +26,7 @@ export function InitialKeysPage({ keys }: { readonly keys: InitialKeys }) {
   const text = keysText(keys, cluster);
   const leave = (): void => {
     initialKeysStore.set(undefined);
-    // Copies are tracked only to know whether a secret would be lost.
+    // Also forget which keys were copied. That record holds the copied text, and is no longer needed.
     clearSecrets();
   };
   return (

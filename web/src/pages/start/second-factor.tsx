@@ -1,4 +1,7 @@
-/** The second phase of a login with MFA: a passcode for each enforcement, and the enrollment of a user without a secret. */
+/**
+ * The second phase of a login with MFA. It asks for a passcode for each login enforcement that applies, and lets a user without
+ * an authenticator app enroll one.
+ */
 import { mfaSelfEnroll, sysMfaValidate } from '@holdfast/api/endpoints/identity-mfa';
 import type { MfaChoice, MfaRequirement } from '@holdfast/api/mfa';
 import { useState } from 'react';

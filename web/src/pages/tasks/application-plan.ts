@@ -1,4 +1,8 @@
-/** The task plan that sets up and tests an AppRole login for a named application. */
+/**
+ * The guided task that sets up and tests an AppRole login for an application. `propose` fills in the form's defaults, `check`
+ * validates them, and the plan lists the API writes. A step's `existing` says how to detect that its item exists, and what
+ * replacing it would do.
+ */
 import {
   approleLogin,
   approleRole,
@@ -118,7 +122,8 @@ function planOf(values: ApplicationValues, target: Folder): Plan<Login> {
         const { secret_id } = (await call(approleSecretId, 'update', role, method)).data;
         const login = { role_id: String(role_id), secret_id: String(secret_id) };
         await tryLogin(login, values, target).catch(async (error: unknown) => {
-          // Nobody will see this secret ID. The failure of the test is the one to report.
+          // Destroy the secret ID, which will never be shown. Ignore a failure of that, so that the error of the test login is
+          // reported.
           await Promise.allSettled([call(approleSecretIdDestroy, 'update', { ...role, secret_id }, method)]);
           throw error;
         });
@@ -131,7 +136,7 @@ function planOf(values: ApplicationValues, target: Folder): Plan<Login> {
 function firstSecret(target: Folder, name: string): Action {
   const mount = `${target.mount}/`;
   const path = `${target.folder}/${name}`;
-  // Neither request returns the values of a secret.
+  // Check through the metadata or a listing, so that the values of an existing secret are not read.
   const find = () =>
     target.version === 2
       ? presenceOf(call(kvV2Metadata, 'read', { path }, { mount }))

@@ -28,7 +28,7 @@ function Steps(start: Start) {
   const task = useTask(applicationTask(start));
   const { field, values, outcome } = task;
   const { mounts } = start;
-  // The path of a new mount may pass through that of an existing one while it is typed.
+  // Remember the choice of a new mount, because its path may briefly equal that of an existing one while it is typed.
   const [wantsNew, setWantsNew] = useState(false);
   if (outcome !== undefined) {
     return (

@@ -1,4 +1,8 @@
-/** The task plan that sets up a PKI engine at an unused path and issues a first certificate. */
+/**
+ * The guided task that sets up a PKI engine and issues a first certificate. `propose` fills in the form's defaults, `check`
+ * validates them, and the plan lists the API writes. A step's `existing` says how to detect that its item exists, and what
+ * replacing it would do.
+ */
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
@@ -26,7 +30,7 @@ export function certificateTask(
       domain,
       host: `www.${domain}`,
       ttl: PROPOSED.leafTtl,
-      // A CA that is in service gets a new role only when the user names its mount.
+      // Propose an unused path unless the user came from a mount, so that an existing CA does not get a new role by accident.
       mount: wanted ?? freePath(mounts.secret, 'pki'),
       ca: `${domain} Root CA`,
       caTtl: PROPOSED.rootTtl,

@@ -7,7 +7,7 @@ export type DatabaseType = {
   readonly value: string;
   readonly label: string;
   readonly port: string;
-  /** The proposed database; absent where the server has none by name. */
+  /** The proposed database name. Absent for Redis, which has no named databases. */
   readonly database?: string;
   /** What the engine's own user must be allowed. */
   readonly privileges: string;
@@ -88,7 +88,7 @@ function hostAndPort({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** A CA turns verification on, so it goes only with that choice. */
+/** Returns the CA certificate only for verified TLS, because sending one turns verification on. */
 function caOf({ tls, ca }: Address): string {
   return tls === 'verify' ? ca : '';
 }

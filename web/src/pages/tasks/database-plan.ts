@@ -1,4 +1,8 @@
-/** The task plan that connects a database and generates its first dynamic credentials. */
+/**
+ * The guided task that connects a database and generates its first dynamic credentials. `propose` fills in the form's defaults,
+ * `check` validates them, and the plan lists the API writes. A step's `existing` says how to detect that its item exists, and
+ * what replacing it would do.
+ */
 import { databaseConnection, databaseCreds, databaseRole } from '@holdfast/api/endpoints/database';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
@@ -90,7 +94,8 @@ function planOf(values: DatabaseValues): Plan<ApiResponse> {
         const allowed = await readConnection().then(
           ({ data }) => allowedRolesOf(data),
           (error: unknown) => {
-            // Not on 403: the write would take the connection away from its other roles.
+            // Only a 404 means that no roles are allowed yet. After a 403, the write would drop the connection's other allowed
+            // roles.
             if (error instanceof ServerError && error.status === 404) return [];
             throw error;
           },

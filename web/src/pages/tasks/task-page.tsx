@@ -1,4 +1,4 @@
-/** The frame of a task that runs a plan: settings, review, result. */
+/** The shared parts of a guided task's page: the settings form, the review of the planned API writes, and the result. */
 import './tasks.css';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { type ReactNode, useEffect, useRef } from 'react';
@@ -13,7 +13,7 @@ import type { Values } from './input.ts';
 import { type Mounts, mountsOf } from './plan.ts';
 import type { PlanLine, TaskState } from './use-task.ts';
 
-/** `wanted` is the mount from which the user came. */
+/** What a task starts from: the existing mounts, and in `wanted` the mount from whose page the user came. */
 export type Start = { readonly mounts: Mounts; readonly wanted: string | undefined };
 
 export function TaskPage({
@@ -21,7 +21,7 @@ export function TaskPage({
   lead,
   Body,
 }: {
-  /** As in the catalog. */
+  /** The task's route, which identifies it in `TASKS`. */
   readonly to: string;
   readonly lead: string;
   readonly Body: (start: Start) => ReactNode;

@@ -8,7 +8,7 @@ import type { Faults, Values } from './input.ts';
 import { type Action, type Effect, effectOf, type Plan, type Survey, survey } from './plan.ts';
 
 export type TaskSetup<V extends Values, Result> = {
-  /** All values, given those that were typed: a proposal follows other fields until it is edited. */
+  /** Returns all values: those that the user typed, and proposals for the rest, which may be derived from the typed ones. */
   readonly propose: (typed: Partial<V>) => V;
   readonly check: (values: V) => Faults<V>;
   readonly plan: (values: V) => Plan<Result>;
@@ -28,11 +28,11 @@ export type TaskState<V extends Values, Result> = {
     readonly error: string | undefined;
   };
   readonly lines: readonly PlanLine[];
-  /** What would be replaced, and the user's agreement to exactly that. */
+  /** The actions that would replace an existing item. `isAgreed` holds only if the user agreed to exactly these. */
   readonly replaced: readonly Action[];
   readonly isAgreed: boolean;
   readonly agree: (isAgreed: boolean) => void;
-  /** How often the values were refused. */
+  /** The number of submit attempts that failed validation. */
   readonly refusals: number;
   readonly run: () => Promise<void>;
   readonly outcome: { readonly values: V; readonly result: Result } | undefined;

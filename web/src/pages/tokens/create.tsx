@@ -91,7 +91,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
       firstRole === ''
         ? FIRST_VALUES
         : Object.fromEntries(Object.entries(FIRST_VALUES).map(([name]) => [name, ''])),
-    // Batch tokens cannot be renewable, and the form's tick is there by default.
+    // A batch token cannot be renewable, so override the checkbox, which is ticked by default.
     values: {
       ...(role !== '' && { role_name: role }),
       ...(type !== '' && { type }),

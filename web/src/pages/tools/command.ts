@@ -10,11 +10,11 @@ export type ConsoleOperation = keyof typeof METHODS;
 export type ApiCommand = {
   readonly kind: 'request';
   readonly verb: ConsoleOperation;
-  /** Of a kv command: the segment that KV version 2 has between the mount and the rest of the path. */
+  /** For a kv command: the segment that KV version 2 inserts between the mount and the rest of the path. */
   readonly kvPart: 'data' | 'metadata' | undefined;
   /** Not encoded, and without slashes around it. */
   readonly path: string;
-  /** A key may repeat. */
+  /** The `key=value` arguments. A key may repeat. */
   readonly pairs: readonly Pair[];
   readonly format: 'table' | 'json';
   readonly field: string | undefined;
@@ -66,7 +66,7 @@ const UNAVAILABLE: readonly (readonly [names: string, advice: string])[] = [
 
 const METHODS = { read: 'GET', list: 'GET', write: 'POST', delete: 'DELETE' } as const;
 
-/** Throws Error with what is wrong. */
+/** Parses a console line. Throws an Error that explains what is wrong. */
 export function parseCommand(line: string): Command {
   const words = commandWords(line);
   if (words[0] === 'clear') return { kind: 'clear' };

@@ -53,7 +53,7 @@ export default function Console() {
   );
 }
 
-/** Undefined clears the transcript. */
+/** Runs a line, and returns its transcript entry. Undefined for `clear`. */
 async function entryOf(line: string): Promise<Entry | undefined> {
   let masked = maskedFailure(line);
   try {
@@ -70,7 +70,7 @@ async function entryOf(line: string): Promise<Entry | undefined> {
 
 function Prompt({ busy, enter }: { readonly busy: boolean; readonly enter: (line: string) => void }) {
   const [line, setLine] = useState('');
-  /** The place in the history, and the unsent line that comes back below its newest command. */
+  /** The position in the command history, and the unsent line, which is restored when the user moves down past the newest command. */
   const recall = useRef({ at: -1, draft: '' });
   const [isRefused, setRefused] = useState(false);
   const form = useRef<HTMLFormElement>(null);

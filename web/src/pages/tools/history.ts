@@ -18,5 +18,5 @@ sessionStore.subscribe(() => {
   if (owner !== currentToken()) historyStore.set([]);
   owner = currentToken();
 });
-// The same command in another namespace changes something else.
+// Clear the history when the namespace changes, because the same command would act on other data there.
 namespaceStore.subscribe(() => historyStore.set([]));

@@ -22,7 +22,8 @@ export async function run(command: ApiCommand): Promise<Outcome> {
       warnings: answer.warnings,
     };
   } catch (error) {
-    // The refusal may be about a token in the body. This lookup ends the session only if its own token is invalid.
+    // The request carries an explicit token, so a 403 does not end the session: it may be about a token in the body. Look the
+    // session's token up, which ends the session if it is invalid.
     if (error instanceof ServerError && error.status === 403)
       await Promise.allSettled([call(tokenLookupSelf, 'read')]);
     throw error;

@@ -4,14 +4,17 @@ const PIECE = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\])|(.)/gs;
 const SHELL =
   'The console is not a shell: it has no pipes, redirections or variables. Put the value in single quotes.';
 
-/** Whether a line break lies within quotes, where the space that a text input makes of it would change a value. */
+/** Whether the text has a line break within quotes. A single-line input would turn it into a space, which changes the value. */
 export function quotesLineBreak(text: string): boolean {
   return [...text.matchAll(PIECE)].some(({ 2: single, 3: double, 6: open, index }) =>
     /[\r\n]/.test(open === undefined ? (single ?? double ?? '') : text.slice(index)),
   );
 }
 
-/** Throws Error for what a shell would treat differently, so that a pasted command never stores the wrong text. */
+/**
+ * Splits a line into words. Throws Error for syntax that a shell would interpret, so that a pasted command never stores the wrong
+ * text.
+ */
 export function splitWords(line: string): readonly string[] {
   const words: string[] = [];
   let word: string | undefined;

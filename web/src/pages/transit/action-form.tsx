@@ -23,7 +23,7 @@ export function ActionForm({
   readonly mount: string;
   /** The key's name; absent for operations that need no key. */
   readonly name?: string;
-  /** Every use of the key names a context. Where that is unknown, the context is optional. */
+  /** Whether the key uses derivation, so that every operation needs a context. If that is unknown, the context is optional. */
   readonly isDerived?: boolean | 'unknown';
   readonly action: Action;
 }) {
@@ -173,7 +173,7 @@ export function ActionForm({
   );
 }
 
-/** In the words of this page. */
+/** Help texts that refer to this page's other operations, in place of those of the API reference. */
 const HELP: Readonly<Record<string, string>> = {
   ciphertext: 'The result of “Encrypt”: it begins with vault:v.',
   signature: 'The result of “Sign”.',

@@ -25,12 +25,12 @@ export type Action = {
   readonly order?: string;
   readonly text: string;
   readonly endpoint: Endpoint;
-  /** The same with the hash algorithm in the path, which a policy may require. */
+  /** The variant of `endpoint` with the hash algorithm in the path, which a policy may require. */
   readonly withAlgorithm?: Endpoint;
   /** Fields that users type as text, and that the API expects in base64. */
   readonly data: readonly string[];
   readonly fields: readonly string[];
-  /** Folded away. */
+  /** The fields that are collapsed under "More options". */
   readonly more: readonly string[];
   readonly needed: readonly string[];
   /** The key's field that says whether its type supports the operation. Absent if every key does. */
@@ -158,7 +158,10 @@ export function requestOf(action: Action, mount: string, name?: string, variant 
   return mount + [action.name, ...parts.filter(Boolean)].join('/');
 }
 
-/** The kinds of data key, or the hash algorithms, that the token may put in the path. An empty one is the plain path. */
+/**
+ * Returns the variants of an operation's path that the token may use: `plaintext` or `wrapped` for a data key, and otherwise the
+ * hash algorithms. The empty string stands for the path without an algorithm.
+ */
 export function variantsOf(acl: Json, action: Action, mount: string, name?: string): readonly string[] {
   const all =
     action.name === 'datakey'

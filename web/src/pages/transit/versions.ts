@@ -23,7 +23,7 @@ export function versionsOf(key: Json): readonly Version[] {
     .sort((a, b) => b.number - a.number);
 }
 
-/** Seconds since 1970, or an object where there is a public key. */
+/** Parses one version's entry: its creation time in seconds since 1970 or, for a key with a public part, an object. */
 function factsOf(facts: unknown): Pick<Version, 'made' | 'publicKey'> {
   if (typeof facts === 'number') return { made: new Date(facts * 1000).toISOString(), publicKey: '' };
   const { creation_time: made, public_key: publicKey } = { ...(facts as Json) };
