@@ -6,7 +6,7 @@
 import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
 import { archiveSealOf, rotatedKeyIdOf } from '../replication/dr/archived-seal.ts';
-import { sealOfSums } from '../replication/dr/snapshot.ts';
+import { macOfChecksums } from '../replication/dr/snapshot.ts';
 import type { Archive, ArchiveSummary } from '../storage/archive/archive.ts';
 import type { StateWriteOptions } from '../storage/archive/write.ts';
 import type { BackupDeps } from './deps.ts';
@@ -37,6 +37,6 @@ export function archiveOf(
       assert(summary !== undefined, 'the state of the snapshot was not read to its end');
       return summary;
     },
-    seal: (sums) => sealOfSums(barrier, sums),
+    seal: (sums) => macOfChecksums(barrier, sums),
   };
 }

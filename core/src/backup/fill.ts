@@ -8,7 +8,7 @@
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
-import { isSealedBy } from '../replication/dr/snapshot.ts';
+import { hasValidChecksumMac } from '../replication/dr/snapshot.ts';
 import { rotationAt } from '../replication/rotation-times.ts';
 import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
 import { readMessages, readState, type StateRead } from '../storage/archive/read.ts';
@@ -140,9 +140,9 @@ function verifiedFile(
   if (pointOf(read.taken.head) !== file.to)
     throw badRequest('the contents of the file do not match its name');
   if (file.lineage !== lineageOf(barrier)) return read;
-  if (!isSealedBy(barrier, read))
+  if (!hasValidChecksumMac(barrier, read))
     throw badRequest('the file was changed: its checksums do not match those that its cluster sealed');
-  if (!isSealedBy(barrier, read, rotation))
+  if (!hasValidChecksumMac(barrier, read, rotation))
     throw badRequest('the file is dated after a root key rotation, but was written without the new key');
   return read;
 }

@@ -220,8 +220,8 @@ class Reader {
   }
 
   #position(at: number): string {
-    const { lines, letters } = positionAfter(this.#before, this.#source.slice(0, at));
-    return `line ${lines + 1}, column ${letters + 1}`;
+    const { lines, letters: characters } = positionAfter(this.#before, this.#source.slice(0, at));
+    return `line ${lines + 1}, column ${characters + 1}`;
   }
 
   #malformed(): Refusal {

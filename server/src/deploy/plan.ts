@@ -65,17 +65,15 @@ export async function planFiles(description: Description, folder: string, option
 
   draft.notes.push(...description.notes, ...regionNotes(description));
   const issuing = { ...options, description, draft };
-  const authority = await deploymentCaOf(issuing, lock?.ca ?? '');
+  const ca = await deploymentCaOf(issuing, lock?.ca ?? '');
   const sites = description.sites.map((site, at) => draftSite(description, site, lock?.sites[at], draft));
   for (const [at, site] of description.sites.entries())
     guardSuppliedKeys(site, lock?.sites[at]?.hosts ?? site.hosts, options.changesSeal, draft);
   draft.findings.stopOnProblems();
-  for (const site of description.sites)
-    for (const host of site.hosts) await certify(issuing, authority, site, host);
+  for (const site of description.sites) for (const host of site.hosts) await certify(issuing, ca, site, host);
   const nodeCas = sites.flatMap(({ hosts }) => hosts.map((host) => `${LAYOUT.node(host)}/${NODE_FILES.ca}`));
-  if (authority.bundle !== '')
-    for (const path of [...nodeCas, LAYOUT.haproxyCa, LAYOUT.prometheusCa])
-      draft.want(path, authority.bundle);
+  if (ca.bundle !== '')
+    for (const path of [...nodeCas, LAYOUT.haproxyCa, LAYOUT.prometheusCa]) draft.want(path, ca.bundle);
   draft.want(LAYOUT.haproxy, haproxyConfig(description));
   for (const [path, text] of Object.entries(prometheusFiles(description))) draft.want(path, text);
   draft.want(LAYOUT.policy(ADMIN), ADMIN_POLICY);
@@ -87,7 +85,7 @@ export async function planFiles(description: Description, folder: string, option
   draft.findings.stopOnProblems();
   const tracked = [...draft.files].filter(([, { kind }]) => kind !== 'key');
   const locks = lockFiles({
-    ca: authority.kind === 'generated' ? authority.certificate.fingerprint256 : (lock?.ca ?? ''),
+    ca: ca.kind === 'generated' ? ca.certificate.fingerprint256 : (lock?.ca ?? ''),
     dataDirectory: description.directories.data,
     sites,
     files: Object.fromEntries(tracked.map(([path, { content }]) => [path, checksum(content)])),

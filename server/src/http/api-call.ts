@@ -89,30 +89,30 @@ export function createApiCalls(deps: {
   readonly requestMsMax: number;
 }): ApiCalls {
   const { budget, forwarder } = deps;
-  const joinCohort = createCohorts();
+  const awaitCohortStart = createCohorts();
   return async (call) => {
     const { request, response, target, rules, handler } = call;
     const method = request.method ?? '';
     const certificates = certificatesOf(call);
     const pace = deps.pace();
-    const ofAnySize = SNAPSHOT_PATHS.has(target.path);
+    const isSnapshotTransfer = SNAPSHOT_PATHS.has(target.path);
     // The listener's write timeout would end a long restore. The upload has its own limit.
-    if (ofAnySize) response.setTimeout(0);
+    if (isSnapshotTransfer) response.setTimeout(0);
     let bufferedBody: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
       bufferedBody ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
       return bufferedBody;
     };
     const here = async (): Promise<HttpResult> => {
-      const content = ofAnySize ? EMPTY : (bufferedBody ?? (await body()));
-      await joinCohort(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
+      const content = isSnapshotTransfer ? EMPTY : (bufferedBody ?? (await body()));
+      await awaitCohortStart(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
       // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
       if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
-      if (ofAnySize) {
+      if (isSnapshotTransfer) {
         using upload = new Upload(request);
         return await handler.handle({ ...parsed, upload: archiveFile(upload) });
       }
@@ -122,7 +122,7 @@ export function createApiCalls(deps: {
       return await handleWithDeadline(handler, resumed, rules.requestMsMax ?? deps.requestMsMax);
     };
     const outgoing = async (isCurrent: Outgoing['isCurrent']): Promise<Outgoing> => {
-      const isHeld = !ofAnySize && hasSmallBody(request);
+      const buffersBody = !isSnapshotTransfer && hasSmallBody(request);
       const ingress = {
         ...call.ingress,
         client: call.client,
@@ -132,7 +132,7 @@ export function createApiCalls(deps: {
       const origin = writeOrigin({ method, ingress, rules });
       // Forward a copy of a large body. The other node may respond before it has received all of it, and this node then frees the
       // original.
-      const sent = isHeld
+      const sent = buffersBody
         ? await body()
         : bufferedBody && (await runPaced(concatInSteps([bufferedBody]), pace));
       return {

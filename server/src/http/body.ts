@@ -49,7 +49,7 @@ export class BodyAborted extends Error {
 }
 
 /** A body of this size or more goes into a resizable buffer, which grows and shrinks in steps of this size. */
-const OWN_MEMORY_BYTES: number = 1024 * 1024;
+const RESIZE_STEP_BYTES: number = 1024 * 1024;
 
 /**
  * Collects a body. A large one goes into one resizable buffer as it arrives, and `release` frees its pages. Plain buffers wait
@@ -69,7 +69,7 @@ class BodyBuffer {
   /** Appends a chunk. Returns false if the memory cannot be allocated. */
   add(chunk: Uint8Array): boolean {
     const length = this.#length + chunk.length;
-    if (length >= OWN_MEMORY_BYTES && !this.#ensureCapacity(length)) return false;
+    if (length >= RESIZE_STEP_BYTES && !this.#ensureCapacity(length)) return false;
     this.#length = length;
     this.#chunks.push(chunk);
     if (this.#memory === undefined) return true;
@@ -81,7 +81,7 @@ class BodyBuffer {
   #ensureCapacity(length: number): boolean {
     try {
       const memory = this.#memory ?? new ArrayBuffer(0, { maxByteLength: this.#bytesMax });
-      if (length > memory.byteLength) memory.resize(Math.min(length + OWN_MEMORY_BYTES, this.#bytesMax));
+      if (length > memory.byteLength) memory.resize(Math.min(length + RESIZE_STEP_BYTES, this.#bytesMax));
       this.#memory = memory;
       return true;
     } catch {
@@ -103,7 +103,7 @@ class BodyBuffer {
 /** Frees the memory of a large body in steps, after which the body is empty. Does nothing for a small one. */
 export function* release({ buffer }: Uint8Array): Steps<void> {
   while (buffer instanceof ArrayBuffer && buffer.resizable && buffer.byteLength > 0) {
-    buffer.resize(Math.max(0, buffer.byteLength - OWN_MEMORY_BYTES));
+    buffer.resize(Math.max(0, buffer.byteLength - RESIZE_STEP_BYTES));
     yield;
   }
 }
@@ -133,7 +133,7 @@ export function readBody(
       Math.min(declared || bytesMax || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX),
     );
     let length = 0;
-    let turnAt = YIELD_BYTES;
+    let yieldAt = YIELD_BYTES;
     const stop = (error: Error): void => {
       request.off('data', onData);
       request.off('end', onEnd);
@@ -155,8 +155,8 @@ export function readBody(
     const onData = (chunk: Uint8Array): void => {
       const refusal = keep(chunk);
       if (refusal !== undefined) stop(refusal);
-      else if (length >= turnAt) {
-        turnAt = length + YIELD_BYTES;
+      else if (length >= yieldAt) {
+        yieldAt = length + YIELD_BYTES;
         request.pause();
         setImmediate(() => request.resume());
       }

@@ -117,7 +117,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
   };
 
   const send = (route: Route, outgoing: Outgoing, channels?: Channels): ReturnType<Forwarder['send']> =>
-    queue.run(namedOwner(outgoing), (stepAside) => {
+    queue.run(tenantOf(outgoing), (releaseSlot) => {
       if (outgoing.response.destroyed) return Promise.reject(new Refusal(503, 'the request was cancelled'));
       if (channels?.isClosed()) return Promise.resolve(undefined);
       return exchange(
@@ -125,7 +125,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
         channels,
         outgoing,
         reachability.attempt(route.destination.to.clusterAddress),
-        stepAside,
+        releaseSlot,
       );
     });
 
@@ -134,10 +134,10 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
     send(destination, outgoing) {
       const route = routeTo(destination);
       if (!outgoing.subscribes) return send(route, outgoing);
-      return subscribing.run(namedOwner(outgoing), async (stepAside) => {
+      return subscribing.run(tenantOf(outgoing), async (releaseSlot) => {
         // Give up the place in the queue after a while, so that a request that the active node is slow to answer does not delay
         // the others.
-        setTimeout(stepAside, CHECK_INTERVAL_MS).unref();
+        setTimeout(releaseSlot, CHECK_INTERVAL_MS).unref();
         // Requests that were queued for a node that is gone must not each wait for a connection to it.
         const isGone = reachability.isCutOff(destination.to.clusterAddress) || !(await outgoing.isCurrent());
         if (isGone) return undefined;
@@ -156,7 +156,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
  * Returns the tenant (namespace or mount) of a request, for fair queueing. A standby node reads no mount table, so it takes the
  * tenant from the start of the chroot, namespace header and path.
  */
-function namedOwner({ request: { headers, url = '' }, chroot = '' }: Outgoing): Owner {
+function tenantOf({ request: { headers, url = '' }, chroot = '' }: Outgoing): Owner {
   const namespace = String(headers['x-vault-namespace'] ?? '').replace(/\/?$/, '/');
   return ownerOfPath(chroot + (namespace === '/' ? '' : namespace) + url.slice(API_PREFIX.length));
 }
@@ -233,7 +233,7 @@ function exchange(
   channels: Channels | undefined,
   outgoing: Outgoing,
   connected: (reason: string | undefined) => void,
-  takesLong: () => void,
+  onSlowResponse: () => void,
 ): Promise<IncomingMessage | undefined> {
   const { request, response, body } = outgoing;
   return new Promise((resolve, reject) => {
@@ -252,7 +252,7 @@ function exchange(
       sent.destroy();
     };
     const checkTimer = setInterval(() => {
-      if (isOpen) takesLong();
+      if (isOpen) onSlowResponse();
       outgoing.isCurrent().then(
         (current) => current || sent.destroy(),
         () => sent.destroy(),

@@ -108,7 +108,7 @@ export function createFront(deps: FrontDeps): Front {
   const countStatus = statusCounter(deps.metrics, deps.isOutOfService);
   let closing = false;
   /** Streamed responses that never end by themselves. */
-  const following = new Set<HttpResponse>();
+  const endlessResponses = new Set<HttpResponse>();
   const streams = new EventStreams(deps.log, deps.metrics);
   const capacityRefusal = (ingress: Ingress): HttpResult | undefined => {
     if (closing) return refusalResult(new Refusal(503, 'the server is shutting down'));
@@ -135,16 +135,16 @@ export function createFront(deps: FrontDeps): Front {
   const serve: Front['serve'] = (request, response, rules, ingress) => {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostHeaderError(request);
-    const leave = (): void => requestsInFlight.give(1);
-    const leaveEarly = (): void => {
+    const releaseInFlight = (): void => requestsInFlight.give(1);
+    const releaseInFlightEarly = (): void => {
       if (response.destroyed) return;
-      response.off('close', leave);
-      leave();
+      response.off('close', releaseInFlight);
+      releaseInFlight();
     };
     const handOver = ({ declined: { body, handedOver } }: Declined): void => {
       deps.worker?.handOver(request, response, { ...ingress, handedOver }, body);
       // The main thread counts it from here on.
-      leaveEarly();
+      releaseInFlightEarly();
     };
     const send = (answer: HttpResult | Relayed | Declined): Promise<void> | void => {
       if ('declined' in answer) return handOver(answer);
@@ -155,7 +155,7 @@ export function createFront(deps: FrontDeps): Front {
         const isOriginAllowed = 'relayed' in answer || 'access-control-allow-origin' in extra;
         const refusal = handshakeRefusal(request, ingress, isOriginAllowed) ?? capacityRefusal(ingress);
         if (refusal !== undefined) return send(refusal);
-        leaveEarly();
+        releaseInFlightEarly();
       }
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
@@ -179,8 +179,8 @@ export function createFront(deps: FrontDeps): Front {
         return streams.serve(answer.subscription, response, ingress);
       }
       if (answer.feed !== undefined) {
-        following.add(response);
-        response.once('close', () => following.delete(response));
+        endlessResponses.add(response);
+        response.once('close', () => endlessResponses.delete(response));
         return writeFeedResponse(response, answer, answer.feed, context);
       }
       return writeResponse(response, ingress.believed === undefined ? answer : forOtherNode(answer), context);
@@ -205,7 +205,7 @@ export function createFront(deps: FrontDeps): Front {
       send(refusalResult(new Refusal(503, 'too many requests in flight, try again')));
       return;
     }
-    response.on('close', leave);
+    response.on('close', releaseInFlight);
     if (mistake !== undefined) {
       send(refusalResult(badRequest(mistake)));
       return;
@@ -223,7 +223,7 @@ export function createFront(deps: FrontDeps): Front {
     closeConnections: () => {
       closing = true;
       // End the endless streams, which would otherwise continue for as long as their clients listen.
-      for (const response of following) response.end();
+      for (const response of endlessResponses) response.end();
     },
     inFlight: () => requestsInFlight.held(),
   };

@@ -126,10 +126,10 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
    */
   const lastOfParser = new WeakSet<IncomingMessage>();
   const server = createServer(settings, deps, onRequest, (request): boolean => {
-    const leaves =
+    const detachesParser =
       !connections.owesResponse(request.socket) && (isHandshake(request) || canParseAgain(request));
-    if (!leaves) lastOfParser.add(request);
-    return leaves;
+    if (!detachesParser) lastOfParser.add(request);
+    return detachesParser;
   });
   const proxied = unwrapProxied(server, () => current.proxyProtocol, deps);
   const connections = trackConnections(server, secure, deps.pool);

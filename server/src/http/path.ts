@@ -95,8 +95,11 @@ function withoutDots(raw: string): string {
  * are.
  */
 function locationOf(cleaned: string, rawQuery: string): string {
-  const escaped = (text: string, plain: RegExp): string =>
-    text.replace(plain, (letter) => `%${letter.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`);
+  const escaped = (text: string, unsafeCharacters: RegExp): string =>
+    text.replace(
+      unsafeCharacters,
+      (character) => `%${character.charCodeAt(0).toString(16).padStart(2, '0').toUpperCase()}`,
+    );
   const location = escaped(cleaned, /[^\w.~!$&'()*+,;=:@/%-]/g);
   return rawQuery === '' ? location : `${location}?${escaped(rawQuery, /[^\x21-\x7e]/g)}`;
 }

@@ -58,10 +58,10 @@ function html(status: SealStatus | undefined): string {
           : 'unsealed';
   const facts: [string, string][] = [['State', state]];
   if (status?.initialized === true) {
-    facts.push(['Key shares', `${plain(status.t)} of ${plain(status.n)} needed`]);
-    if (status.sealed === true) facts.push(['Unseal progress', plain(status.progress)]);
+    facts.push(['Key shares', `${sanitized(status.t)} of ${sanitized(status.n)} needed`]);
+    if (status.sealed === true) facts.push(['Unseal progress', sanitized(status.progress)]);
   }
-  if (status?.version !== undefined) facts.push(['Version', plain(status.version)]);
+  if (status?.version !== undefined) facts.push(['Version', sanitized(status.version)]);
   const list = facts.map(([name, value]) => `<dt>${name}</dt><dd>${value}</dd>`).join('\n');
   return `<!doctype html>
 <html lang="en">
@@ -83,7 +83,7 @@ folder <code>docs</code>.</p>
 }
 
 /** Formats a value as text that cannot be markup. */
-function plain(value: unknown): string {
+function sanitized(value: unknown): string {
   return typeof value === 'number' || typeof value === 'string'
     ? String(value).replace(/[^\w.+ -]/g, '')
     : '';

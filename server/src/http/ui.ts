@@ -42,7 +42,7 @@ const HEADERS: Readonly<Record<string, string>> = {
  * The script of the web worker that checks whether peer clusters are serving. A web worker runs under the content security policy
  * of its own script, so only this one is allowed to contact them.
  */
-const LOOKOUT = 'lookout.js';
+const PEER_CHECK_SCRIPT = 'lookout.js';
 
 /** Applications open the login of an OIDC provider in a popup, which has to find its opener when it returns to them. */
 const AUTHORIZE_PAGE = /^vault\/identity\/oidc\/provider\/[^/]+\/authorize$/;
@@ -74,7 +74,7 @@ export function createUi(
       if (isManual(path)) return manualResponse(files, path, headers, custom());
       const name = path.slice('/ui/'.length);
       const file = files.get(name);
-      if (file !== undefined && name === LOOKOUT) {
+      if (file !== undefined && name === PEER_CHECK_SCRIPT) {
         const urls = (await peerAddresses()).flatMap((address) => servingUrl(address) ?? []);
         const policy = `default-src 'none'; connect-src ${urls.join(' ') || "'none'"}`;
         return fileResponse(file, headers, 'no-store', { 'content-security-policy': policy, ...custom() });

@@ -107,8 +107,9 @@ function verifyChain(certificates: readonly Pointer[], rules: PathRules, own: Ow
   openssl.setTrusted(context, trusted);
   setRules(openssl.parameters(context), rules);
   if (rules.skipped.length > 0) {
-    const goesOn = (isOk: number) => Number(isOk || rules.skipped.includes(checkOf(openssl.error(context))));
-    openssl.setCallback(context, own(koffi.register(goesOn, VERIFY_CALLBACK), koffi.unregister));
+    const shouldContinue = (isOk: number) =>
+      Number(isOk || rules.skipped.includes(checkOf(openssl.error(context))));
+    openssl.setCallback(context, own(koffi.register(shouldContinue, VERIFY_CALLBACK), koffi.unregister));
   }
   if (openssl.verify(context) !== 1) {
     const error: number = openssl.error(context);

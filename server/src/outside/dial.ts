@@ -246,11 +246,11 @@ async function race<S extends Socket>(
     if (winner !== undefined) break;
   }
   winner ??= await Promise.any(attempts).catch(({ errors }: AggregateError) => {
-    const telling = errors.find((error) => !NO_ROUTE.test(codeOf(error) ?? '')) ?? errors[0];
+    const mostInformative = errors.find((error) => !NO_ROUTE.test(codeOf(error) ?? '')) ?? errors[0];
     throw new DialError(
       errors.map(messageOf).join('; ') || `${host} has no address`,
-      codeOf(telling),
-      telling,
+      codeOf(mostInformative),
+      mostInformative,
     );
   });
   for (const socket of sockets) if (socket !== winner) socket.destroy();

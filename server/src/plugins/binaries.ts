@@ -66,9 +66,9 @@ export class Binaries {
   }
 
   /** Opens one file at a time, so that a hung volume blocks only one thread of the pool. */
-  async #openSerially(binary: PluginBinary, trustsStamp: boolean): Promise<VerifiedBinary> {
+  async #openSerially(binary: PluginBinary, usesCachedHash: boolean): Promise<VerifiedBinary> {
     try {
-      return await this.#opening.queue('', () => this.#verify(binary, trustsStamp));
+      return await this.#opening.queue('', () => this.#verify(binary, usesCachedHash));
     } catch (error) {
       if (error instanceof Unusable) throw error;
       const { code } = error as NodeJS.ErrnoException;
@@ -78,7 +78,7 @@ export class Binaries {
     }
   }
 
-  async #verify({ command, sha256 }: PluginBinary, trustsStamp: boolean): Promise<VerifiedBinary> {
+  async #verify({ command, sha256 }: PluginBinary, usesCachedHash: boolean): Promise<VerifiedBinary> {
     const refuse = (why: string, kind: BinaryProblem['kind'] = 'refused'): never => {
       throw new Unusable(kind, `"${command}" ${why}`);
     };
@@ -101,7 +101,7 @@ export class Binaries {
       this.#requireOwnerAndMode(`"${command}"`, stats);
       await access(path, constants.X_OK).catch(() => refuse('is not executable', 'not-executable'));
       const stamp = stampOf(stats);
-      const found = (trustsStamp && this.#hashes.get(stamp)) || (await this.#hash(file, stats));
+      const found = (usesCachedHash && this.#hashes.get(stamp)) || (await this.#hash(file, stats));
       if (found !== sha256.toLowerCase())
         throw new Unusable('checksum', `checksums did not match: "${command}" has SHA-256 ${found}`);
       const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 0);

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { text } from '@holdfast/core/base/bytes';
 import { Refusal } from '@holdfast/core/base/refusal';
-import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
+import { macOfChecksums } from '@holdfast/core/replication/dr/snapshot';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { readState } from '@holdfast/core/storage/archive/read';
 import { createBarrier } from '@holdfast/core/storage/barrier/aes-gcm-barrier';
@@ -69,7 +69,7 @@ for (const layout of LAYOUTS)
       entries && quorumOf(env, entries.sealedRootKey, [Buffer.from(UNSEAL_KEY, 'base64')])?.rootKey;
     assert.ok(rootKey !== undefined);
     await barrier.unseal(rootKey);
-    assert.deepEqual(Buffer.from(sealOfSums(barrier, opened.sums)), Buffer.from(opened.sealedSums));
+    assert.deepEqual(Buffer.from(macOfChecksums(barrier, opened.sums)), Buffer.from(opened.sealedSums));
     const secrets = await barrier.read(async (tx) => {
       const keys = await tx.scan('shared/logical/', 100);
       return Promise.all(keys.filter((key) => key.endsWith('/hello')).map((key) => tx.get(key)));

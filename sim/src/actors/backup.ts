@@ -2,7 +2,7 @@
 
 import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
 import type { Vault } from '@holdfast/core/node/vault';
-import { sealOfSums } from '@holdfast/core/replication/dr/snapshot';
+import { macOfChecksums } from '@holdfast/core/replication/dr/snapshot';
 import type { ArchiveFile } from '@holdfast/core/storage/archive/archive';
 import { writeState } from '@holdfast/core/storage/archive/write';
 import { imageOf } from '../world/image.ts';
@@ -38,7 +38,7 @@ async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index' | 'h
   const facts = { env, software: '0.1.0', own: () => replication.ownEntries(), ended: () => undefined };
   for await (const piece of writeState(barrier.ledger, facts)) pieces.push(piece);
   const state = concat(...pieces);
-  const sealedSums = sealOfSums(barrier, SUMS);
+  const sealedSums = macOfChecksums(barrier, SUMS);
   const file: ArchiveFile = {
     read: async (take) => {
       const stream = async function* () {

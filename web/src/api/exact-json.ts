@@ -76,7 +76,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 
 /** Hints for common mistakes, by the text at the position of the error. */
-const COMMON_FAULTS = [
+const COMMON_MISTAKES = [
   [/(?<=,\s*)[}\]]/y, 'Remove the comma before the closing bracket.'],
   [/\/[/*]|#/y, 'JSON has no comments.'],
   [/['‘’“”„]/y, 'Use straight double quotes.'],
@@ -120,7 +120,7 @@ class JsonParser {
       .trimEnd()
       .slice(0, this.at)
       .split(/\r\n?|\n/).length;
-    const [, advice = ''] = COMMON_FAULTS.find(([pattern]) => this.take(pattern) !== '') ?? [];
+    const [, advice = ''] = COMMON_MISTAKES.find(([pattern]) => this.take(pattern) !== '') ?? [];
     throw new LineError([line], `${fault}: check line ${line}. ${advice}`.trimEnd());
   }
 

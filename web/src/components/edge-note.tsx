@@ -1,18 +1,18 @@
 /** Warns that a value begins or ends with whitespace or an invisible character, and offers to remove it. */
 import { type ReactNode, useState } from 'react';
-import { blankEdge } from './pasted.ts';
+import { findOuterWhitespace } from './pasted.ts';
 
 /**
  * Returns a replacement for `onChange`, and the note to show below the input. Only values that arrive whole (stored, pasted, or
  * autofilled) are checked, because typing leaves a trailing blank between two words.
  */
-export function useEdgeNote(
+export function useWhitespaceNote(
   value: string,
   onChange: (value: string) => void,
 ): readonly [(value: string) => void, ReactNode] {
   const [cameAtOnce, setCameAtOnce] = useState(false);
   const [typed, setTyped] = useState<string>();
-  const edge = cameAtOnce || value !== typed ? blankEdge(value) : undefined;
+  const edge = cameAtOnce || value !== typed ? findOuterWhitespace(value) : undefined;
   const change = (next: string): void => {
     if (next.length - value.length > 1 || edge !== undefined) setCameAtOnce(true);
     setTyped(next);

@@ -9,7 +9,7 @@ import {
   useId,
   useState,
 } from 'react';
-import { useEdgeNote } from './edge-note.tsx';
+import { useWhitespaceNote } from './edge-note.tsx';
 import { helpBeyond } from './help-text.ts';
 import { tokenText } from './pasted.ts';
 
@@ -101,7 +101,7 @@ export function SecretField({
   ...rest
 }: TextProps & Native<InputHTMLAttributes<HTMLInputElement>> & { readonly ref?: Ref<HTMLInputElement> }) {
   const [shown, setShown] = useState(false);
-  const [change, edgeNote] = useEdgeNote(value, onChange);
+  const [change, edgeNote] = useWhitespaceNote(value, onChange);
   return (
     <Field {...definedProps({ label, help, error, optional })} note={edgeNote}>
       {(ids) => (

@@ -6,7 +6,7 @@ import { flushSync } from 'react-dom';
 import { Button } from './button.tsx';
 import { SelectField, TextField } from './field.tsx';
 import { type Pair, type PairErrors, withNewPair } from './pairs.ts';
-import { blankEdge } from './pasted.ts';
+import { findOuterWhitespace } from './pasted.ts';
 import { SecretArea } from './secret-area.tsx';
 
 /** For the rows of a secret, whose values are masked and have a type. */
@@ -113,6 +113,6 @@ export function PairRows({
 }
 
 function KeyNote({ name }: { readonly name: string }) {
-  const edge = blankEdge(name);
+  const edge = findOuterWhitespace(name);
   return edge && <p className="help">This key {edge.text}.</p>;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blankEdge, tokenText } from './pasted.ts';
+import { findOuterWhitespace, tokenText } from './pasted.ts';
 
 const JWT = 'eyJhbGciOiJFUzUxMiJ9.eyJhZGRyIjoiaHR0cHM6Ly9hLmV4YW1wbGUuY29tIn0.AbC-_123';
 const KEY = 'q1Zk9+/x7c2bq1Zk9+/x7c2bq1Zk9+/x7c2bq1Zk9+8=';
@@ -45,7 +45,7 @@ test('a password keeps its whitespace unless the user removes it', () => {
     ['', undefined],
   ];
   for (const [value, text] of table) {
-    const edge = blankEdge(value);
+    const edge = findOuterWhitespace(value);
     assert.equal(edge?.text, text, JSON.stringify(value));
     if (edge !== undefined) assert.equal(edge.without, 'secret');
   }

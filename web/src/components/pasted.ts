@@ -22,7 +22,7 @@ export function tokenText(text: string): string {
 }
 
 /** Whitespace at the start or end of a value. `without` is the trimmed value. */
-export type Edge = {
+export type OuterWhitespace = {
   /** The description, worded to follow "This value". */
   readonly text: string;
   readonly without: string;
@@ -32,7 +32,7 @@ export type Edge = {
  * Detects a blank or a line break around a value that may contain one, such as a password: it is invisible and rarely intended. A
  * multi-line text normally ends with a line break.
  */
-export function blankEdge(value: string): Edge | undefined {
+export function findOuterWhitespace(value: string): OuterWhitespace | undefined {
   const without = value.trim();
   if (without === value || without === '' || /[\r\n]/.test(without)) return undefined;
   const [start = '', end = ''] = value.split(without, 2);

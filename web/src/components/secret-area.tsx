@@ -1,7 +1,7 @@
 import './daily.css';
 import { Eye, EyeOff } from 'lucide-react';
 import { type ClipboardEventHandler, useId, useRef, useState } from 'react';
-import { useEdgeNote } from './edge-note.tsx';
+import { useWhitespaceNote } from './edge-note.tsx';
 import { withLf } from './line-ends.ts';
 import { goToLine, NumberedArea } from './numbered-area.tsx';
 import { useExactArea } from './use-exact-area.ts';
@@ -37,7 +37,7 @@ export function SecretArea({
 }) {
   const id = useId();
   const [shown, setShown] = useState(startShown);
-  const [change, edgeNote] = useEdgeNote(value, onChange);
+  const [change, edgeNote] = useWhitespaceNote(value, onChange);
   const exact = useExactArea(value, change);
   const described = [help !== undefined && `${id}-help`, error !== undefined && `${id}-error`]
     .filter((name) => name !== false)

@@ -15,7 +15,7 @@ import { NAVIGATION, REPLICATION } from '../navigation.ts';
 import { grantedItems } from '../pages/overview/granted-items.ts';
 import { mayOpen } from '../pages/replication/area-pages.ts';
 import { usePagesOf } from '../pages/replication/use-pages-of.ts';
-import { entranceOf } from '../pages/secrets/collections.ts';
+import { landingRouteOf } from '../pages/secrets/collections.ts';
 import { mayOpenMatch } from '../pages/secrets/granted-paths.ts';
 import { isBuiltIn, mayOpenMethod, mountTypeLabel, parseMounts } from '../pages/secrets/mounts.ts';
 import { TASKS } from '../pages/tasks/catalog.ts';
@@ -113,7 +113,7 @@ function useMounts(when: boolean): readonly Result[] {
   const of = (table: string) => parseMounts(answer?.data[table]).filter(({ type }) => !isBuiltIn(type));
   return [
     ...of('secret').map((mount) => ({
-      to: entranceOf(acl, mount) ?? mountRoute(mount.path),
+      to: landingRouteOf(acl, mount) ?? mountRoute(mount.path),
       label: mount.path,
       words: `${mount.type} ${mount.description}`,
       icon: Database,

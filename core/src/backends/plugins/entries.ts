@@ -13,7 +13,7 @@ import { compareKeys } from '../../storage/engine/key-order.ts';
 
 export const RAW_ENTRIES = 'raw/';
 /** `pieces/<key>/<n>`, from 0, for a value above `max_entry_size`. */
-export const PIECES = 'pieces/';
+export const VALUE_PIECES_PREFIX = 'pieces/';
 
 /** The KV plugin encrypts the segments of a path, which makes its keys longer than the path. */
 const KEY_CHARACTERS_MAX = 3 * PATH_BYTES_MAX;
@@ -75,7 +75,7 @@ function checked(key: string): string {
 }
 
 function pieceKey(key: string, n: number): string {
-  return `${PIECES}${key}/${n}`;
+  return `${VALUE_PIECES_PREFIX}${key}/${n}`;
 }
 
 async function piecesOf(view: ReadTx, key: string): Promise<readonly Bytes[]> {

@@ -5,7 +5,7 @@
 import { badRequest } from '../../base/refusal.ts';
 import { type KeyRow, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
 import { asLastWritten, type Recovery } from '../../model/logical/recovery.ts';
-import { PIECES, RAW_ENTRIES } from './entries.ts';
+import { RAW_ENTRIES, VALUE_PIECES_PREFIX } from './entries.ts';
 import { isBelow, LOCAL_ENTRIES, PATHS_KEY, storedPaths } from './storage-paths.ts';
 
 /** A plugin's keys may be secret, so reports name only the mount. */
@@ -25,9 +25,9 @@ const AUXILIARY = { class: 'index', path: '', recover: asLastWritten } as const;
 
 export const pluginKeys: KeyTable = keyTable([
   ENTRIES,
-  { ...AUXILIARY, keys: PIECES },
+  { ...AUXILIARY, keys: VALUE_PIECES_PREFIX },
   { ...ENTRIES, keys: LOCAL_ENTRIES + RAW_ENTRIES, isLocal: true },
-  { ...AUXILIARY, keys: LOCAL_ENTRIES + PIECES, isLocal: true },
+  { ...AUXILIARY, keys: LOCAL_ENTRIES + VALUE_PIECES_PREFIX, isLocal: true },
   { ...AUXILIARY, keys: PATHS_KEY },
 ]);
 

@@ -11,7 +11,7 @@ import { HeldKeys } from './held-keys.ts';
 import type { RaftHost } from './host.ts';
 import type { LifecycleDeps } from './lifecycle.ts';
 import { openEmptyVault, openLocalVault } from './local-vault.ts';
-import { recoverRoot } from './lost-root.ts';
+import { rebuildStoreRoot } from './lost-root.ts';
 import { MemberData } from './member-data.ts';
 import { describeSelf, type RaftSettings } from './self.ts';
 import type { RaftState } from './state.ts';
@@ -55,7 +55,7 @@ export async function isMemberAfterRepair(
     await host.discardMember();
     await store.setUncommittedMember(false);
   } else if (await host.hasMember()) {
-    if (await recoverRoot(env, store)) return true;
+    if (await rebuildStoreRoot(env, store)) return true;
     throw new Fault(UNKNOWN_MEMBER);
   }
   return false;

@@ -16,7 +16,7 @@ import type { EmbeddedStore } from './embedded-store.ts';
  * applied the most of the Raft commit log, and copies the seal entries from it. A generation that has applied none of the log may
  * be half written, and is never chosen.
  */
-export async function recoverRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
+export async function rebuildStoreRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
   const { engine } = store;
   if ((await engine.get(CURRENT_ROW)) !== undefined) return false;
   const rows = await newestGeneration(engine, (message) => env.crypto.sha256(message));

@@ -24,7 +24,7 @@ import type { Follower } from './follower.ts';
 import { type LocalStore, readApplied } from './local-store.ts';
 import { isBalanced, OwnCheck } from './own-sum.ts';
 import type { Peer, Peers } from './peers.ts';
-import { isSource, isWholeSource } from './retention.ts';
+import { isIntactSource, isSource } from './retention.ts';
 import type { Scrub } from './scrub.ts';
 
 export type CopierDeps = {
@@ -129,7 +129,7 @@ export class Copier {
   /** Returns the possible sources. A store that follows the log does not give up intact entries below `own/` for damaged ones. */
   #sources(): readonly Peer[] {
     const { peers, follower, scrub } = this.#deps;
-    const whole = peers.list().filter(isWholeSource);
+    const whole = peers.list().filter(isIntactSource);
     const takesAny = whole.length === 0 && (follower.gap !== undefined || scrub.isOwnDamaged);
     return takesAny ? peers.list().filter(isSource) : whole;
   }
@@ -198,7 +198,7 @@ export class Copier {
     };
     const machine = new StateMachine(local.store.engine, local.store.fence, env, copy);
     const { own } = await readApplied(machine, copy.content);
-    const isOwnExcused = this.#sources().some((node) => node.id === source && !isWholeSource(node));
+    const isOwnExcused = this.#sources().some((node) => node.id === source && !isIntactSource(node));
     if (
       own !== undefined &&
       !isOwnExcused &&

@@ -94,6 +94,6 @@ export function isSource({ isLive, status }: Peer): boolean {
  * Whether a node can give a copy without any damage. A store with damaged cluster-local entries (below `own/`) reports itself as
  * complete while no member has a better one.
  */
-export function isWholeSource(node: Peer): boolean {
+export function isIntactSource(node: Peer): boolean {
   return isSource(node) && node.status?.unindexed !== 'own-damaged';
 }

@@ -14,7 +14,7 @@ import type { Copier } from './copier.ts';
 import type { LocalStore } from './local-store.ts';
 import { repairOwn } from './own-repair.ts';
 import type { Peers } from './peers.ts';
-import { isWholeSource } from './retention.ts';
+import { isIntactSource } from './retention.ts';
 import type { Scrub } from './scrub.ts';
 
 export type SalvageDeps = {
@@ -59,7 +59,7 @@ export class Salvage {
     const [entries, own] = [isDamaged && !isIndexLost, scrub.isOwnDamaged];
     if (entries !== this.#damaged.entries || own !== this.#damaged.own)
       [this.#damaged, this.#triedAt] = [{ entries, own }, new Map()];
-    if (!(entries || own) || peers.list().some(isWholeSource)) return undefined;
+    if (!(entries || own) || peers.list().some(isIntactSource)) return undefined;
     const since = env.clock.monotonic() - RETRY_MS;
     const due = peers
       .list()

@@ -1,11 +1,11 @@
 /**
  * Exports an external plugin's mount to Vault or OpenBao (the target). Its entries, leases and logins are already stored in the
  * target's form. Holdfast stores each entry below `RAW_ENTRIES`. A value that is too large for one entry is split into pieces
- * below `PIECES`, and its entry is left empty; the export joins the pieces again. `ifLeftOut` says what is omitted along with an
+ * below `VALUE_PIECES_PREFIX`, and its entry is left empty; the export joins the pieces again. `ifLeftOut` says what is omitted along with an
  * entry that cannot be exported: the whole mount.
  */
 import { isObject } from '@holdfast/api/values';
-import { getEntry, PIECES, RAW_ENTRIES } from '../../backends/plugins/entries.ts';
+import { getEntry, RAW_ENTRIES, VALUE_PIECES_PREFIX } from '../../backends/plugins/entries.ts';
 import { LOCAL_ENTRIES, PATHS_KEY } from '../../backends/plugins/storage-paths.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { publicType } from '../../model/mounts/mount.ts';
@@ -15,7 +15,10 @@ import type { Exporter, ExportItem, ExportSection } from '../contract/exporter.t
 const SECTIONS: readonly ExportSection[] = [
   entriesAt(''),
   entriesAt(LOCAL_ENTRIES),
-  ...[PIECES, LOCAL_ENTRIES + PIECES].map((keys) => ({ keys, skipped: 'each entry reads its pieces' })),
+  ...[VALUE_PIECES_PREFIX, LOCAL_ENTRIES + VALUE_PIECES_PREFIX].map((keys) => ({
+    keys,
+    skipped: 'each entry reads its pieces',
+  })),
   { keys: PATHS_KEY, skipped: 'the plugin names its paths to the target itself' },
 ];
 

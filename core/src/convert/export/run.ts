@@ -201,13 +201,13 @@ class Run {
   /** Replaces an unexpected error, because a parser's message may quote a stored value. */
   #withoutValues({ entry }: ExportedMount, { keys }: Step, error: unknown): unknown {
     if (error instanceof Refusal || error instanceof Fault || this.#input.signal.aborted) return error;
-    const place = `${mountRequestPath(entry)} (${keys})`;
+    const location = `${mountRequestPath(entry)} (${keys})`;
     const frames =
       error instanceof Error ? error.stack?.split('\n').filter((line) => /^ {4}at /.test(line)) : undefined;
     this.#deps.env.log
       .named('export')
-      .write('error', 'failed to export an item', { place, stack: frames?.join('\n') ?? '' });
-    return new Fault(`an internal error occurred at an item of ${place}; the server log has its place`);
+      .write('error', 'failed to export an item', { place: location, stack: frames?.join('\n') ?? '' });
+    return new Fault(`an internal error occurred at an item of ${location}; the server log has its place`);
   }
 
   async #mountContextOf(mount: ExportedMount): Promise<MountContext> {
@@ -218,9 +218,9 @@ class Run {
     const view = SINGLETON_TYPES.has(entry.type)
       ? tx
       : await mountView(tx, entry, keyTableOf(this.#input.core.backends, entry)?.localPaths);
-    const place = { mount, tx, view, constants: new Map() };
-    this.#mountContexts.set(mount, place);
-    return place;
+    const location = { mount, tx, view, constants: new Map() };
+    this.#mountContexts.set(mount, location);
+    return location;
   }
 }
 

@@ -475,10 +475,14 @@ class Broker implements AuditBroker {
    * break each other's lines.
    */
   #refuseSecond(added: OpenedDevice): void {
-    const place = added.device?.place;
+    const destination = added.device?.place;
     for (const other of [...this.#opened.values(), ...this.#prepared.values()]) {
-      if (place !== undefined && other.entry.path !== added.entry.path && other.device?.place === place) {
-        throw badRequest(`the audit device ${other.entry.path} writes to ${place} already`);
+      if (
+        destination !== undefined &&
+        other.entry.path !== added.entry.path &&
+        other.device?.place === destination
+      ) {
+        throw badRequest(`the audit device ${other.entry.path} writes to ${destination} already`);
       }
     }
   }

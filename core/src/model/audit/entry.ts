@@ -404,14 +404,14 @@ function hashed(data: Fields, style: LineStyle, rules: HashRules): Steps<string>
 }
 
 /** Returns a test for the response fields that hold data which a client stored. In those, a number may be a secret. */
-function clientDataFields({ mount, request, response }: AuditRecord): (member: string) => boolean {
+function clientDataFields({ mount, request, response }: AuditRecord): (fieldName: string) => boolean {
   // An unwrapped response may be that of any endpoint.
   if (response?.envelope !== undefined) return () => true;
   if (request.operation === 'list') return () => false;
   if (mount?.plugin !== undefined) return () => true;
   switch (mount?.type) {
     case 'kv':
-      return mount.options?.['version'] === '2' ? (member) => member === 'data' : () => true;
+      return mount.options?.['version'] === '2' ? (fieldName) => fieldName === 'data' : () => true;
     case 'generic':
     case 'cubbyhole':
       return () => true;

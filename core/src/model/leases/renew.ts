@@ -155,7 +155,7 @@ export async function renewLease(
   const current = await renewedLease(tx, deps, id, renewal);
   const { lease, ttlMs, warnings } =
     applied !== undefined && applied.lease.expireTime < current.lease.expireTime ? applied : current;
-  const { renewingUntil: _told, ...rest } = current.lease;
+  const { renewingUntil: _renewingUntil, ...rest } = current.lease;
   const { maxTtlMs = rest.maxTtlMs } = renewal;
   const renewed: SecretLease = {
     ...rest,

@@ -24,7 +24,7 @@ import { checkMountPath, mountPath, PROTECTED_MOUNTS, quoted } from './mount-pat
 import { type MovePosition, recordMove } from './moves.ts';
 import { pluginToMount } from './plugin-choice.ts';
 import { quotasFollowMount } from './quotas.ts';
-import { noteDeleted } from './recently-deleted.ts';
+import { recordDeletion } from './recently-deleted.ts';
 import { unlistRetainedIn } from './retained.ts';
 import { type TablePart, tableWriteOptions } from './stored-table.ts';
 import { conflictingMount, dropMount, freeAccessor, type MountTable, mountAt, storeMount } from './table.ts';
@@ -200,7 +200,7 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
   const entry = await mountToRemove(tx, table, path);
   if (entry === undefined) return;
   await unmount(tx, deps, entry);
-  await noteDeleted(tx, {
+  await recordDeletion(tx, {
     path: pathInNamespace(entry),
     type: publicType(entry),
     time: deps.env.clock.now(),

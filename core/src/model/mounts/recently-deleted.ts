@@ -42,16 +42,16 @@ export type DeletedItem = DeletionDetails & {
 /** A stored row. For a deleted namespace, `inside` holds that namespace's own list of deletions. */
 export type DeletionRow = DeletionDetails & { readonly inside?: readonly DeletedItem[] };
 
-const DELETED = 'local/core/recently-deleted/';
-const KEPT_MAX = 200;
+const DELETIONS_PREFIX = 'local/core/recently-deleted/';
+const ROWS_MAX = 200;
 /** Characters of JSON: enough for a full list with ordinary paths. */
 const INSIDE_LENGTH_MAX = 32 * 1024;
 
 /** Appends a deletion to the list of the namespace of `tx`, and drops the oldest rows beyond the limit. */
-export async function noteDeleted(tx: Tx, row: DeletionRow): Promise<void> {
-  const numbers = await tx.list(DELETED);
+export async function recordDeletion(tx: Tx, row: DeletionRow): Promise<void> {
+  const numbers = await tx.list(DELETIONS_PREFIX);
   putJson(tx, rowKey(Number(numbers.at(-1) ?? 0) + 1), row);
-  for (const number of numbers.slice(0, 1 - KEPT_MAX)) tx.delete(DELETED + number);
+  for (const number of numbers.slice(0, 1 - ROWS_MAX)) tx.delete(DELETIONS_PREFIX + number);
 }
 
 /** Returns the newest deletions in a namespace that is about to be deleted, as many as fit into the `inside` field of its row. */
@@ -75,11 +75,11 @@ export async function deletedInside(
  * deletions inside it.
  */
 export async function* recentlyDeleted(tx: ReadTx, pace: Pace): AsyncGenerator<DeletedItem> {
-  for (const number of (await tx.list(DELETED)).toReversed()) {
-    const row = await getJson<DeletionRow>(tx, DELETED + number);
+  for (const number of (await tx.list(DELETIONS_PREFIX)).toReversed()) {
+    const row = await getJson<DeletionRow>(tx, DELETIONS_PREFIX + number);
     if (row === undefined) continue;
-    const { inside = [], ...facts } = row;
-    yield { ...facts, list: namespaceId(tx.namespace), number: Number(number), within: '' };
+    const { inside = [], ...details } = row;
+    yield { ...details, list: namespaceId(tx.namespace), number: Number(number), within: '' };
     for (const one of inside) yield seenFromAbove(one, row.path);
     await pace();
   }
@@ -112,17 +112,17 @@ export function deletionKey({ list, number }: DeletedItem): string {
 }
 
 function rowKey(number: number): string {
-  return DELETED + String(number).padStart(12, '0');
+  return DELETIONS_PREFIX + String(number).padStart(12, '0');
 }
 
 /** Returns the API lock that a namespace had when it was deleted, if the bounded lists of its ancestors still have its row. */
 export async function lockAtDeletion(
-  whole: ReadTx,
+  clusterTx: ReadTx,
   { id, originId = id, path }: NamespaceEntry,
   pace: Pace,
 ): Promise<string | undefined> {
-  for (const ancestor of [undefined, ...(await descend(whole, undefined, path)).chain].reverse())
-    for await (const { locked } of recentlyDeleted(inNamespace(whole, ancestor), pace))
+  for (const ancestor of [undefined, ...(await descend(clusterTx, undefined, path)).chain].reverse())
+    for await (const { locked } of recentlyDeleted(inNamespace(clusterTx, ancestor), pace))
       if (locked?.id === originId) return locked.lock;
   return undefined;
 }

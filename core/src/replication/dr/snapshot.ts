@@ -115,7 +115,7 @@ const MAC_BYTES = 32;
  * Returns the MAC of a snapshot's checksums, by which the clusters of a lineage recognize their own snapshots. A retired root key
  * can compute it too, so MACs under the rotated root keys are appended.
  */
-export function sealOfSums(
+export function macOfChecksums(
   barrier: Pick<BarrierControl, 'lineageMac' | 'rootKeyInfo' | 'rootMac'>,
   sums: Bytes,
 ): Bytes {
@@ -127,7 +127,7 @@ export function sealOfSums(
  * Whether the MAC of the file's checksums is valid, which shows that a cluster of this lineage wrote the file. If `rotation`, the
  * ID of a root key rotation, is given, that cluster must also have had the root key from it.
  */
-export function isSealedBy(
+export function hasValidChecksumMac(
   barrier: BarrierControl,
   { sums, sealedSums }: Checksums,
   rotation?: string,
@@ -160,22 +160,22 @@ export async function snapshotOriginOf(
 ): Promise<SnapshotOrigin> {
   const rootKey = await barrier.rootKeyOf(ledger);
   if (rootKey === undefined) return 'unknown-key';
-  const beside = barrier.over(ledger);
+  const snapshotBarrier = barrier.over(ledger);
   try {
-    await beside.unseal(rootKey);
-    mustBeSealedBy(beside, file);
-    return isSealedBy(barrier, file) ? 'this-lineage' : 'same-set';
+    await snapshotBarrier.unseal(rootKey);
+    mustHaveValidChecksumMac(snapshotBarrier, file);
+    return hasValidChecksumMac(barrier, file) ? 'this-lineage' : 'same-set';
   } finally {
-    beside.seal();
+    snapshotBarrier.seal();
     wipe(rootKey);
   }
 }
 
 /**
- * Throws Refusal 400 unless the MAC of the snapshot's checksums is valid under the snapshot's own keys. `beside` is a second
+ * Throws Refusal 400 unless the MAC of the snapshot's checksums is valid under the snapshot's own keys. `snapshotBarrier` is a second
  * barrier, unsealed over the snapshot's data.
  */
-export function mustBeSealedBy(beside: BarrierControl, file: Checksums): void {
-  if (!isSealedBy(beside, file, rotationOf(beside)))
+export function mustHaveValidChecksumMac(snapshotBarrier: BarrierControl, file: Checksums): void {
+  if (!hasValidChecksumMac(snapshotBarrier, file, rotationOf(snapshotBarrier)))
     throw badRequest('the snapshot was changed: its checksums do not match those that its cluster sealed');
 }

@@ -58,7 +58,7 @@ export class Shipper<F> {
   readonly #ledger: Reading;
   readonly #feed: Feed<F>;
   readonly #signal: Signal;
-  readonly #order = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #acknowledged = new RisingIndex(NONE);
   /** Counts the rotations that the secondary has committed. */
   readonly #committedRotations = new RisingIndex(0);
@@ -107,13 +107,13 @@ export class Shipper<F> {
   async stream(): Promise<void> {
     while (!this.#signal.aborted) {
       await this.#feed.advanced(this.#sent, this.#signal);
-      await this.#order.run(() => this.#ship(this.#ledger.head().index, Number.POSITIVE_INFINITY));
+      await this.#mutex.run(() => this.#ship(this.#ledger.head().index, Number.POSITIVE_INFINITY));
     }
   }
 
   /** Pauses the stream while `work` runs, so that its frames have an exact position in it. */
   inOrder<T>(work: (shipUntil: (index: number) => Promise<void>) => Promise<T>): Promise<T> {
-    return this.#order.run(() => work((index) => this.#ship(index, index)));
+    return this.#mutex.run(() => work((index) => this.#ship(index, index)));
   }
 
   /** Records an acknowledgement. Throws MalformedFrame for an index that would break the invariant. */

@@ -5,7 +5,7 @@ import type { Env } from '../../base/env.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import { writeState } from '../../storage/archive/write.ts';
 import { archiveSealOf, rotatedKeyIdOf } from '../dr/archived-seal.ts';
-import { sealOfSums } from '../dr/snapshot.ts';
+import { macOfChecksums } from '../dr/snapshot.ts';
 import type { Cluster } from './world.ts';
 
 const SUMS = utf8('checksums');
@@ -33,7 +33,7 @@ export async function snapshotOf(
   };
   for await (const piece of writeState(cluster.barrier.ledger, facts))
     if (pieces.push(piece) === 2) await meanwhile?.();
-  return { state: concat(...pieces), sealedSums: sealOfSums(cluster.barrier, SUMS) };
+  return { state: concat(...pieces), sealedSums: macOfChecksums(cluster.barrier, SUMS) };
 }
 
 export function fileOf({ state, sealedSums }: Snapshot): ArchiveFile {

@@ -97,8 +97,14 @@ async function largeResponse(
   // A wrapped response must fit in one entry, and the kernel sends raw bytes unchanged.
   if (request.wrapTtlMs)
     throw new Refusal(413, `a response of more than ${ENTRY_BYTES_MAX} bytes cannot be wrapped`);
-  const beside = topLevel ? [...fields, utf8(',')] : [];
-  const parts = [utf8('{'), ...beside, utf8('"data":'), ...data, utf8(`,${restOfEnvelope(request)}}\n`)];
+  const topLevelFields = topLevel ? [...fields, utf8(',')] : [];
+  const parts = [
+    utf8('{'),
+    ...topLevelFields,
+    utf8('"data":'),
+    ...data,
+    utf8(`,${restOfEnvelope(request)}}\n`),
+  ];
   return {
     raw: {
       contentType: 'application/json',

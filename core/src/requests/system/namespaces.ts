@@ -13,7 +13,7 @@ import { isReset } from '../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
-import { deletedInside, noteDeleted } from '../../model/mounts/recently-deleted.ts';
+import { deletedInside, recordDeletion } from '../../model/mounts/recently-deleted.ts';
 import { EVERY_MOUNT } from '../../model/mounts/sort-orders.ts';
 import { mountsAfter } from '../../model/mounts/table.ts';
 import { checkNamespaceName } from '../../model/namespaces/names.ts';
@@ -149,7 +149,7 @@ async function runDeletion(
     storeNamespace(tx, { ...entry, isDeleting: true });
     if (entry.isDeleting) return;
     const parent = inNamespace(tx, await namespaceById(tx, entry.parentId));
-    await noteDeleted(parent, {
+    await recordDeletion(parent, {
       path: `${nameOf(entry)}/`,
       type: 'namespace',
       time: core.env.clock.now(),

@@ -87,8 +87,8 @@ export function createWorkerCore(deps: WorkerCoreDeps): Core {
 }
 
 /** Builds a `T` from some of its properties. Reading any other throws NeedsWriter. */
-export function withWriterFallback<T extends object>(members: Partial<T>): T {
-  return partial(members, needsWriter);
+export function withWriterFallback<T extends object>(properties: Partial<T>): T {
+  return partial(properties, needsWriter);
 }
 
 /**

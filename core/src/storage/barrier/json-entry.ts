@@ -86,6 +86,6 @@ export function parseFrozen<T>(bytes: Bytes): T {
 
 function freeze(value: unknown): void {
   if (typeof value !== 'object' || value === null) return;
-  for (const member of Object.values(value)) freeze(member);
+  for (const child of Object.values(value)) freeze(child);
   Object.freeze(value);
 }

@@ -6,7 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Deletion } from '@holdfast/api/recovery';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { mountToRemove, unmount } from '@holdfast/core/model/mounts/lifecycle';
-import { noteDeleted } from '@holdfast/core/model/mounts/recently-deleted';
+import { recordDeletion } from '@holdfast/core/model/mounts/recently-deleted';
 import { fileOf, snapshotOf } from '@holdfast/core/replication/testing/snapshot';
 import { mountDeps } from '@holdfast/core/requests/kernel/mounts/deps';
 import { restoreFrom } from '@holdfast/core/requests/system/storage/raft/restore-from';
@@ -170,7 +170,7 @@ test('deletions as 0.3.0 records them are found, and their IDs tell those of one
     await core.backups.schedule('main').archiver.incrementalBackup(true);
     await core.store.transact(async (tx) => {
       await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', path)) ?? assert.fail());
-      await noteDeleted(tx, { path, type: 'kv', time });
+      await recordDeletion(tx, { path, type: 'kv', time });
     });
   }
   await recover(a, (await deletionOf(a, 'secret/')).existed_at, 'secret/');
@@ -200,7 +200,7 @@ test('a backup that ends between the time of a deletion and its commit is not lo
   await a.call('POST', 'secret/late', { time });
   await core.store.transact(async (tx) => {
     await unmount(tx, mountDeps(core), (await mountToRemove(tx, 'mounts', 'secret/')) ?? assert.fail());
-    await noteDeleted(tx, { path: 'secret/', type: 'kv', time });
+    await recordDeletion(tx, { path: 'secret/', type: 'kv', time });
   });
   const { id, existed_at } = await deletionOf(a, 'secret/');
   for (const order of [{ before_deletion: id }, { time: existed_at }])

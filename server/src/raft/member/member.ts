@@ -38,7 +38,7 @@ export type { MemberOptions, RaftMember };
 /** Starts a new cluster with this node as its only voter, in place of any member in the folder. Resolves when it accepts writes. */
 export async function foundCluster(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
-  await claim(folder);
+  await takeFolder(folder);
   await discardMember(folder);
   const credentials = await newCredentials(env.crypto, await newCa(env.crypto));
   const pin = ownPin(env.crypto, credentials);
@@ -70,7 +70,7 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
   } catch (error) {
     throw new Fault(`cannot read the cluster's answer to the join: ${messageOf(error)}`);
   }
-  await claim(options.folder);
+  await takeFolder(options.folder);
   if (state.format === ISOLATED_FORMAT) await isolate(options.folder, 'it joined an isolated copy');
   else if (await isIsolated(options.folder))
     throw new Fault('this node is an isolated copy: empty its storage directory to join this cluster');
@@ -85,7 +85,7 @@ export async function joinCluster(options: MemberOptions, grant: Bytes): Promise
 /** Restarts the member in the folder. Does not wait for a quorum. */
 export async function resumeMember(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
-  await claim(folder);
+  await takeFolder(folder);
   const saved = await readState(folder);
   const recovering = { ...saved, registry: saved.former ?? saved.registry, former: undefined };
   const dialler = diallerOf(options, saved);
@@ -130,7 +130,7 @@ function diallerOf({ env, performanceMultiplier }: MemberOptions, credentials: C
   return new Dialler(env.crypto, newInstance(credentials), performanceMultiplier);
 }
 
-async function claim(folder: string): Promise<void> {
+async function takeFolder(folder: string): Promise<void> {
   await makeFolder(folder, 0o700);
   await endLeftover(folder);
 }

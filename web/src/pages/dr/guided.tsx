@@ -39,7 +39,7 @@ import { NotEnabled } from '../replication/not-enabled.tsx';
 import { Lines, RoleButton } from '../replication/role-button.tsx';
 import { AdmissionFields, admissionFields, NO_ADMISSION } from './admission.tsx';
 import { Authorise } from './authorise.tsx';
-import { promiseText } from './auto-failover/words.ts';
+import { takeoverText } from './auto-failover/words.ts';
 import { ClusterStates, FailoverWarnings } from './cluster-states.tsx';
 import {
   ALL_STATES_UNKNOWN,
@@ -220,7 +220,7 @@ function Steps(props: StepsProps) {
   return (
     <div className="guided">
       {isFailover && autoFailover?.armed && (
-        <Notice title="Automatic failover is armed.">{promiseText(autoFailover)}</Notice>
+        <Notice title="Automatic failover is armed.">{takeoverText(autoFailover)}</Notice>
       )}
       <Card title={words.question}>
         {who.loading && <Loading what="Querying the other clusters" />}

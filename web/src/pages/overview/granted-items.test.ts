@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { patternText } from '../../api/granted-names.ts';
-import { destinationOf, lackText, version1Rules } from '../secrets/granted-paths.ts';
+import { destinationOf, missingCapabilityText, version1Rules } from '../secrets/granted-paths.ts';
 import { parseMount } from '../secrets/mounts.ts';
 import { expandedPaths } from './expanded-paths.ts';
 import { engineItems, grantedItems } from './granted-items.ts';
@@ -196,7 +196,7 @@ const KV_2 = { path: 'm/', version: 2 } as const;
 test('a refusal names the capability, the path and where the token has it', () => {
   const acl = aclOf({ 'm/data/a/*': 'create read', 'm/data/a/x/*': 'deny', 'm/data/b': 'read' });
   assert.deepEqual(
-    ['a/db', 'c/db', 'a/x/db'].map((path) => lackText(acl, KV_2, path, 'create')),
+    ['a/db', 'c/db', 'a/x/db'].map((path) => missingCapabilityText(acl, KV_2, path, 'create')),
     [
       undefined,
       'Your token lacks the capability "create" on m/data/c/db. You can create secrets at m/a/.',

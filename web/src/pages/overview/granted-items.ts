@@ -6,7 +6,7 @@ import type { Json } from '../../api/call.ts';
 import { grantedNames, isPattern, usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
-import { collectionsOf, entranceOf } from '../secrets/collections.ts';
+import { collectionsOf, landingRouteOf } from '../secrets/collections.ts';
 import { type GrantedPath, grantedPaths, isFolder, kvRoute, literalPart } from '../secrets/granted-paths.ts';
 import { isBuiltIn, type Mount, mountTypeLabel } from '../secrets/mounts.ts';
 
@@ -50,7 +50,7 @@ export function grantedItems(
  */
 export function engineItems(acl: Json, mount: Mount): readonly GrantedItem[] {
   const to =
-    !isBuiltIn(mount.type) && reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined;
+    !isBuiltIn(mount.type) && reaches(acl, { path: mount.path }) ? landingRouteOf(acl, mount) : undefined;
   return to === undefined
     ? []
     : [{ mount, name: '', kind: mountTypeLabel(mount), access: ['Limited access'], to }];

@@ -23,7 +23,7 @@ import { countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
 import { type Figure, Figures } from '../replication/figures.tsx';
-import { Damaged, Reindexing } from '../replication/status-rows.tsx';
+import { DamageNotice, Reindexing } from '../replication/status-rows.tsx';
 import { lagText } from './lag-text.ts';
 import { PerformanceLayout } from './layout.tsx';
 import { ReadinessCard } from './readiness.tsx';
@@ -95,7 +95,7 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
   const state = stateLabel(status.state);
   return (
     <>
-      {status.corrupted_merkle_tree && <Damaged />}
+      {status.corrupted_merkle_tree && <DamageNotice />}
       <Card title="State">
         {!isPrimary && <Sync status={status} />}
         {isPrimary && status.local_data_migration && (

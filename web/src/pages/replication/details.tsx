@@ -3,7 +3,7 @@ import { Card, Notice } from '../../components/page.tsx';
 import WarmStandbyDetails from '../source/status.tsx';
 import { DrLayout } from './layout.tsx';
 import { PrimaryStatus } from './primary-status.tsx';
-import { Running, StatusRows } from './status-rows.tsx';
+import { StatusRows, SyncAndReindexProgress } from './status-rows.tsx';
 
 export default function Details() {
   return (
@@ -29,7 +29,7 @@ export default function Details() {
                 <p className="api-text">{dr.lastError}</p>
               </Notice>
             )}
-            <Running dr={dr} />
+            <SyncAndReindexProgress dr={dr} />
             <StatusRows
               dr={dr}
               more={[

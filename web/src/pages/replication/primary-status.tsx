@@ -17,7 +17,7 @@ import { Figures } from './figures.tsx';
 import { LagCharts } from './lag-chart.tsx';
 import { LinkTag, NoSecondaries } from './link-state.tsx';
 import { secondaryRows } from './secondary-rows.ts';
-import { Running, StatusRows } from './status-rows.tsx';
+import { StatusRows, SyncAndReindexProgress } from './status-rows.tsx';
 
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
@@ -28,7 +28,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
       <Deployment />
       <SafetyCard />
       <Card title="State">
-        <Running dr={dr} />
+        <SyncAndReindexProgress dr={dr} />
         <Figures
           figures={[
             { term: 'State', value: <Tag tone={state.tone}>{state.text}</Tag>, help: state.help },

@@ -13,7 +13,7 @@ import { useNow } from '../../components/use-now.ts';
 import { lazyPage } from '../../lazy-page.tsx';
 import { Figures } from './figures.tsx';
 import type { Chart } from './lag-chart.tsx';
-import { Running, StatusRows } from './status-rows.tsx';
+import { StatusRows, SyncAndReindexProgress } from './status-rows.tsx';
 
 /** Loaded lazily. This is a secondary's first page, and the chart would exceed the size budget of the first load. */
 const LagCharts = lazyPage<{ readonly charts: readonly Chart[] }>(() =>
@@ -48,7 +48,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
         </Notice>
       )}
       <Card title="Status">
-        <Running dr={dr} />
+        <SyncAndReindexProgress dr={dr} />
         <Figures
           figures={[
             {

@@ -64,7 +64,7 @@ function strandedRoute(dr: DrStatus): string {
 }
 
 /** Shows the progress of a running sync, reindex, or verification of data that the initial sync copied as files. */
-export function Running({ dr }: { readonly dr: DrStatus }) {
+export function SyncAndReindexProgress({ dr }: { readonly dr: DrStatus }) {
   return (
     <>
       {dr.sync !== undefined && (
@@ -121,7 +121,7 @@ function syncText(sync: SyncProgress): string {
   return parts.filter((part) => part !== '').join(' · ');
 }
 
-export function Damaged() {
+export function DamageNotice() {
   return (
     <Notice tone="danger" title="The stored data is damaged" runbook="data-corruption">
       It is repaired automatically if a connected cluster or a backup has an intact copy.

@@ -46,7 +46,7 @@ export function parseAttempt(json: Json): Attempt {
  * The secrets of an attempt that this browser holds: the one-time password, the nonce, and the encoded token if the last key was
  * entered here.
  */
-export type Held = {
+export type HeldSecrets = {
   readonly otp: string | undefined;
   /** Nonce of the attempt that was started here. */
   readonly nonce: string | undefined;
@@ -67,7 +67,7 @@ export type Stage =
  * Returns the stage to show. It is `finished` if this browser received the encoded token, and `finished-elsewhere` if the attempt
  * was started here but its last key was entered in another browser.
  */
-export function attemptStage(attempt: Attempt, held: Held): Stage {
+export function attemptStage(attempt: Attempt, held: HeldSecrets): Stage {
   if (held.encoded !== undefined) return 'finished';
   if (attempt.started) {
     return held.nonce === undefined || held.nonce === attempt.nonce ? 'running' : 'replaced';

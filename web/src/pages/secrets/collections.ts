@@ -258,7 +258,7 @@ export function areasOf({ path, uses }: Pick<Collection, 'path' | 'uses'>): read
 }
 
 /** Returns a token's landing page in an engine: its own roles, unless it manages the engine. */
-export function entranceOf(acl: Json, mount: Mount): string | undefined {
+export function landingRouteOf(acl: Json, mount: Mount): string | undefined {
   const hasHelp = mount.plugin !== undefined && reaches(acl, settingsArea(mount.path));
   const usual =
     mountType(mount.type).contents?.(mount.path) ?? (hasHelp ? mountRoute(mount.path) : undefined);

@@ -11,7 +11,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { folderRoute, secretRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { kvCrumbs } from './crumbs.ts';
-import { creatableFolder, isFolder, lackText } from './granted-paths.ts';
+import { creatableFolder, isFolder, missingCapabilityText } from './granted-paths.ts';
 import type { Mount } from './mounts.ts';
 import { checkPath } from './path.ts';
 import { SecretForm } from './secret-form.tsx';
@@ -32,7 +32,7 @@ export default function CreateSecret() {
   // Warn that the token may not create the secret, but not while the typed text is still a prefix of a path where it may.
   const lack =
     mount && creatableFolder(acl, mount, path) === undefined
-      ? lackText(acl, mount, isFolder(path) ? path + ANY_SUFFIX : path, 'create')
+      ? missingCapabilityText(acl, mount, isFolder(path) ? path + ANY_SUFFIX : path, 'create')
       : undefined;
   const checkFree = async (engine: Mount, refusal: string | undefined): Promise<void> => {
     const stored = await storedV1(engine, path).catch((failure: unknown) => {
@@ -60,7 +60,7 @@ export default function CreateSecret() {
             why={wrong}
             cancel={<ButtonLink to={folderRoute(mount.path, folder)}>Cancel</ButtonLink>}
             act={async (document) => {
-              const refusal = lackText(acl, mount, path, 'create');
+              const refusal = missingCapabilityText(acl, mount, path, 'create');
               try {
                 if (mount.version === 1) await checkFree(mount, refusal);
                 await writeSecret(mount, path, document, 0);

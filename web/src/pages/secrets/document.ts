@@ -6,7 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import { isJsonObject, jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
 import { type Pair, type PairErrors, pairsOf } from '../../components/pairs.ts';
-import { blankEdge } from '../../components/pasted.ts';
+import { findOuterWhitespace } from '../../components/pasted.ts';
 
 /** How a value is shown: texts as they are, the rest as JSON. */
 export function shownText(value: unknown): string {
@@ -26,7 +26,7 @@ export function unseenIn(value: unknown): string | undefined {
   if (typeof value !== 'string') return undefined;
   if (hasInvisible(value)) return 'has invisible characters';
   if (/^\s+$/.test(value)) return 'is only whitespace';
-  return blankEdge(value)?.text ?? (value.includes('\r\n') ? 'has CRLF line endings' : undefined);
+  return findOuterWhitespace(value)?.text ?? (value.includes('\r\n') ? 'has CRLF line endings' : undefined);
 }
 
 /** Parses a JSON object. Throws an Error that names the problem and its line, and never quotes the document. */

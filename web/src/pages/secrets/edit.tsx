@@ -16,7 +16,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { secretRoute } from '../../route-paths.ts';
 import { Comparison } from './comparison.tsx';
 import { patchBetween } from './document.ts';
-import { kvPrefixes, lackText } from './granted-paths.ts';
+import { kvPrefixes, missingCapabilityText } from './granted-paths.ts';
 import type { Mount } from './mounts.ts';
 import { SecretForm } from './secret-form.tsx';
 import { SecretLayout } from './secret-layout.tsx';
@@ -67,7 +67,8 @@ function Edit({ mount, path, version, may }: Props) {
         title="You cannot change this secret"
         action={!cannotRead && <ButtonLink to={back}>Show the secret</ButtonLink>}
       >
-        {lackText(acl, mount, path, 'update') ?? lackingText(kvPrefixes(mount).data + path, 'update')}
+        {missingCapabilityText(acl, mount, path, 'update') ??
+          lackingText(kvPrefixes(mount).data + path, 'update')}
       </Empty>
     );
   }

@@ -19,7 +19,7 @@ export type GrantedPath = {
   readonly access: 'Read and write' | 'Read' | 'Write' | 'List' | 'Read metadata';
 };
 
-/** The most granted paths that `lackText` suggests as alternatives. */
+/** The most granted paths that `missingCapabilityText` suggests as alternatives. */
 const PATHS_MAX = 5;
 
 /** The first segments of the API of version 2. */
@@ -116,7 +116,7 @@ export function creatableFolder(acl: Json, mount: Kv, folder: string): string | 
  * Describes the capability that the token lacks on a secret, and where in the engine it has it. Undefined when its rules grant
  * it.
  */
-export function lackText(
+export function missingCapabilityText(
   acl: Json,
   mount: Kv,
   path: string,

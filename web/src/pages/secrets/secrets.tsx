@@ -7,7 +7,7 @@ import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { mountRoute } from '../../route-paths.ts';
-import { entranceOf } from './collections.ts';
+import { landingRouteOf } from './collections.ts';
 import { MountTable } from './mount-table.tsx';
 import { isBuiltIn, parseMounts, settingsArea } from './mounts.ts';
 
@@ -53,7 +53,7 @@ export default function Secrets() {
               ? mounts
               : mounts.filter(({ type }) => type !== 'system' && type !== 'identity')
           }
-          to={(mount) => (reaches(acl, { path: mount.path }) ? entranceOf(acl, mount) : undefined)}
+          to={(mount) => (reaches(acl, { path: mount.path }) ? landingRouteOf(acl, mount) : undefined)}
           settings={(path) => (reaches(acl, settingsArea(path)) ? mountRoute(path) : undefined)}
         />
       )}

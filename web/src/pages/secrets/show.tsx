@@ -22,7 +22,7 @@ import { useGo } from '../../leaving/use-go.ts';
 import { folderRoute, secretRoute } from '../../route-paths.ts';
 import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
-import { lackText } from './granted-paths.ts';
+import { missingCapabilityText } from './granted-paths.ts';
 import { versionState } from './history.ts';
 import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
@@ -97,7 +97,7 @@ function SecretView({
       <ErrorNotice
         error={secret.error}
         title="This secret cannot be read"
-        denied={isDenied(secret.error) ? lackText(acl, mount, path, 'read') : undefined}
+        denied={isDenied(secret.error) ? missingCapabilityText(acl, mount, path, 'read') : undefined}
       />
       {version > 0 && (!current || secret.document !== undefined) && (
         <Notice

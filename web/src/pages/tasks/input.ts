@@ -4,7 +4,7 @@ import type { Mount } from '../secrets/mounts.ts';
 export type Values = Readonly<Record<string, string>>;
 
 /** Validation errors, by field. */
-export type Faults<V extends Values> = { readonly [name in keyof V]?: string | undefined };
+export type ValidationErrors<V extends Values> = { readonly [name in keyof V]?: string | undefined };
 
 /** None of these characters has a meaning in a policy, a URL or a shell. */
 const NAME = /^\w(?:[\w.-]*\w)?$/;

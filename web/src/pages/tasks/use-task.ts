@@ -4,13 +4,13 @@
  */
 import { useEffect, useState } from 'react';
 import { useDraft } from '../../leaving/use-draft.ts';
-import type { Faults, Values } from './input.ts';
+import type { ValidationErrors, Values } from './input.ts';
 import { type Action, type Effect, effectOf, type Plan, type Survey, survey } from './plan.ts';
 
 export type TaskSetup<V extends Values, Result> = {
   /** Returns all values: those that the user typed, and proposals for the rest, which may be derived from the typed ones. */
   readonly propose: (typed: Partial<V>) => V;
-  readonly check: (values: V) => Faults<V>;
+  readonly check: (values: V) => ValidationErrors<V>;
   readonly plan: (values: V) => Plan<Result>;
 };
 
@@ -58,8 +58,8 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
     (now, before) => JSON.stringify(valuesOf(now)) === JSON.stringify(valuesOf(before)),
   );
   const values = valuesOf(typed.value);
-  const faults = setup.check(values);
-  const isValid = Object.values(faults).every((fault) => fault === undefined);
+  const validationErrors = setup.check(values);
+  const isValid = Object.values(validationErrors).every((fault) => fault === undefined);
   const plan = setup.plan(values);
   const [refusals, setRefusals] = useState(0);
   const [found, setFound] = useState<Survey>(new Map());
@@ -134,7 +134,7 @@ export function useTask<V extends Values, Result>(setup: TaskSetup<V, Result>): 
     field: (name) => ({
       value: typed.value[name] ?? values[name] ?? '',
       onChange: (value) => typed.set((before) => ({ ...before, [name]: value })),
-      error: refusals > 0 ? faults[name] : undefined,
+      error: refusals > 0 ? validationErrors[name] : undefined,
     }),
     lines: plan.map((action) => ({ action: completed.get(action.path) ?? action, state: stateOf(action) })),
     replaced,

@@ -31,9 +31,9 @@ function tokenOf({ fields: { token = '' } }: Call): string {
   return token;
 }
 
-async function handle(call: Call, member: Membership): Promise<Response> {
-  const { username, organization, organizationId, baseUrl, teams } = member;
-  const { config, policies } = await rightsOf(call.view, call.request, member);
+async function handle(call: Call, membership: Membership): Promise<Response> {
+  const { username, organization, organizationId, baseUrl, teams } = membership;
+  const { config, policies } = await rightsOf(call.view, call.request, membership);
   if (config.organizationId === 0) putConfig(call.view, { ...config, organizationId });
   const renamed = `the organization name has changed to "${organization}". It is recommended to verify and update the organization name in the config: organization_id=${organizationId}`;
   return {

@@ -53,14 +53,17 @@ export async function membershipOf(
  * Returns what the member is granted under the settings in this transaction. Throws Refusal 503 if they now name another
  * organization.
  */
-export async function rightsOf(view: ReadTx, request: Request, member: Membership) {
+export async function rightsOf(view: ReadTx, request: Request, membership: Membership) {
   const config = await configFor(view, request);
-  if (config.baseUrl !== member.baseUrl || !isConfigured(config, member.organizationId, member.organization))
+  if (
+    config.baseUrl !== membership.baseUrl ||
+    !isConfigured(config, membership.organizationId, membership.organization)
+  )
     throw new Refusal(503, 'the configuration was changed during the request; try again');
   const policies = [
     ...config.token.policies,
-    ...(await mappedPolicies(view, TEAMS, member.teams)),
-    ...(await mappedPolicies(view, USERS, [member.username])),
+    ...(await mappedPolicies(view, TEAMS, membership.teams)),
+    ...(await mappedPolicies(view, USERS, [membership.username])),
   ];
   return { config, policies };
 }

@@ -26,9 +26,9 @@ export const githubRenewalCheck: NonNullable<Backend['renewalCheck']> = async (v
 /** Returns the TTLs and group aliases of a renewal. Throws Refusal if the user's policies have changed. */
 export const githubRenewal: NonNullable<Backend['renewedTimes']> = async (view, token, call) => {
   // The check above runs before every renewal.
-  const member = call.checked as Membership;
-  const { config, policies } = await rightsOf(view, call.request, member);
+  const membership = call.checked as Membership;
+  const { config, policies } = await rightsOf(view, call.request, membership);
   checkPolicies(policies, token);
   const { ttlMs, maxTtlMs, periodMs } = config.token;
-  return { ttlMs, maxTtlMs, periodMs, groupAliases: member.teams };
+  return { ttlMs, maxTtlMs, periodMs, groupAliases: membership.teams };
 };

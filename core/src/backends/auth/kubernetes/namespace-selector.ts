@@ -67,8 +67,8 @@ function yamlFields(text: string): Readonly<Record<string, unknown>> | undefined
 function pairsIn(mapping: string): readonly string[] | undefined {
   const inLine = betweenBraces(mapping);
   if (inLine !== undefined) return inLine.split(',').filter((pair) => pair.trim() !== '');
-  const [beside, ...lines] = mapping.split('\n');
-  return beside === '' && lines.every((line) => line.startsWith(' ')) ? lines : undefined;
+  const [firstLine, ...lines] = mapping.split('\n');
+  return firstLine === '' && lines.every((line) => line.startsWith(' ')) ? lines : undefined;
 }
 
 function betweenBraces(text: string): string | undefined {

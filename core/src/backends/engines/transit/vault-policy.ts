@@ -337,10 +337,10 @@ function pairOf(env: Env, type: KeyType, entry: Json): KeyPair | undefined {
 
 function readJwk(
   env: Env,
-  members: { readonly [name in keyof Jwk]: string | undefined },
+  jwkFields: { readonly [name in keyof Jwk]: string | undefined },
 ): KeyPair | undefined {
   return env.crypto.keys.readJwk(
-    Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined)),
+    Object.fromEntries(Object.entries(jwkFields).filter(([, value]) => value !== undefined)),
   );
 }
 

@@ -71,11 +71,11 @@ function identityFields(stored: Stored): Json {
 }
 
 async function convertInstance(item: Item): Promise<void> {
-  const place = { mount: pathInNamespace(item.mount), instance_id: item.name };
-  await item.write('/sys/import/aws-instance', { ...item.stored().rest(), ...place });
+  const identifyingFields = { mount: pathInNamespace(item.mount), instance_id: item.name };
+  await item.write('/sys/import/aws-instance', { ...item.stored().rest(), ...identifyingFields });
 }
 
 async function convertDeniedTag(item: Item): Promise<void> {
-  const place = { mount: pathInNamespace(item.mount), tag: decodeTag(item.name) };
-  await item.write('/sys/import/aws-denied-tag', { ...item.stored().rest(), ...place });
+  const identifyingFields = { mount: pathInNamespace(item.mount), tag: decodeTag(item.name) };
+  await item.write('/sys/import/aws-denied-tag', { ...item.stored().rest(), ...identifyingFields });
 }

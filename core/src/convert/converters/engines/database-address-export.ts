@@ -43,7 +43,7 @@ export const ADDRESS_CHANGES: Readonly<Record<Dialect['kind'], (given: Given) =>
 
 function ofPostgresql({ details, password, product }: Given): Changes {
   const url = urlOf(details);
-  const [, scheme, urlUser = '', urlPassword = '', place, query = ''] = PG_URL.exec(url) ?? [];
+  const [, scheme, urlUser = '', urlPassword = '', hostAndDatabase, query = ''] = PG_URL.exec(url) ?? [];
   const given = scheme === undefined ? keywordsIn(url) : parametersIn(query);
   const settingOf = (name: string) => given.findLast((one) => one.name === name)?.value;
   for (const { name, value } of given)
@@ -82,8 +82,8 @@ function ofPostgresql({ details, password, product }: Given): Changes {
       : url
           .slice(scheme.length)
           .replace(/\?.*/s, '')
-          .slice(0, -(place ?? '').length || undefined);
-    return `${scheme}${login}${place}${texts.length > 0 ? '?' : ''}${texts.join('&')}`;
+          .slice(0, -(hostAndDatabase ?? '').length || undefined);
+    return `${scheme}${login}${hostAndDatabase}${texts.length > 0 ? '?' : ''}${texts.join('&')}`;
   };
   const isSame = !movesLogin && !setsMode && kept.length === given.length;
   return {
@@ -110,9 +110,10 @@ function sslModeOf(details: Details, settingOf: (name: string) => string | undef
 
 function ofMysql({ details, password, product }: Given): Changes {
   const url = urlOf(details);
-  const [, user = '', urlPassword = '', place, query = ''] =
+  const [, user = '', urlPassword = '', hostAndDatabase, query = ''] =
     MYSQL_DSN.exec(url) ?? unsupported('its connection_url');
-  if (product === 'vault' && /\(.*,.*\)/.test(place ?? '')) unsupported('several hosts in connection_url');
+  if (product === 'vault' && /\(.*,.*\)/.test(hostAndDatabase ?? ''))
+    unsupported('several hosts in connection_url');
   const given = parametersIn(query);
   const modes = given.filter(({ name }) => name === 'tls');
   const asked = (modes[0]?.value ?? '').toLowerCase().replace(/^1$/, 'true');
@@ -129,7 +130,7 @@ function ofMysql({ details, password, product }: Given): Changes {
   const name = user.includes('{{username}}') ? user : '{{username}}';
   const login = setsLogin
     ? LOGIN.replace('{{username}}', () => name)
-    : url.slice(0, url.lastIndexOf(place ?? ''));
+    : url.slice(0, url.lastIndexOf(hostAndDatabase ?? ''));
   const texts = [
     ...given.filter((one) => one.name !== 'tls').map(({ text }) => text),
     ...(mode && [`tls=${mode}`]),
@@ -138,7 +139,7 @@ function ofMysql({ details, password, product }: Given): Changes {
   return {
     ...(isSame
       ? sameUrl(details)
-      : { connection_url: `${login}${place}${texts.length > 0 ? '?' : ''}${texts.join('&')}` }),
+      : { connection_url: `${login}${hostAndDatabase}${texts.length > 0 ? '?' : ''}${texts.join('&')}` }),
     tls_ca: ca || undefined,
     tls_certificate_key: (certificate === key ? key : `${certificate}\n${key}`) || undefined,
     ...((ca || key) && skips && { tls_skip_verify: true }),

@@ -2,7 +2,7 @@
  * Exports the library sets of the LDAP secrets engine, and their check-outs (loans), to Vault (the target). The target hands out
  * the stored password at a check-out, so an account is exported as available only if no client has seen its password. Any other
  * is exported as checked out, with a lease whose end makes the target rotate the password. In Holdfast an account is `ready` if
- * it is available with a password that nobody has seen, and `lent` while it is checked out. `place` is its storage key.
+ * it is available with a password that nobody has seen, and `lent` while it is checked out. `accountKey` is its storage key.
  */
 import {
   type Account,
@@ -64,10 +64,10 @@ export async function leaseOfLoan(
   item: ExportItem,
   borrowed: LoanLease,
 ): Promise<{ internal: Json; data?: Json }> {
-  const { set, name, place, id } = borrowed;
+  const { set, name, place: accountKey, id } = borrowed;
   const read = { omitted: 'read below' };
   fieldsOf(borrowed, { kind: read, set: read, name: read, place: read, id: read });
-  const account = await getAccount(item.view, place);
+  const account = await getAccount(item.view, accountKey);
   if (account?.kind === 'lent' && account.loan.id === id)
     return { internal: internalOf(set, name), data: { service_account_name: name, password: id } };
   return { internal: { secret_type: 'creds', name: '', deletion_ldif: NO_DELETION, template_data: {} } };

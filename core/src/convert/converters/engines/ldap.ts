@@ -175,16 +175,16 @@ async function convertLoan(
 ): Promise<LoanLease> {
   const { view, env } = item;
   const [set, name] = [internal.text('set_name'), internal.text('service_account_name')];
-  const [place, id] = [accountKeyOf(env, set, name), loanId(item, data['password'])];
-  const account = await getAccount(view, place);
+  const [accountKey, id] = [accountKeyOf(env, set, name), loanId(item, data['password'])];
+  const account = await getAccount(view, accountKey);
   if (account?.kind === 'lent' && account.loan.id === id) {
     const maxTime = Math.max(expireTime, issueTime + account.loan.maxTtlMs);
-    await storeAccount(view, env, place, {
+    await storeAccount(view, env, accountKey, {
       ...account,
       loan: { ...account.loan, tokenHash: holder && borrowerHash(env, holder), maxTime },
     });
   }
-  return { kind: 'loan', set, name, place, id };
+  return { kind: 'loan', set, name, place: accountKey, id };
 }
 
 /**

@@ -40,8 +40,8 @@ export async function closeBucket(item: Item): Promise<void> {
 
 /** Disables a member entity that belongs to another namespace. */
 export async function disableForeign(item: Item, { namespaceId: from, id }: GroupMember): Promise<void> {
-  const home = identityIn(item, from);
-  if (home) await disableEntity(home, id);
+  const identityStore = identityIn(item, from);
+  if (identityStore) await disableEntity(identityStore, id);
 }
 
 /** Disables a group's members, and those of its member groups at any depth. Returns the accessors of their aliases. */
@@ -53,17 +53,17 @@ async function disableMembers(item: Item, groupId: string): Promise<readonly str
   const add = (from: string, id: string) => groups.set(`${from}/${id}`, [from, id]);
   add(namespaceId(item.tx.namespace), groupId);
   for (const [from, id] of groups.values()) {
-    const home = identityIn(item, from);
-    const group = home && (await getGroup(home.tx, id, pace));
-    if (home === undefined || group === undefined) continue;
+    const identityStore = identityIn(item, from);
+    const group = identityStore && (await getGroup(identityStore.tx, id, pace));
+    if (identityStore === undefined || group === undefined) continue;
     if (group.alias) accessors.add(group.alias.mountAccessor);
     for (const child of group.memberGroupIds) add(from, child);
     for (const member of group.ancestorMembers ?? []) {
       if (member.kind === 'group') add(member.namespaceId, member.id);
       else await disableForeign(item, member);
     }
-    for (const entityId of await memberEntityIds(home.tx, group)) {
-      await disableEntity(home, entityId);
+    for (const entityId of await memberEntityIds(identityStore.tx, group)) {
+      await disableEntity(identityStore, entityId);
       await pace();
     }
     await pace();

@@ -179,8 +179,8 @@ function requestOf(mount: MountEntry, path: string, body: Json): Request {
   };
 }
 
-function stubOf<T extends object>(members: Partial<T>): T {
-  return partial(members, (name) => {
+function stubOf<T extends object>(properties: Partial<T>): T {
+  return partial(properties, (name) => {
     throw new AssertionError(`a conversion has no ${name}`);
   });
 }

@@ -57,7 +57,7 @@ import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
-import { CLUSTER_KEY, mustBeSealedBy, snapshotOriginOf } from '../snapshot.ts';
+import { CLUSTER_KEY, mustHaveValidChecksumMac, snapshotOriginOf } from '../snapshot.ts';
 import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts';
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
 
@@ -478,7 +478,7 @@ async function stageSeal(
   const stagedBarrier = barrier.over(ledger);
   try {
     await stagedBarrier.unseal(unwrapped.rootKey);
-    mustBeSealedBy(stagedBarrier, staged);
+    mustHaveValidChecksumMac(stagedBarrier, staged);
     await putOwn(ledger, await sealRowsFor(seal, unwrapped.rootKey, signal));
     await givenKeys?.prepare(stagedBarrier);
   } finally {

@@ -118,15 +118,15 @@ export async function verifyLink(
 ): Promise<Link> {
   const { welcome } = await greet(dr, row, link).catch(refuseConnection);
   const { ledger } = dr.deps.barrier;
-  const { way } = decideCatchUp({
+  const { way: catchUpKind } = decideCatchUp({
     mine: { epochs: ledger.epochs(), head: ledger.head() },
     theirs: welcome,
     myClusterId: dr.self.identity(row.setId).clusterId,
     repairing: ledger.repairing(),
     mustCompare: false,
   });
-  if (way === 'stranger') throw badRequest(TEXT.stranger);
-  if (way === 'outdated') throw badRequest(TEXT.outdated);
+  if (catchUpKind === 'stranger') throw badRequest(TEXT.stranger);
+  if (catchUpKind === 'outdated') throw badRequest(TEXT.outdated);
   // The replication set's ID and epochs are not secret, so any peer could claim them.
   if (!hasLineageProof(dr.deps.barrier, welcome)) throw badRequest(TEXT.unprovenPrimary);
   const answered = {
@@ -135,7 +135,7 @@ export async function verifyLink(
     primaryClusterName: welcome.clusterName,
     epochCounter: welcome.head.epoch.counter,
   };
-  if (way === 'strand') {
+  if (catchUpKind === 'strand') {
     const activation = token === undefined ? undefined : activationOf(dr, row.setId, token);
     await checkSharesAt(dr, answered, helloTo(dr, row, link), activation).catch(refuseConnection);
   }

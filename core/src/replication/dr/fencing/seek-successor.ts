@@ -30,9 +30,9 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   const { env, network, material } = deps;
   if (network.connectAlternate === undefined) return;
   const scope = createScope(parent);
-  const underWay = new Set<string>();
+  const inFlight = new Set<string>();
   const call = async (address: string, signal: Signal) => {
-    underWay.add(address);
+    inFlight.add(address);
     try {
       // The successor may have missed a root key rotation, so the certificates from before it are tried too.
       const present = material();
@@ -46,7 +46,7 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
         }
       }
     } finally {
-      underWay.delete(address);
+      inFlight.delete(address);
     }
   };
   try {
@@ -55,7 +55,7 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
       const asked = (await deps.open().catch(() => true)) ? deps.addresses() : [];
       for (const address of asked) {
         // Nearly every call fails, because no cluster has replaced this one.
-        if (!underWay.has(address))
+        if (!inFlight.has(address))
           scope.run(
             (signal) => call(address, signal),
             () => undefined,

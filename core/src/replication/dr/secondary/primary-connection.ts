@@ -140,7 +140,7 @@ export class PrimaryConnection {
     if (mayGather && this.#session.connection.hasFrame()) return;
     if (frame.kind === 'pong') this.#readsAhead = (frame.failover?.settings.mode ?? 'off') !== 'off';
     if (this.#readsAhead && (frame.kind === 'pong' || mayGather)) {
-      this.#applyBesideReader();
+      this.#applyInBackground();
       return frame.kind === 'pong' ? this.#dispatch(frame) : undefined;
     }
     if (this.#applying !== undefined) await this.#applying;
@@ -149,7 +149,7 @@ export class PrimaryConnection {
     if (frame.kind !== 'records') await this.#dispatch(frame);
   }
 
-  #applyBesideReader(): void {
+  #applyInBackground(): void {
     let records = this.#applying === undefined ? this.#batch.take() : undefined;
     if (records === undefined) return;
     const applyAll = async () => {

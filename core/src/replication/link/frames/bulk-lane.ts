@@ -58,7 +58,7 @@ export class BulkLane<F extends AnyFrame> {
   readonly #channel: FrameChannel<F | LaneFrame>;
   readonly #frameBytesMax: number;
   readonly #signal: Signal;
-  readonly #order = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #credits: Wakeup;
   readonly #delivered: Meter;
   /** Totals: how many of our bytes the peer has read, and how many of its bytes we have reported as read. */
@@ -85,7 +85,7 @@ export class BulkLane<F extends AnyFrame> {
   /** Sends a bulk frame. It waits for as long as the session lasts, because a peer with a slow disk still sends heartbeats. */
   send(whole: F): Promise<void> {
     const encoded = this.#channel.encode(whole);
-    return this.#order.run(async () => {
+    return this.#mutex.run(async () => {
       for (let offset = 0; offset < encoded.length; ) {
         const partBytes = await this.#awaitCredit(encoded.length - offset);
         const bytes = encoded.subarray(offset, offset + partBytes);

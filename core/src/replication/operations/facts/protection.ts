@@ -77,8 +77,8 @@ export function protectionText({ known, connected, caughtUp, unconfirmed = 0 }: 
     const missing = unconfirmed === 0 ? '' : `: ${behind} not confirmed`;
     return `${secondariesAre(connected)} connected, and still catching up${missing}.`;
   }
-  const underWay = unconfirmed === 0 ? '' : `; ${behind} in flight`;
-  return `${secondariesAre(caughtUp)} connected and caught up${underWay}.`;
+  const inFlightText = unconfirmed === 0 ? '' : `; ${behind} in flight`;
+  return `${secondariesAre(caughtUp)} connected and caught up${inFlightText}.`;
 }
 
 function secondariesAre(secondaries: number): string {

@@ -77,10 +77,20 @@ export async function planOf(
   if (dr.deps.identity() === undefined) throw sealedRefusal();
   const snapshot = drSnapshotOf(dr);
   const [self, primary] = [peerOf(snapshot.self), otherPrimaryOf(snapshot)];
-  const [here, there] = [clusterNameOf(self), clusterNameOf(primary)];
+  const [selfName, primaryName] = [clusterNameOf(self), clusterNameOf(primary)];
   const linked = midSwitchover || isFollowingPrimary(dr);
   const peers = parts.peers.known();
-  const situation = { ...snapshot, workflow, readiness, primary, peers, here, there, linked, writers };
+  const situation = {
+    ...snapshot,
+    workflow,
+    readiness,
+    primary,
+    peers,
+    here: selfName,
+    there: primaryName,
+    linked,
+    writers,
+  };
   const resumable = resumableRun(snapshot.ledger, runs);
   const resumed = resumable?.workflow === workflow ? resumable : undefined;
   const rejoins = STEPS_OF[workflow].includes('join') && !linked;
@@ -93,7 +103,8 @@ export async function planOf(
   };
   const idle = { ...plan, loss: '', needs: [], steps: [] };
   if (isDone(situation, runs[0])) {
-    const summary = workflow === 'follow' ? `${here} follows ${there} already.` : alreadyPrimary(situation);
+    const summary =
+      workflow === 'follow' ? `${selfName} follows ${primaryName} already.` : alreadyPrimary(situation);
     return { ...idle, possible: 'done', summary, obstacles: [] };
   }
   const refusal = refusalOf(situation);
@@ -107,8 +118,8 @@ export async function planOf(
     ...plan,
     possible: obstacles.length === 0 ? 'yes' : 'force',
     summary: ofSource
-      ? `${INTENTS.failover(here, there)} ${SOURCE_TEXT.limits}`
-      : INTENTS[workflow](here, there) +
+      ? `${INTENTS.failover(selfName, primaryName)} ${SOURCE_TEXT.limits}`
+      : INTENTS[workflow](selfName, primaryName) +
         (rejoins ? noLinkText(situation) : '') +
         leaseWaitText(situation, waitMs) +
         (lacksWitness ? ` ${WITHOUT_WITNESS}` : ''),
@@ -136,40 +147,46 @@ function isDone(
   return role === 'primary' && last.promotion?.epoch.id === ledger.head().epoch.id;
 }
 
-function alreadyPrimary({ workflow, here, peers, writers, ledger }: Situation): string {
-  const already = `${here} is already the primary.`;
+function alreadyPrimary({ workflow, here: selfName, peers, writers, ledger }: Situation): string {
+  const already = `${selfName} is already the primary.`;
   const others = peers.map(nameAndAddressOf).join(' or ');
   if (workflow !== 'follow')
     return `${already} Run ${workflow} on the cluster that should take over${others && `: ${others}`}.`;
-  const stop = `stop ${here} with "operator dr demote", which keeps its writes, and run follow again.`;
+  const stop = `stop ${selfName} with "operator dr demote", which keeps its writes, and run follow again.`;
   const newer = writers.find(({ epoch }) => (epoch ?? 0) > ledger.head().epoch.counter);
   if (newer)
-    return `Split brain: ${clusterWithAddress(newer)} was promoted after ${here}, and both accept writes. First ${stop}`;
+    return `Split brain: ${clusterWithAddress(newer)} was promoted after ${selfName}, and both accept writes. First ${stop}`;
   return `${already} Run follow on the cluster that should follow it. If another cluster was promoted in its place (split brain), ${stop}`;
 }
 
 /** The refusals that `force` does not override. */
 function refusalOf(situation: Situation): string | undefined {
-  const { role, workflow, here, there, linked } = situation;
-  if (role === 'disabled') return `${here} belongs to no replication set.`;
-  if (role === 'bootstrapping') return `${here} has not finished its initial sync.`;
+  const { role, workflow, here: selfName, there: primaryName, linked } = situation;
+  if (role === 'disabled') return `${selfName} belongs to no replication set.`;
+  if (role === 'bootstrapping') return `${selfName} has not finished its initial sync.`;
   if (role === 'primary') return alreadyPrimary(situation);
   if (role === 'warm-standby') return refusalOfWarmStandby(situation);
   if (STEPS_OF[workflow].includes('join')) return undefined;
   if (role === 'fenced' || (role === 'replaced' && workflow === 'switchover')) {
     const lost = role === 'fenced' ? 'demote this cluster and force a failover' : 'force a failover';
-    return `${here} does not follow ${there}, which is the primary now. Run "follow" and then "switchover" to take over without data loss. If ${there} is lost, ${lost}.`;
+    return `${selfName} does not follow ${primaryName}, which is the primary now. Run "follow" and then "switchover" to take over without data loss. If ${primaryName} is lost, ${lost}.`;
   }
   if (workflow === 'failover' || linked) return undefined;
-  return `A switchover needs a link to ${there}, and ${here} has none. If that cluster is lost or demoted, run "failover".`;
+  return `A switchover needs a link to ${primaryName}, and ${selfName} has none. If that cluster is lost or demoted, run "failover".`;
 }
 
-function refusalOfWarmStandby({ workflow, here, there, writers, view }: Situation): string | undefined {
+function refusalOfWarmStandby({
+  workflow,
+  here: selfName,
+  there: primaryName,
+  writers,
+  view,
+}: Situation): string | undefined {
   if (STEPS_OF[workflow].includes('join'))
-    return `${here} is the warm standby of ${there}, and can follow no other cluster. ${SOURCE_TEXT.limits}`;
+    return `${selfName} is the warm standby of ${primaryName}, and can follow no other cluster. ${SOURCE_TEXT.limits}`;
   if (workflow === 'failover' || writers.length > 0 || (view.source?.cutOver?.snapshots ?? 0) > 0)
     return undefined;
-  return `A switchover takes a last snapshot of ${there}, which does not serve. If that cluster is lost, run "failover".`;
+  return `A switchover takes a last snapshot of ${primaryName}, which does not serve. If that cluster is lost, run "failover".`;
 }
 
 /** The refusals that `force` overrides. */
@@ -178,7 +195,7 @@ function obstaclesOf({
   readiness,
   linked,
   primary,
-  there,
+  there: primaryName,
   writers,
   role,
 }: Situation): readonly string[] {
@@ -190,7 +207,7 @@ function obstaclesOf({
       ...writers.map(({ api_address }) => `serving: ${SOURCE_TEXT.serves(api_address)}.`),
       ...failuresIn(checks),
     ];
-  const alive = `link: ${there} is alive and connected: it sent a heartbeat within the last ${durationText(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
+  const alive = `link: ${primaryName} is alive and connected: it sent a heartbeat within the last ${durationText(SILENT_MS_MAX)}. Run "switchover", which loses nothing.`;
   const unlinked = writers.filter(({ cluster_id }) => !linked || cluster_id !== primary?.clusterId);
   return [...(linked ? [alive] : []), ...unlinked.map(splitBrainText), ...failuresIn(checks)];
 }
@@ -211,16 +228,16 @@ function needsOverride({ workflow, view }: Situation, { settings, witness }: Fai
 }
 
 /** Why a token of the primary is needed. A secondary may merely be cut off from its primary, and then no token helps. */
-function noLinkText({ workflow, role, here, there }: Situation): string {
-  const cause = ` ${here} has no link to ${there}, so it must first enroll with the current primary.`;
+function noLinkText({ workflow, role, here: selfName, there: primaryName }: Situation): string {
+  const cause = ` ${selfName} has no link to ${primaryName}, so it must first enroll with the current primary.`;
   if (role !== 'secondary' && role !== 'syncing') return cause;
   const lost = workflow === 'failback' ? ' If the primary is lost or demoted, run "failover".' : '';
   return `${cause} If the link should be up, run "doctor".${lost}`;
 }
 
-function leaseWaitText({ workflow, view, there }: Situation, remainingMs: number): string {
+function leaseWaitText({ workflow, view, there: primaryName }: Situation, remainingMs: number): string {
   if (workflow !== 'failover' || view.contact?.sealed || remainingMs === 0) return '';
-  return ` First it waits ${durationText(remainingMs)}, until the write lease of ${there} has expired.`;
+  return ` First it waits ${durationText(remainingMs)}, until the write lease of ${primaryName} has expired.`;
 }
 
 /**

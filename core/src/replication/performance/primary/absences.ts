@@ -38,7 +38,7 @@ export class Absences {
   readonly #memberId: string;
   readonly #isConnected: IsConnected;
   readonly #started: number;
-  readonly #order = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #recorded = new Map<string, number>();
   #enrolled: readonly string[] = [];
   #registryChanges = 0;
@@ -69,7 +69,7 @@ export class Absences {
   /** Stores the current absences. A new session sends nothing before this has succeeded. */
   record(): Promise<void> {
     const { barrier } = this.#deps;
-    return this.#order.run(async () => {
+    return this.#mutex.run(async () => {
       const inputs = this.#readInputs();
       if (inputs === this.#inputs) return;
       this.#inputs = undefined;

@@ -131,10 +131,10 @@ function parametersOf(
     if (fields[name]?.sameAs !== undefined) given.push(parameter(name, value, true));
   }
   for (const [name, { batch, alsoIn }] of Object.entries(fields)) {
-    for (const [member, value] of batch ? fieldsIn(endpoint, request.body, name) : [])
-      given.push(parameter(member, value, true));
-    for (const [member, value] of alsoIn ? fieldsIn(endpoint, request.body, alsoIn) : [])
-      if (member === name && value) given.push(parameter(member, value, true));
+    for (const [nestedField, value] of batch ? fieldsIn(endpoint, request.body, name) : [])
+      given.push(parameter(nestedField, value, true));
+    for (const [nestedField, value] of alsoIn ? fieldsIn(endpoint, request.body, alsoIn) : [])
+      if (nestedField === name && value) given.push(parameter(nestedField, value, true));
   }
   return given;
 }
@@ -203,7 +203,7 @@ function textsOf(name: string, field: Field, value: unknown): readonly string[] 
   const read = valueAsRead(name, as, value);
   if (read === undefined) return undefined;
   if (as.type === 'map' || as.type === 'kvpairs')
-    return Object.entries(read ?? {}).map(([key, member]) => `${key}=${valueText(member)}`);
+    return Object.entries(read ?? {}).map(([key, nestedField]) => `${key}=${valueText(nestedField)}`);
   // Include the unit, so that a denied value in seconds is not compared with one in milliseconds.
   if (as.type === 'duration') return [`${read}ms`];
   if (as.type !== 'list') return [comparable(field, valueText(read))];

@@ -175,7 +175,7 @@ export class MountWatch {
       const bringsData = this.#absent.delete(prefix) || mount.formerUuids !== undefined;
       if (bringsData) this.#listener.changed(mount, this.#sequence);
     } else if (!servesSamePaths(mount, before)) {
-      for (const place of [before, mount]) this.#listener.changed(place, this.#sequence);
+      for (const changedMount of [before, mount]) this.#listener.changed(changedMount, this.#sequence);
     }
   }
 

@@ -14,13 +14,15 @@ const ITEMS_EXAMINED_MAX = 1000;
 export function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
   const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
   const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
-  const beside = ofItems.filter((field) => body[field] && items.some((item) => item[field] !== body[field]));
-  const inside = Object.keys(fields).filter(
+  const ignoredAtTopLevel = ofItems.filter(
+    (field) => body[field] && items.some((item) => item[field] !== body[field]),
+  );
+  const ignoredInItems = Object.keys(fields).filter(
     (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
   );
   const warning = (ignored: readonly string[], where: string) =>
     ignored.length === 0
       ? []
       : [`Endpoint ignored these parameters, which count only ${where} ${name}: [${ignored.join(' ')}]`];
-  return [...warning(beside, 'in each item of'), ...warning(inside, 'beside')];
+  return [...warning(ignoredAtTopLevel, 'in each item of'), ...warning(ignoredInItems, 'beside')];
 }

@@ -93,8 +93,8 @@ function convertPairs(value: unknown): Readonly<Record<string, string>> | typeof
     }
   }
   const out: Record<string, string> = Object.create(null);
-  for (const [name, member] of pairs) {
-    const converted = member === null ? '' : convertText(member);
+  for (const [name, pairValue] of pairs) {
+    const converted = pairValue === null ? '' : convertText(pairValue);
     if (converted === WRONG) return WRONG;
     out[name] = converted;
   }

@@ -105,11 +105,11 @@ function notRenewed(error: unknown): never {
   throw badRequest(`failed to renew entry: ${reasonOf(error)}`);
 }
 
-async function handle(call: Call, { told, extension }: Outcome): Promise<Response> {
+async function handle(call: Call, { told: notifiedRenewal, extension }: Outcome): Promise<Response> {
   const { tx, core } = call;
   const id = await idOf(call);
   const renewal = { ...(await renewalOf(call)), ...extension };
-  const { lease, ttlMs, warnings } = await renewLease(tx, tokenDeps(core), id, renewal, told);
+  const { lease, ttlMs, warnings } = await renewLease(tx, tokenDeps(core), id, renewal, notifiedRenewal);
   const { maxTtlMs, renewable, internal } = extension ?? lease;
   const extended = { ...lease, maxTtlMs, renewable, internal };
   if (extension !== undefined && !sameJson(extended, lease)) {

@@ -1,6 +1,6 @@
 /**
  * Vault's way to recover one item from a loaded snapshot: a write to the item's own path with `recover_snapshot_id`. The pipeline
- * has already authorized the source and the destination path. `prepare` finds the item (`order`), the external call reads the
+ * has already authorized the source and the destination path. `prepare` finds the item (`recovery`), the external call reads the
  * writes made since the snapshot (`later`) and checks the caller's rights, and `handle` stores the item. `past` refers to the
  * snapshot, and `now` to the live data.
  */
@@ -51,7 +51,7 @@ async function prepare(call: SystemContext) {
   assert(use?.kind === 'recover', 'only a recovery gets here');
   const { caller } = jobOwnerOf(call);
   const source = checkedPath('path', use.sourcePath ?? request.path);
-  const order = await core.backups.loaded.use(use.id, async (snapshot) => {
+  const recovery = await core.backups.loaded.use(use.id, async (snapshot) => {
     const comparison = { ...comparisonOf(core, snapshot), live: inNamespace(tx, undefined) };
     const now = (await findMount(tx, request.path))?.mount;
     const tenant = await tenantOf(comparison, tx.namespace);
@@ -73,9 +73,9 @@ async function prepare(call: SystemContext) {
     if (earlier?.accessor !== caller.token.accessor) throw notInSnapshot();
     return { mounts: { past, now }, rule: plainSecrets(cubbyholePrefix(caller.token.id)), from, to };
   });
-  if (isFolderName(order.from) || isFolderName(order.to))
+  if (isFolderName(recovery.from) || isFolderName(recovery.to))
     throw badRequest('a folder is recovered with sys/recovery/recover');
-  return { core, id: use.id, order, caller, request };
+  return { core, id: use.id, order: recovery, caller, request };
 }
 
 /**
@@ -89,7 +89,7 @@ async function itemPath(comparison: Comparison, mount: MountEntry, path: string)
   return below;
 }
 
-function handle(call: SystemContext, { id, order, later }: Found): Promise<Response> {
+function handle(call: SystemContext, { id, order: recovery, later }: Found): Promise<Response> {
   const { core, tx } = call;
   return core.backups.loaded.use(id, async (snapshot) => {
     const warnings = new Set<string>();
@@ -98,8 +98,8 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
       caller: jobOwnerOf(call).caller,
       note: (_path: string, text: string) => warnings.add(text),
     };
-    const plan = await planItem(await recoveryContextFor(run, tx, order.mounts, later), order);
-    const remarks = remarksOf(order, plan).map(({ path, effect, reason }) => ({
+    const plan = await planItem(await recoveryContextFor(run, tx, recovery.mounts, later), recovery);
+    const remarks = remarksOf(recovery, plan).map(({ path, effect, reason }) => ({
       effect,
       text: `${relativeTo(tx.namespace, path)}: ${reason}`,
     }));
@@ -108,7 +108,7 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
     if (missing)
       throw badRequest(`nothing was recovered: ${missing.text} Use sys/recovery/recover for the rest.`);
     if (!plan.isSame) {
-      await enableSnapshotFeatures(run, tx, order.mounts.past);
+      await enableSnapshotFeatures(run, tx, recovery.mounts.past);
       await plan.apply();
     }
     return warnedWith200(
@@ -121,18 +121,18 @@ function handle(call: SystemContext, { id, order, later }: Found): Promise<Respo
 export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
   // The kernel passes a SystemContext to this handler.
   prepare: (context) => prepare(context as SystemContext),
-  call: ({ core, id, order, caller, request }, { signal }) =>
+  call: ({ core, id, order: recovery, caller, request }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
-      const { past, now } = order.mounts;
+      const { past, now } = recovery.mounts;
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
       const history = new LaterWrites(run, [past]);
-      const later = await history.of(order.rule.needsLater && past, now);
+      const later = await history.of(recovery.rule.needsLater && past, now);
       const planIn = async (tx: Tx) =>
-        planItem(await recoveryContextFor(run, tx, order.mounts, later), order);
-      await checkItemRights(run, new Permits(core, caller), order, planIn);
-      const below = order.rule.folder + order.from;
-      await admitLaterWrites({ ...run, history }, order.mounts, later, { below, planIn });
-      return { id, order, later };
+        planItem(await recoveryContextFor(run, tx, recovery.mounts, later), recovery);
+      await checkItemRights(run, new Permits(core, caller), recovery, planIn);
+      const below = recovery.rule.folder + recovery.from;
+      await admitLaterWrites({ ...run, history }, recovery.mounts, later, { below, planIn });
+      return { id, order: recovery, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),
 });

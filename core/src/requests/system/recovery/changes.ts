@@ -50,24 +50,25 @@ async function* begin(comparison: Comparison, { namespace }: JobOwner, prefix: s
   yield* differencesIn(comparison, tenant, namespacePath(namespace) + prefix);
 }
 
-function resume(asker: JobOwner, { cursor, snapshot_id }: Call['fields']): Differences {
-  const all = asker.core.memory.of(PAUSED);
+function resume(jobOwner: JobOwner, { cursor, snapshot_id }: Call['fields']): Differences {
+  const all = jobOwner.core.memory.of(PAUSED);
   const paused = all.get(cursor);
-  if (paused?.snapshotId !== snapshot_id || !isSameJobOwner(paused.asker, asker))
+  if (paused?.snapshotId !== snapshot_id || !isSameJobOwner(paused.asker, jobOwner))
     throw badRequest('the cursor is used or has expired: begin again without one');
   all.delete(cursor);
   return paused.differences;
 }
 
 async function page(
-  asker: JobOwner,
+  jobOwner: JobOwner,
   fields: Call['fields'],
   snapshot: LoadedSnapshot,
 ): Promise<RecoveryChanges> {
-  const { core, caller, namespace } = asker;
+  const { core, caller, namespace } = jobOwner;
   const { clock, entropy } = core.env;
   const comparison = comparisonOf(core, snapshot);
-  const differences = fields.cursor === '' ? begin(comparison, asker, fields.prefix) : resume(asker, fields);
+  const differences =
+    fields.cursor === '' ? begin(comparison, jobOwner, fields.prefix) : resume(jobOwner, fields);
   const permits = new Permits(core, caller);
   const filtered = !caller.acl.root;
   const changes: RecoveryChange[] = [];
@@ -84,7 +85,7 @@ async function page(
     traces.push(isDeletion(value) ? await value.trace?.() : undefined);
   }
   const [all, next] = [core.memory.of(PAUSED), uuid(entropy)];
-  all.set(next, { asker, snapshotId: fields.snapshot_id, differences });
+  all.set(next, { asker: jobOwner, snapshotId: fields.snapshot_id, differences });
   for (const old of [...all.keys()].slice(0, -PAUSED_MAX)) all.delete(old);
   return { changes: await dated(comparison, changes, traces), next, filtered };
 }
@@ -110,8 +111,8 @@ async function dated(
 const read = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   prepare: (context) => prepare(context as Call),
-  call: ({ asker, fields }) =>
-    asker.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(asker, fields, snapshot)),
+  call: ({ asker: jobOwner, fields }) =>
+    jobOwner.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(jobOwner, fields, snapshot)),
   handle: async (_context, data: RecoveryChanges) => ({ data }),
   isReadOnly: true,
 });

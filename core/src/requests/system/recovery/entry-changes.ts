@@ -68,7 +68,7 @@ export function familiesOf(
 export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): EntryChanges {
   const [rules, related, owner] = [new PutBackRules(core), new RelatedRows(), ownerFor(core, mount)];
   const table = keyTableOf(core.backends, mount);
-  const place = { env: core.env, tx: inNamespace(tx, mount.namespace), view, mount };
+  const mountContext = { env: core.env, tx: inNamespace(tx, mount.namespace), view, mount };
   return async (key, before, after) => {
     if (sameValue(before, after)) return [];
     const family = familyOf(table, key);
@@ -88,7 +88,7 @@ export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): E
     if (ruling.way === 'rows') {
       const { rule } = ruling;
       const rows = new Map([[key, after ?? before]]);
-      const located = await rule.locate?.(putBackContextFor(place, rows, related), rows);
+      const located = await rule.locate?.(putBackContextFor(mountContext, rows, related), rows);
       // Put-back treats the local aliases of an entity as a separate write. Here they count as part of the entity.
       const path = rule.kind === 'entity' ? ruling.path.replace(/\/local-aliases$/, '') : ruling.path;
       return [

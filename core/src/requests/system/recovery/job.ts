@@ -58,12 +58,12 @@ export class RecoveryJob {
     core: Core,
     caller: Caller,
     namespace: Namespace | undefined,
-    order: RecoveryRequest,
+    recoveryRequest: RecoveryRequest,
     plan: TaskPlan | undefined,
     origin: JobOrigin,
   ) {
     this.id = uuid(core.env.entropy);
-    this.order = order;
+    this.order = recoveryRequest;
     this.caller = caller;
     this.namespace = namespace;
     this.#core = core;
@@ -142,12 +142,12 @@ export class RecoveryJob {
     for (let at = 0; at < tasks.length; ) {
       const next = tasks.slice(at, at + SECRETS_PER_BATCH);
       const batch = next.every(({ kind }) => kind === 'secret') ? next : next.slice(0, 1);
-      const demands = [...new Set(batch.map(({ target }) => target))].map((mount) =>
+      const durabilityDemands = [...new Set(batch.map(({ target }) => target))].map((mount) =>
         demandOfMount(core, mount),
       );
       const permits = await Permits.renewed(core, this.caller);
       await run.pace();
-      if (!run.isDry) await guard.admit(demands);
+      if (!run.isDry) await guard.admit(durabilityDemands);
       if (!run.isDry) await Promise.all(batch.map((task) => this.#audit(task)));
       const begun = core.env.clock.monotonic();
       const attempts = batch.map(async (task) =>
@@ -157,7 +157,7 @@ export class RecoveryJob {
       // The recovery of a whole mount or namespace throttles itself between its own steps.
       if (!run.isDry && !isWhole && at + batch.length < tasks.length)
         await run.throttle.pause(core.env.clock.monotonic() - begun);
-      if (!run.isDry) await guard.confirm(demands);
+      if (!run.isDry) await guard.confirm(durabilityDemands);
       at += batch.length;
     }
   }

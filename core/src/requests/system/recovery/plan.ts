@@ -72,14 +72,14 @@ async function planFolder(
   permits: Permits,
   differences: Differences,
 ): Promise<TaskPlan> {
-  const { order, namespace } = input;
+  const { order: recoveryRequest, namespace } = input;
   const [tasks, leftOut]: [Task[], Report] = [[], new Report(namespace)];
   let hasHidden = false;
   for await (const difference of differences) {
     if (difference === undefined) continue;
     const { path, kind, change, permit } = difference;
     const isShown = await permits.maySee(permit);
-    const isExcluded = order.missing_only && change !== 'deleted' && change !== 'created';
+    const isExcluded = recoveryRequest.missing_only && change !== 'deleted' && change !== 'created';
     const stays = isExcluded ? ({ effect: 'kept', reason: EXISTS } as const) : difference.stays;
     if (stays === undefined) {
       for await (const task of difference.tasks?.(comparison) ?? []) {
@@ -92,10 +92,10 @@ async function planFolder(
   const seesSome = tasks.length > 0 || leftOut.hasRemarks;
   if (!seesSome && !(await hasAnyAccess(input, permits))) throw deniedByPolicy();
   // Below a mount, the response would otherwise reveal which folders exist.
-  const isMount = /^(?:auth\/)?[^/]+\/?$/.test(order.path);
-  if (hasHidden && (seesSome || isMount || (await permits.maySee({ namespace, path: order.path }))))
+  const isMount = /^(?:auth\/)?[^/]+\/?$/.test(recoveryRequest.path);
+  if (hasHidden && (seesSome || isMount || (await permits.maySee({ namespace, path: recoveryRequest.path }))))
     leftOut.remark({
-      path: namespacePath(namespace) + order.path,
+      path: namespacePath(namespace) + recoveryRequest.path,
       kind: 'folder',
       effect: 'unrecoverable',
       reason: HIDDEN,
@@ -109,8 +109,11 @@ function add(tasks: Task[], task: Task): void {
 }
 
 /** Whether the caller has any access below the first segment of the path. */
-async function hasAnyAccess({ order, caller, namespace }: PlanInput, permits: Permits): Promise<boolean> {
-  const [first = ''] = /^(?:auth\/)?[^/]*/.exec(order.path) ?? [];
+async function hasAnyAccess(
+  { order: recoveryRequest, caller, namespace }: PlanInput,
+  permits: Permits,
+): Promise<boolean> {
+  const [first = ''] = /^(?:auth\/)?[^/]*/.exec(recoveryRequest.path) ?? [];
   return (
     caller.acl.reaches(`${first}/`) ||
     (await permits.maySee(mountPermit(namespace, splitTable(`${first}/`)))) ||

@@ -29,8 +29,8 @@ async function prepare(call: Call) {
 const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   prepare: (context) => prepare(context as Call),
-  async call({ asker, order, planId, origin }, { env, signal }) {
-    const job = startJob(asker, order, planId, origin);
+  async call({ asker: jobOwner, order: recoveryRequest, planId, origin }, { env, signal }) {
+    const job = startJob(jobOwner, recoveryRequest, planId, origin);
     await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);
     if (job.failure !== undefined) throw job.failure;
     return { data: job.status() };

@@ -13,7 +13,7 @@ import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
 import { ActionButton } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/page.tsx';
-import { autoFailoverLabel, promiseText, sentence } from './words.ts';
+import { autoFailoverLabel, sentence, takeoverText } from './words.ts';
 
 type Props = { readonly status: AutoFailoverStatus };
 
@@ -60,7 +60,7 @@ export function StateBanner({ status }: Props) {
 }
 
 function explanation(status: AutoFailoverStatus): string {
-  if (status.armed) return promiseText(status);
+  if (status.armed) return takeoverText(status);
   return status.mode === 'off' || status.paused
     ? 'If the primary is lost, an operator has to fail over.'
     : sentence(status.reason);
@@ -104,7 +104,7 @@ function Resume({ status }: Props) {
     >
       <p>
         {status.mode === 'on'
-          ? `It is armed once the secondary is ready. ${promiseText(status)}`
+          ? `It is armed once the secondary is ready. ${takeoverText(status)}`
           : 'It records again what it would have done.'}
       </p>
     </ActionButton>

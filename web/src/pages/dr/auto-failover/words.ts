@@ -11,7 +11,7 @@ export function autoFailoverLabel({ mode, paused, armed }: AutoFailoverStatus): 
 }
 
 /** The sentence that says which secondary takes over, after what delay, and with what maximum loss. */
-export function promiseText({ secondary, delay, max_loss }: AutoFailoverStatus): string {
+export function takeoverText({ secondary, delay, max_loss }: AutoFailoverStatus): string {
   return `If the primary is lost, ${secondary || 'the secondary'} takes over after ${durationText(delay)} and loses ${lossText(max_loss)}.`;
 }
 

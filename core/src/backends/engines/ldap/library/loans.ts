@@ -75,10 +75,10 @@ async function accountsOfSet(
   const set = await needSet(call.view, nameIn(call));
   const accounts: SetAccount[] = [];
   for (const name of set.accounts) {
-    const place = accountKeyOf(call.env, set.name, name);
-    const account = await getAccount(call.view, place);
+    const accountKey = accountKeyOf(call.env, set.name, name);
+    const account = await getAccount(call.view, accountKey);
     assert(account !== undefined, 'a set is stored with its accounts');
-    accounts.push({ name, place, account });
+    accounts.push({ name, place: accountKey, account });
   }
   return { set, shelf: accounts };
 }
@@ -105,14 +105,14 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
   const { set, shelf: accounts } = await accountsOfSet(call);
   const { ttl: requested = 0 } = fields;
   checkDuration('ttl', requested);
-  for (const { name, place, account } of accounts) {
+  for (const { name, place: accountKey, account } of accounts) {
     if (!isReady(call, account)) continue;
     const ttlMs = requested > 0 && set.ttlMs > 0 ? Math.min(requested, set.ttlMs) : requested || set.ttlMs;
     const life = lifetimeFor(call, { ttlMs, maxTtlMs: set.maxTtlMs });
     const maxTtlMs = life.maxTime - env.clock.now();
     const loan: Loan = { ...borrowerOf(call), id: base62(env.entropy, 20), maxTime: life.maxTime, maxTtlMs };
-    await storeAccount(view, env, place, { kind: 'lent', name, loan });
-    const internal: LoanLease = { kind: 'loan', set: set.name, name, place, id: loan.id };
+    await storeAccount(view, env, accountKey, { kind: 'lent', name, loan });
+    const internal: LoanLease = { kind: 'loan', set: set.name, name, place: accountKey, id: loan.id };
     return {
       data: { service_account_name: name, password: account.password },
       lease: { ttlMs: life.ttlMs, maxTtlMs, renewable: true, internal },
@@ -128,9 +128,9 @@ async function lend(call: CheckOut): Promise<Response | undefined> {
  * others.
  */
 async function prepareAny(accountKeys: readonly string[], external: ExternalContext): Promise<true> {
-  for (const [at, place] of accountKeys.entries()) {
+  for (const [at, accountKey] of accountKeys.entries()) {
     try {
-      await prepareForCheckOut(external, place);
+      await prepareForCheckOut(external, accountKey);
       break;
     } catch (error) {
       if (at === accountKeys.length - 1 || !failedAs(error, 'refused'))
@@ -161,11 +161,11 @@ async function loansToEnd(call: CheckIn, isForced: boolean): Promise<Returned> {
     (tokenHash !== '' && loan.tokenHash === tokenHash);
   const requested = new Map(names.map((name) => [accountKeyOf(call.env, set.name, name), name]));
   const loans: LoanLease[] = [];
-  for (const { name, place, account } of accounts) {
-    const isNamed = requested.delete(place);
+  for (const { name, place: accountKey, account } of accounts) {
+    const isNamed = requested.delete(accountKey);
     if (account.kind !== 'lent' || (names.length > 0 && !isNamed)) continue;
     if (mayReturn(account.loan))
-      loans.push({ kind: 'loan', set: set.name, name, place, id: account.loan.id });
+      loans.push({ kind: 'loan', set: set.name, name, place: accountKey, id: account.loan.id });
     else if (isNamed)
       throw badRequest(
         `${JSON.stringify(name)} can't be checked in because it wasn't checked out by the caller`,
@@ -185,8 +185,8 @@ function checkingIn(isForced: boolean) {
   return withExternalCall({
     prepare: (call: CheckIn) => loansToEnd(call, isForced),
     async call({ loans, warnings }, external) {
-      for (const { name, place, id } of loans)
-        await prepareForCheckOut(external, place, id).catch(refuseWith(`failed to check in "${name}"`));
+      for (const { name, place: accountKey, id } of loans)
+        await prepareForCheckOut(external, accountKey, id).catch(refuseWith(`failed to check in "${name}"`));
       return { data: { check_ins: loans.map(({ name }) => name) }, warnings };
     },
     handle: async (_call, response) => response,
@@ -196,8 +196,8 @@ function checkingIn(isForced: boolean) {
 async function status(call: Call): Promise<Response> {
   const { shelf: accounts } = await accountsOfSet(call);
   const warnings: string[] = [];
-  for (const { name, place } of accounts) {
-    const error = (await getPlan(call.view, `lending/${place}`))?.error;
+  for (const { name, place: accountKey } of accounts) {
+    const error = (await getPlan(call.view, `lending/${accountKey}`))?.error;
     if (error !== undefined)
       warnings.push(`The engine could not rotate the password of "${name}", and keeps retrying: ${error}`);
   }
@@ -221,22 +221,28 @@ function shownAccount(account: Account): Json {
  * Ends the loan of a revoked lease, but never a later loan of the same account. After a demotion the new primary ends the loan,
  * at its maximum TTL.
  */
-export async function endLoan(external: ExternalContext, { place, id }: LoanLease): Promise<void> {
-  if ((await loanAt(external.read, place))?.id === id && (await writesMount(external)))
-    await prepareForCheckOut(external, place, id);
+export async function endLoan(
+  external: ExternalContext,
+  { place: accountKey, id }: LoanLease,
+): Promise<void> {
+  if ((await loanAt(external.read, accountKey))?.id === id && (await writesMount(external)))
+    await prepareForCheckOut(external, accountKey, id);
 }
 
 /** Returns the TTLs for renewing a loan. Throws Refusal 400 if the account is already checked in. */
-export async function timesOfLoan(view: ReadTx, { set: name, name: account, place, id }: LoanLease) {
+export async function timesOfLoan(
+  view: ReadTx,
+  { set: name, name: account, place: accountKey, id }: LoanLease,
+) {
   const set = await needSet(view, name);
-  const loan = await loanAt((work) => work(view), place);
+  const loan = await loanAt((work) => work(view), accountKey);
   if (loan?.id !== id)
     throw badRequest(`${account} is already checked in, please call check-out to regain it`);
   return { ttlMs: set.ttlMs, maxTtlMs: Math.min(set.maxTtlMs || loan.maxTtlMs, loan.maxTtlMs) };
 }
 
-async function loanAt(read: ExternalContext['read'], place: string): Promise<Loan | undefined> {
-  const account = await read((view) => getAccount(view, place));
+async function loanAt(read: ExternalContext['read'], accountKey: string): Promise<Loan | undefined> {
+  const account = await read((view) => getAccount(view, accountKey));
   return account?.kind === 'lent' ? account.loan : undefined;
 }
 
@@ -246,8 +252,8 @@ export const lendingRoutes = [
     update: withExternalCall({
       tryLocal: lend,
       prepare: async (call: CheckOut) =>
-        (await accountsOfSet(call)).shelf.flatMap(({ place, account }) =>
-          account.kind === 'lent' ? [] : place,
+        (await accountsOfSet(call)).shelf.flatMap(({ place: accountKey, account }) =>
+          account.kind === 'lent' ? [] : accountKey,
         ),
       call: prepareAny,
       async handle(call) {

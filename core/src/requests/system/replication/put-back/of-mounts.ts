@@ -248,9 +248,9 @@ async function mustHaveNamespace(tx: ReadTx, { namespace }: MountEntry): Promise
 }
 
 async function obstacleTo(tx: ReadTx, mount: MountEntry): Promise<string | undefined> {
-  const inTheWay = await conflictingMount(tx, mount, mount.path);
-  if (inTheWay !== undefined)
-    return `this cluster has another mount at ${mountRequestPath(inTheWay)}: move that one away first`;
+  const conflicting = await conflictingMount(tx, mount, mount.path);
+  if (conflicting !== undefined)
+    return `this cluster has another mount at ${mountRequestPath(conflicting)}: move that one away first`;
   const [namespace] = (await descend(tx, tx.namespace, pathInNamespace(mount))).chain;
   if (namespace !== undefined) return `this cluster has a namespace at ${namespace.path}`;
   if (await mountByAccessorInCluster(tx, mount.accessor))

@@ -110,13 +110,13 @@ async function applyTogether<T>(
 ): Promise<readonly (ApplyOutcome & { readonly item: T })[]> {
   for (let group = waiting; group.length > 1; ) {
     const marks = new Set(group.map(markOf));
-    const members = group;
+    const attempted = group;
     try {
       return await store.transact(async (tx) => {
         const tried: (ApplyOutcome & { readonly item: T })[] = [];
-        for (const item of members) tried.push({ item, ...(await apply(tx, item, marks).catch(failed)) });
+        for (const item of attempted) tried.push({ item, ...(await apply(tx, item, marks).catch(failed)) });
         group = tried.filter(({ reason }) => reason === '').map(({ item }) => item);
-        if (group.length < members.length) throw ROLLBACK;
+        if (group.length < attempted.length) throw ROLLBACK;
         return tried;
       });
     } catch (error) {
