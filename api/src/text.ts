@@ -35,9 +35,9 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** A position in a text: the number of line breaks so far, and of characters after the last one. */
-export type TextPosition = { readonly lines: number; readonly letters: number };
+export type TextPosition = { readonly lines: number; readonly characters: number };
 
-export const TEXT_START: TextPosition = { lines: 0, letters: 0 };
+export const TEXT_START: TextPosition = { lines: 0, characters: 0 };
 
 /** Returns the position after `part`, which starts at `before`. */
 export function positionAfter(before: TextPosition, part: string): TextPosition {
@@ -47,7 +47,7 @@ export function positionAfter(before: TextPosition, part: string): TextPosition 
     lines += 1;
     lineEnd = next;
   }
-  return { lines, letters: (lineEnd < 0 ? before.letters : 0) + part.length - lineEnd - 1 };
+  return { lines, characters: (lineEnd < 0 ? before.characters : 0) + part.length - lineEnd - 1 };
 }
 
 /** The chunk size for a long text. */
@@ -67,7 +67,7 @@ export function* decodeTextChunks(bytes: Uint8Array): Generator<string, undefine
     } catch {
       if (encoding !== 'utf-8') throw new NotText(1, 1);
       const { line, column } = firstWrongByte(bytes.subarray(at, end));
-      throw new NotText(before.lines + line, (line === 1 ? before.letters : 0) + column);
+      throw new NotText(before.lines + line, (line === 1 ? before.characters : 0) + column);
     }
     yield part;
     if (end === bytes.length) return;

@@ -66,7 +66,7 @@ test('a compaction reaches the engine, which removes filtered entries from its f
 });
 
 test('a failed sync of a Raft member is reported without a commit, but no full disk, damage or dropped generation', async () => {
-  for (const call of ['sync', 'checkRoom'] as const) {
+  for (const call of ['sync', 'checkFreeSpace'] as const) {
     const errors = [
       new Fault('closed'),
       new NoFreeSpace('full'),

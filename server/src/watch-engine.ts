@@ -29,7 +29,8 @@ export function watchEngine(engine: StorageEngine, failed: (reason: string) => v
     folders: folders && {
       ...folders,
       sync: (generation) => watched(generation, folders.sync(generation)),
-      checkRoom: (generation, bytes, need) => watched(generation, folders.checkRoom(generation, bytes, need)),
+      checkFreeSpace: (generation, bytes, need) =>
+        watched(generation, folders.checkFreeSpace(generation, bytes, need)),
     },
     get: (key) => engine.get(key),
     range: (range) => engine.range(range),

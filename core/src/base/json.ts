@@ -220,7 +220,7 @@ class Reader {
   }
 
   #position(at: number): string {
-    const { lines, letters: characters } = positionAfter(this.#before, this.#source.slice(0, at));
+    const { lines, characters } = positionAfter(this.#before, this.#source.slice(0, at));
     return `line ${lines + 1}, column ${characters + 1}`;
   }
 

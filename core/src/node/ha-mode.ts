@@ -31,7 +31,7 @@ export interface HaMode extends HaState {
   /** This node's health as its self-tests found it. Present where the node can rebuild its `Vault` without a restart. */
   readonly fitness?: Fitness | undefined;
   /** Returns the free space of the Raft storage. Undefined outside of a Raft cluster. */
-  raftRoom?(): RaftFreeSpace | undefined;
+  raftFreeSpace?(): RaftFreeSpace | undefined;
   /** On the active node: whether a healthier node that could take over is known, or may still reply. */
   mayHandOver?(): boolean;
   /** As `Consensus.readConsensus`. */

@@ -262,7 +262,7 @@ export class SelfTests {
   async #testStorage({ isStandby }: Run): Promise<Outcomes> {
     const { core, ha, fitness } = this.#deps;
     const { ledger } = core.barrier;
-    const freeSpace = ha.raftRoom?.();
+    const freeSpace = ha.raftFreeSpace?.();
     // A commit makes these same checks first.
     const problem =
       freeSpace?.whyQuorumFull ?? ((await ledger.hasFreeSpace()) ? undefined : 'no space left on device');

@@ -147,7 +147,7 @@ test('follow refuses a disk that is too small for the differences, and leaves th
   await a.until('a is fenced', () => nodeOf(a).state === 'fenced');
   for (let n = 0; n < 4; n++) await post(b, `cubbyhole/large-${n}`, { value: ''.padEnd(500_000) });
   const { ledger } = coreOf(a).barrier;
-  const [{ hasFreeSpace: hasRoom }, before] = [ledger, ledger.head()];
+  const [{ hasFreeSpace }, before] = [ledger, ledger.head()];
   await coreOf(b).barrier.ledger.truncateBefore(coreOf(b).barrier.ledger.head().index);
   ledger.hasFreeSpace = async (bytes = 0) => bytes < 3_000_000;
   await assert.rejects(
@@ -155,7 +155,7 @@ test('follow refuses a disk that is too small for the differences, and leaves th
     /400 .*needs at least 4 MiB more, and the disk of the active node .* The data is unchanged/,
   );
   assert.deepEqual([ledger.head(), ledger.repairing()], [before, false]);
-  ledger.hasFreeSpace = hasRoom;
+  ledger.hasFreeSpace = hasFreeSpace;
   assert.equal((await order(a, 'follow', { primary_token: b.token }))['state'], 'done');
 });
 

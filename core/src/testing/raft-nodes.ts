@@ -63,7 +63,7 @@ export class Machine {
   retryJoin: readonly string[] = [];
   seals: SealSettings | undefined;
   hasEtcd = true;
-  hasRoom = true;
+  hasFreeSpace = true;
   /** `readConsensus` waits for it. */
   logStall: Promise<void> | undefined;
   multiplier = 1;
@@ -264,7 +264,7 @@ export class RaftNodes extends SeveralNodes {
       });
     return {
       hostname: node.name,
-      hasRoom: async () => machine.hasRoom,
+      hasFreeSpace: async () => machine.hasFreeSpace,
       nodeId: () => machine.nodeId,
       saveNodeId: (id) =>
         this.#step(node, 'saving the node ID', () => {

@@ -103,7 +103,7 @@ class FileDevice implements AuditDevice {
   }
 
   /** Throws Fault if the file's disk is full. It writes nothing. */
-  async checkRoom(): Promise<void> {
+  async checkFreeSpace(): Promise<void> {
     const { place: target = '/dev/null' } = this;
     const disk = target === '/dev/null' ? undefined : await statfs(target).catch(() => undefined);
     // Some file systems report no sizes. Root may use the reserved blocks.

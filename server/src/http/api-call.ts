@@ -8,7 +8,7 @@
  * the processor's caches.
  */
 
-import { setImmediate as turnOfOthers } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
 import type { Entropy } from '@holdfast/core/base/env';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
@@ -109,7 +109,7 @@ export function createApiCalls(deps: {
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
       // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
-      if (content.length > SMALL_BODY_BYTES_MAX) await turnOfOthers();
+      if (content.length > SMALL_BODY_BYTES_MAX) await yieldToEventLoop();
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
       if (isSnapshotTransfer) {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { test } from 'node:test';
-import { setImmediate as turnOfOthers } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { slicesOf } from '@holdfast/core/base/pace';
 import type { Feed } from '@holdfast/core/model/logical/request';
@@ -406,7 +406,7 @@ test('a request that comes while the server starts is answered when it has start
   await using edge = await openEdge({ front: { handler: () => vault, started: start.promise } });
   const early = exchange(edge.port, 'GET', '/v1/sys/health');
   // The request is with the server once its counter says so.
-  while (edge.front.inFlight() === 0) await turnOfOthers();
+  while (edge.front.inFlight() === 0) await yieldToEventLoop();
   vault = edge.handler;
   start.resolve();
   assert.equal((await early)?.status, 200);

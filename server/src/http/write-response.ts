@@ -1,7 +1,7 @@
 /** Sends a response: adds the transport and security headers, then writes the body. */
 import { STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { setImmediate as turnOfOthers } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { NotServing, type Refusal } from '@holdfast/core/base/refusal';
 import type { Feed } from '@holdfast/core/model/logical/request';
@@ -63,7 +63,7 @@ async function* stepsOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < body.length; at += STEP_BYTES) {
     yield body.subarray(at, at + STEP_BYTES);
     // Yield, because the kernel may accept every step without blocking.
-    await turnOfOthers();
+    await yieldToEventLoop();
   }
 }
 

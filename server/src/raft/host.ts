@@ -87,7 +87,7 @@ export class MachineHost implements RaftHost {
   }
 
   /** Whether the disk still has enough free space after `bytes` more. True if the file system reports no size. */
-  async hasRoom(bytes: number): Promise<boolean> {
+  async hasFreeSpace(bytes: number): Promise<boolean> {
     const disk = await statfs(this.#options.storage.path).catch(() => undefined);
     if (disk === undefined || disk.blocks === 0) return true;
     const { spaceLevelOf: roomOf } = await import('./member/disk-space.ts');

@@ -37,14 +37,14 @@ export function withStorage(
 ): Member {
   const { client, cluster, removed } = member;
   const log = env.log.named('storage');
-  const hasDiskRoom = (nodeId: string, bytes: number) => member.hasDiskRoom(nodeId, bytes);
+  const hasDiskSpace = (nodeId: string, bytes: number) => member.hasDiskSpace(nodeId, bytes);
   let rows: EtcdRows | undefined;
   let isErasing = false;
   const erase = (): Promise<boolean> => {
     isErasing = true;
     return eraseDeleted(client, {
       log,
-      hasDiskRoom,
+      hasDiskSpace,
       isWanted: () => commitLog.isWriter || rows?.engine.isWriter === true,
     }).finally(() => {
       isErasing = false;
@@ -66,7 +66,7 @@ export function withStorage(
     },
     env,
     quotaBytes: OWN_QUOTA_BYTES,
-    hasDiskRoom,
+    hasDiskSpace,
     isErasing: () => isErasing,
     onLocalStatus: memberReporter(env.metrics, cluster.nodeId),
   });
@@ -88,7 +88,7 @@ export function withStorage(
     },
     leaser: new UpgradingLeaser(client, etcdLeaser(client, { clock: env.clock, isKnown }), member.leaser),
     multiplier: member.multiplier,
-    room: () => member.room(),
+    freeSpace: () => member.freeSpace(),
     canTakeOver: (nodeId) => member.canTakeOver(nodeId),
     isVoter: () => member.isVoter(),
     setActive: (active) => member.setActive(active),

@@ -285,7 +285,7 @@ export class Machine {
         const repaired = () =>
           new Promise<void>((resume) => void this.auditHang?.promise.then(() => process.deliver(resume)));
         return {
-          checkRoom: async () => {
+          checkFreeSpace: async () => {
             if (hangs()) await repaired();
             if (this.auditFailsOn.has(host)) throw new Fault('the audit disk is full');
           },

@@ -22,7 +22,7 @@ export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> 
 }
 
 function* encoded(document: Json | null, bytesMax = ENTRY_BYTES_MAX): Steps<Bytes> {
-  const { members: fieldCount, letters: characterCount } = yield* measured(document);
+  const { fieldCount, characterCount } = yield* measured(document);
   if (fieldCount > DOCUMENT_FIELDS_MAX) throw new Refusal(413, 'JSON body has too many fields');
   // Avoid encoding megabytes only to find that they exceed the limit.
   if (characterCount > bytesMax) throw tooLarge(characterCount, bytesMax);
@@ -36,7 +36,9 @@ function tooLarge(bytes: number, bytesMax: number): Refusal {
 }
 
 /** Counts the fields of `document`, up to the limit, and the characters of their strings and numbers. */
-function* measured(document: Json | null): Steps<{ readonly members: number; readonly letters: number }> {
+function* measured(
+  document: Json | null,
+): Steps<{ readonly fieldCount: number; readonly characterCount: number }> {
   let fieldCount = 0;
   let characterCount = 0;
   const waiting: unknown[] = [document];
@@ -51,7 +53,7 @@ function* measured(document: Json | null): Steps<{ readonly members: number; rea
       if (++fieldCount % STEP_FIELDS === 0) yield;
     }
   }
-  return { members: fieldCount, letters: characterCount };
+  return { fieldCount, characterCount };
 }
 
 /** Parses a stored document, keeping its numbers as they were written. Returns null if the client stored null. */

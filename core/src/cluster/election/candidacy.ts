@@ -231,7 +231,7 @@ export class Candidacy {
   /** The causes that any other node would have as the active one, whatever it reports. */
   #sharedCauses(): readonly Cause[] {
     const { consensus, fitness } = this.#parts;
-    const sharesStorage = consensus === undefined || consensus.room?.().whyQuorumFull !== undefined;
+    const sharesStorage = consensus === undefined || consensus.freeSpace?.().whyQuorumFull !== undefined;
     const shared = fitness
       .causes()
       .filter((cause) => sharesStorage && (cause === 'storage' || cause === 'disk'));

@@ -70,7 +70,7 @@ export class ClusterMode implements HaMode {
   announceSeal = (): Promise<boolean> => this.#parts.membership.announceSeal();
 
   /** Returns the free disk space of the Raft cluster, or undefined on other storage. */
-  raftRoom = (): RaftFreeSpace | undefined => this.#parts.consensus?.room?.();
+  raftFreeSpace = (): RaftFreeSpace | undefined => this.#parts.consensus?.freeSpace?.();
 
   readConsensus = async (): Promise<void> => this.#parts.consensus?.readConsensus?.();
 

@@ -14,7 +14,7 @@ export interface Consensus {
    * Reports on free disk space: whether this node's disk is short of it, and the reason (`whyQuorumFull`) if so many voters are
    * out of space that no quorum can accept ordinary writes.
    */
-  room?(): RaftFreeSpace;
+  freeSpace?(): RaftFreeSpace;
   /** Whether that voter has intact data, free disk space and contact with the leader of the consensus. */
   canTakeOver?(nodeId: string): boolean;
   /** Reports whether this node is active, so that the leader of the consensus can move to the active node. */

@@ -64,7 +64,7 @@ export type ApiReply = { readonly status: number; readonly json: unknown };
 export interface RaftHost {
   readonly hostname: string;
   /** Whether the member would still take writes with `bytes` less on its disk. */
-  hasRoom(bytes: number): Promise<boolean>;
+  hasFreeSpace(bytes: number): Promise<boolean>;
   /** The `node_id` that is configured, or was saved. */
   nodeId(): string | undefined;
   saveNodeId(id: string): Promise<void>;

@@ -174,7 +174,7 @@ export class Writer {
     if (!this.#isAnnounced && command.kind !== 'takeover') await this.propose({ kind: 'takeover' });
     const { bytes, position } = encodeCommit(local.position, command, changes, content, machine.sha256);
     try {
-      await machine.onDisk(local.store.checkRoom(content.rows.generation, bytes.length, need));
+      await machine.onDisk(local.store.checkFreeSpace(content.rows.generation, bytes.length, need));
       await machine.onDisk(log.append(position.sequence, bytes, this.#fence, need));
     } catch (error) {
       throw error instanceof NoFreeSpace ? error : machine.fail(error);

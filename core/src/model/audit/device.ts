@@ -9,7 +9,7 @@ export interface AuditDevice {
   /** Writes one line (given without its line break). Resolves when the operating system has it; rejects otherwise. */
   write(line: string): Promise<void>;
   /** Rejects if its disk is full. It writes nothing. */
-  checkRoom?(): Promise<void>;
+  checkFreeSpace?(): Promise<void>;
   /** Closes and opens again, so that log rotation can move a file away. */
   reopen(): Promise<void>;
   close(): Promise<void>;

@@ -11,7 +11,7 @@ export class DeviceFull extends Fault {}
 export async function probeDevice(open: OpenDevice, entry: AuditEntry, line?: string): Promise<void> {
   const device = await open(entry.type, entry.options);
   try {
-    await device.checkRoom?.().catch((error: unknown) => {
+    await device.checkFreeSpace?.().catch((error: unknown) => {
       throw new DeviceFull(messageOf(error), error);
     });
     if (line !== undefined) await device.write(line);

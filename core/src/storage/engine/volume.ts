@@ -116,7 +116,7 @@ export interface GenerationFolders {
   /** As `GenerationFolder.hasFreeSpace`. True while no generation is open. */
   hasFreeSpace(bytes: number): Promise<boolean>;
   /** Checks the free space for a commit of `bytes`, and rejects as that commit would. */
-  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
+  checkFreeSpace(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** As `GenerationFolder.sync`. */
   sync(generation: number): Promise<void>;
   /** Returns the folder of a generation that has had a commit. */

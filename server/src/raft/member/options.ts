@@ -34,7 +34,7 @@ export interface RaftMember {
   /** `performance_multiplier`, which scales timeouts. */
   readonly multiplier: number;
   /** Whether this node's disk is short of space, and why the cluster refuses writes for lack of space, if it does. */
-  room(): RaftFreeSpace;
+  freeSpace(): RaftFreeSpace;
   canTakeOver(nodeId: string): boolean;
   readonly replicaPeers: Peers;
   /**
@@ -51,7 +51,7 @@ export interface RaftMember {
   /** Returns the reason if the cluster should accept no writes now, because too few voters have disk space. */
   whyDiskFull(need: SpacePriority): string | undefined;
   /** Whether a node's disk has space for `bytes` more, as defragmentation needs. */
-  hasDiskRoom(nodeId: string, bytes: number): boolean;
+  hasDiskSpace(nodeId: string, bytes: number): boolean;
   /** Resolves when this node has been removed from the cluster, also after every later start. */
   readonly removed: Promise<void>;
   /**

@@ -256,7 +256,7 @@ export class Peers {
     const { roster, tunnels } = this.#parts;
     const { pin } = caller;
     const isExpected = claim.address === roster.addressOf(pin);
-    const objection = objectionTo(claim, this.#claim(), isExpected, roster.sightingOf(pin));
+    const objection = objectionTo(claim, this.#claim(), isExpected, roster.observationOf(pin));
     if (objection !== undefined || !this.reports.has(pin)) return objection;
     const { session } = this.#link(pin);
     if (isExpected && session !== undefined) session.tried = undefined;
@@ -334,7 +334,7 @@ export class Peers {
     answer: StatusResponse,
   ): Promise<void> {
     const { roster, report } = this.#parts;
-    const last = roster.sightingOf(pin);
+    const last = roster.observationOf(pin);
     const expected = roster.addressOf(pin);
     // An image that runs with the original's configuration reports no move, so nothing would show that it is outdated.
     if (address !== expected && claim.address === expected)

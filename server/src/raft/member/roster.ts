@@ -101,7 +101,7 @@ export class Roster {
   }
 
   /** The last observed address and Raft index of another node. */
-  sightingOf(pin: string): NodeObservation | undefined {
+  observationOf(pin: string): NodeObservation | undefined {
     return this.#observations.get(pin);
   }
 

@@ -267,7 +267,7 @@ export class RunningMember implements RaftMember {
     );
   }
 
-  room(): RaftFreeSpace {
+  freeSpace(): RaftFreeSpace {
     return { isShort: this.#disk.room !== 'enough', whyQuorumFull: this.whyDiskFull('ordinary') };
   }
 
@@ -277,7 +277,7 @@ export class RunningMember implements RaftMember {
     );
   }
 
-  hasDiskRoom(nodeId: string, bytes: number): boolean {
+  hasDiskSpace(nodeId: string, bytes: number): boolean {
     return this.roster.registry.nodes.some(({ id, pin }) => id === nodeId && fits(bytes, this.#diskOf(pin)));
   }
 

@@ -21,7 +21,7 @@ export type EraseOptions = {
   readonly log: Log;
   /** Returns false once this node is no longer responsible for the work. */
   readonly isWanted: () => boolean;
-  readonly hasDiskRoom: (endpoint: string, bytes: number) => boolean;
+  readonly hasDiskSpace: (endpoint: string, bytes: number) => boolean;
 };
 
 type Member = EtcdStatus & { readonly name: string };
@@ -71,9 +71,9 @@ export async function rewriteFiles(client: EtcdClient, options: EraseOptions): P
 
 /** Fills the WAL until etcd starts new files and takes a snapshot. Returns a revision that follows all deletions. */
 async function replaceWal(client: EtcdClient, options: EraseOptions): Promise<number> {
-  const { log, hasDiskRoom } = options;
+  const { log, hasDiskSpace } = options;
   const members = await membersOf(client);
-  const full = members.find(({ name, dbSizeInUse }) => !hasDiskRoom(name, dbSizeInUse + FILLER_BYTES));
+  const full = members.find(({ name, dbSizeInUse }) => !hasDiskSpace(name, dbSizeInUse + FILLER_BYTES));
   if (full !== undefined) throw new EtcdProblem('unavailable', `the disk of ${full.name} is too full`);
   // A compaction keeps the deletions of its own revision.
   await client.txn({ success: [{ put: { key: FILLER_KEY } }] }, CALL);

@@ -141,8 +141,8 @@ test('a member that is behind does not hold compaction up', async () => {
 
 test('no member is defragmented while another is down, or without disk space for the copy', async () => {
   assert.deepEqual((await maintain({ size: 500, used: 50, down: 'c' })).done, []);
-  const hasDiskRoom = (endpoint: string) => endpoint === 'b';
-  assert.deepEqual((await maintain({ size: 500, used: 50 }, { hasDiskRoom })).done, ['defragment b']);
+  const hasDiskSpace = (endpoint: string) => endpoint === 'b';
+  assert.deepEqual((await maintain({ size: 500, used: 50 }, { hasDiskSpace })).done, ['defragment b']);
 });
 
 test("a follower's node, and a node on an externally managed cluster, only measure", async () => {

@@ -55,7 +55,7 @@ export type MaintenanceOptions = {
    */
   readonly isActive?: () => boolean;
   /** Whether the disk of a member has space for a second copy of its data. */
-  readonly hasDiskRoom?: (endpoint: string, bytes: number) => boolean;
+  readonly hasDiskSpace?: (endpoint: string, bytes: number) => boolean;
   /** Whether a purge is defragmenting the members in its own order. */
   readonly isErasing?: () => boolean;
   /** Called with the local member's status in each round, and with undefined if there is none or on close. */
@@ -257,7 +257,7 @@ class Maintainer {
     const { dbSize, dbSizeInUse, endpoint } = member;
     // A learner refuses it, and would be chosen again ahead of all other work.
     if (member.isLearner) return false;
-    if (this.#options.hasDiskRoom?.(endpoint, dbSizeInUse) === false) return false;
+    if (this.#options.hasDiskSpace?.(endpoint, dbSizeInUse) === false) return false;
     const free = dbSize - dbSizeInUse;
     // What a compaction freed counts as in use until later writes, and under the alarm there are none.
     if (alarmed && this.#compacted.revision >= revision && !this.#defragmented.has(endpoint)) return true;

@@ -19,7 +19,7 @@ import { COPY_GENERATION, LiveCopy, type LiveCopyDeps } from './live-copy.ts';
 
 export type PreparationDeps = Pick<LiveCopyDeps, 'store'> & {
   readonly env: Env;
-  readonly host: Pick<RaftHost, 'hasRoom'>;
+  readonly host: Pick<RaftHost, 'hasFreeSpace'>;
   readonly source: StorageEngine;
 };
 
@@ -139,7 +139,7 @@ export class Preparation {
     const { clock, timers } = env;
     let [resumed, logged] = [clock.monotonic(), Number.NEGATIVE_INFINITY];
     const step = async (rows: number) => {
-      if (!(await host.hasRoom(RESERVE_BYTES + rows * INDEX_BYTES)))
+      if (!(await host.hasFreeSpace(RESERVE_BYTES + rows * INDEX_BYTES)))
         throw new NoFreeSpace('no space left on device');
       this.report = { state: 'copying', detail: `it is copying the data (${rows} rows so far)` };
       if (clock.monotonic() - logged >= PROGRESS_LOG_MS) {

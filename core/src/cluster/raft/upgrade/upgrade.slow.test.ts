@@ -113,7 +113,7 @@ async function writeOwn(raft: OldCluster, put: string, deleted: string): Promise
 test('a cluster converts once its last node is upgraded, and clients see no error', async () => {
   const raft = await OldCluster.of('a', 'b', 'c');
   await raft.untilWarning(/node "c" runs an earlier version/);
-  Object.assign(raft.machine('d'), { seals: raft.machine('a').seals, hasRoom: false });
+  Object.assign(raft.machine('d'), { seals: raft.machine('a').seals, hasFreeSpace: false });
   await raft.startJoined('d', raft.node('a'));
   await writeOwn(raft, 'own/gone', 'own/none');
   for (const { key } of await raft.engine.range({ from: 'g/1/index/', to: 'g/1/index0', limit: 3 }))
@@ -129,7 +129,7 @@ test('a cluster converts once its last node is upgraded, and clients see no erro
   raft.upgrade('c');
   await raft.untilWarning(/0: node "d": its disk has no room/);
   await writeOwn(raft, 'own/late', 'own/gone');
-  raft.machine('d').hasRoom = true;
+  raft.machine('d').hasFreeSpace = true;
   await raft.until('it is converted', () => raft.isConverted());
   isWriting = false;
   await raft.settle(Promise.all(writers));
@@ -265,7 +265,7 @@ test('version 0.2.0 may join until the conversion', async () => {
 
 test('a repair holds the conversion up, and copies begin again after a swap', async () => {
   const raft = await OldCluster.of('a', 'b', 'c');
-  raft.machine('c').hasRoom = false;
+  raft.machine('c').hasFreeSpace = false;
   raft.upgrade('c');
   await raft.untilWarning(/0: node "c": its disk/);
   const ledger = ledgerOf(raft.node('a'));
@@ -287,7 +287,7 @@ test('a repair holds the conversion up, and copies begin again after a swap', as
   await raft.untilWarning(/0: node "c": its disk/);
   await raft.settle(swap());
   await raft.write(raft.node('a'), 'cubbyhole/second', { value: 'kept' });
-  raft.machine('c').hasRoom = true;
+  raft.machine('c').hasFreeSpace = true;
   await raft.assertConverted();
   assert.equal((await raft.read(raft.node('b'), 'cubbyhole/second')).status, 200);
   await raft.close();
@@ -316,12 +316,12 @@ test('nodes without free space after the freeze keep the frozen rows, and finish
   raft.upgrade('b');
   await raft.until('all have crashed', () => raft.nodes.length === 0);
   for (const name of ['a', 'b']) {
-    Object.assign(raft.machine(name), { hasRoom: false, onStep: () => undefined });
+    Object.assign(raft.machine(name), { hasFreeSpace: false, onStep: () => undefined });
     await raft.start(name);
   }
   await raft.pass(11_000);
   assert.equal(logOf(raft.node('b'), /could not finish the conversion.*no space left/).length, 1);
-  raft.machine('a').hasRoom = true;
+  raft.machine('a').hasFreeSpace = true;
   await raft.assertConverted();
   assert.deepEqual([copiesOf(raft, 'a'), copiesOf(raft, 'b')], [0, 1]);
   await raft.close();

@@ -21,7 +21,7 @@ async function auditedPair(other?: Readonly<Record<string, string>>) {
     await meet('does not open');
     return {
       write: () => meet('does not open', 'fails to write', 'is full', 'hangs'),
-      checkRoom: () => meet('is full'),
+      checkFreeSpace: () => meet('is full'),
       reopen: () => meet(),
       close: () => meet('hangs'),
     };

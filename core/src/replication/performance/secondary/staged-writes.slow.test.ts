@@ -106,14 +106,14 @@ test('a secondary that fails while it applies the staged writes finishes without
 test('a sync that does not fit the disk stages nothing', async () => {
   const { regions, a, b, heal } = await behind();
   const { ledger } = b.vault.core.barrier;
-  const { hasFreeSpace: hasRoom } = ledger;
+  const { hasFreeSpace } = ledger;
   ledger.hasFreeSpace = async (bytes = 0) => bytes < 2 * NAMES.length * VALUE_BYTES;
   heal();
   await regions.until('it says why', async () =>
     /the sync needs at least 1\d MiB more/.test(String((await performanceStatus(b))('problem'))),
   );
   assert.deepEqual([await valuesOn(b), await stagedRows(b)], [['old'], []]);
-  ledger.hasFreeSpace = hasRoom;
+  ledger.hasFreeSpace = hasFreeSpace;
   await regions.inStep(a, b);
   assert.deepEqual(await valuesOn(b), ['new']);
 });
@@ -124,14 +124,14 @@ test('a resumed sync is not committed on a disk that has filled meanwhile, so th
   await b.restart();
   await regions.settle(b.write('sys/unseal', { key: a.keys.unseal }));
   const { ledger } = b.vault.core.barrier;
-  const { hasFreeSpace: hasRoom } = ledger;
+  const { hasFreeSpace } = ledger;
   ledger.hasFreeSpace = async (bytes = 0) => bytes < NAMES.length * VALUE_BYTES;
   heal();
   await regions.until('it says why', async () =>
     /the sync needs at least/.test(String((await performanceStatus(b))('problem'))),
   );
   assert.deepEqual([await valuesOn(b), (await performanceStatus(b))('partial')], [['old'], false]);
-  ledger.hasFreeSpace = hasRoom;
+  ledger.hasFreeSpace = hasFreeSpace;
   await regions.inStep(a, b);
   assert.deepEqual(await valuesOn(b), ['new']);
 });
@@ -160,13 +160,13 @@ test('a wider filter is measured too, and its mount stays absent while it does n
   const { regions, a, b } = await withFilter({ mode: 'deny', paths: 'eu' });
   for (const name of NAMES) await a.write(`eu/${name}`, { pad: ''.padEnd(VALUE_BYTES) });
   const { ledger } = b.vault.core.barrier;
-  const { hasFreeSpace: hasRoom } = ledger;
+  const { hasFreeSpace } = ledger;
   ledger.hasFreeSpace = async (bytes = 0) => bytes < NAMES.length * VALUE_BYTES;
   await regions.settle(a.send('delete', `${FILTER}/b`));
   await regions.until('it says why', async () =>
     /the sync needs at least/.test(String((await performanceStatus(b))('problem'))),
   );
   assert.deepEqual([await mounted(b), isOnDisk(b, 'secret-0')], [['kv/'], false]);
-  ledger.hasFreeSpace = hasRoom;
+  ledger.hasFreeSpace = hasFreeSpace;
   await regions.until('the mount appears', async () => (await mounted(b)).includes('eu/'));
 });

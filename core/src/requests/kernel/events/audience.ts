@@ -139,7 +139,7 @@ export class Audience {
   }
 
   /** Whether `owner` may open another subscription. */
-  hasRoom(owner: Owner): boolean {
+  hasCapacity(owner: Owner): boolean {
     return this.#shares.available(owner) > 0;
   }
 

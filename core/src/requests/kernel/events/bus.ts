@@ -67,7 +67,7 @@ export class EventBus {
   }
 
   #hasCapacity(owner: Owner): boolean {
-    return this.#dispatcher?.hasRoom(owner) ?? true;
+    return this.#dispatcher?.hasCapacity(owner) ?? true;
   }
 }
 

@@ -138,8 +138,8 @@ export class Dispatcher {
   }
 
   /** Whether `owner` may open another subscription. */
-  hasRoom(owner: Owner): boolean {
-    return this.#audience.hasRoom(owner);
+  hasCapacity(owner: Owner): boolean {
+    return this.#audience.hasCapacity(owner);
   }
 
   /** Registers a subscriber, and returns the function that removes it. */

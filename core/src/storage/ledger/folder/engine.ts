@@ -80,7 +80,7 @@ export class FolderEngine implements StorageEngine {
       list: () => [...this.#stores.keys()],
       isOpen: (generation) => this.#stores.has(generation),
       hasFreeSpace: async (bytes) => (await [...this.#stores.values()][0]?.hasFreeSpace(bytes)) ?? true,
-      checkRoom: (generation, bytes, need) => this.#checkFreeSpace(generation, bytes, need),
+      checkFreeSpace: (generation, bytes, need) => this.#checkFreeSpace(generation, bytes, need),
       sync: (generation) => this.storeOf(generation).sync(),
       openReceived: async (generation) => {
         this.#stores.set(generation, await GenerationStore.around(this.#home, generation));
@@ -276,7 +276,7 @@ export class FolderEngine implements StorageEngine {
   async #checkFreeSpace(generation: number, bytes: number, need: SpacePriority): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
-      await this.storeOf(generation).checkRoom(bytes, need);
+      await this.storeOf(generation).checkFreeSpace(bytes, need);
     } catch (error) {
       if (error instanceof NoFreeSpace) this.#stop(error);
       throw error;

@@ -303,7 +303,7 @@ export class GenerationStore implements GenerationFolder {
       const kind = framed.length < all.length ? 'records' : 'rows';
       const frame: Frame = { kind, ...changeOf(this.#log, logWrites), rows: framed };
       const bytes = encodeFrame(frame);
-      await this.checkRoom(bytes.length, need);
+      await this.checkFreeSpace(bytes.length, need);
       const { oldest } = this.#log;
       this.#applyFrame(frame, all, await this.#segments.append(bytes));
       this.#startBackgroundWork(oldest !== this.#log.oldest);
@@ -311,7 +311,7 @@ export class GenerationStore implements GenerationFolder {
   }
 
   /** Throws NoFreeSpace unless a commit of `bytes` with the priority `need` can be stored. */
-  async checkRoom(bytes: number, need: SpacePriority): Promise<void> {
+  async checkFreeSpace(bytes: number, need: SpacePriority): Promise<void> {
     this.#segments.checkWritable();
     const mayBuffer = need === 'urgent' && !(this.#isTableDamaged && this.#isOverfull(DAMAGED_BYTES_MAX));
     if (this.#drainError !== undefined || this.#isOverfull())

@@ -191,8 +191,8 @@ test('a table that is too damaged to be written refuses new writes, and those of
   failures = 1;
   await assert.rejects(async () => node.engine.folders?.of(1).linkData('generations/links'), NoFreeSpace);
   assert.equal(store.isDamaged(1), true);
-  await assert.rejects(store.checkRoom(1, 1, 'ordinary'), /a table is damaged/);
-  await store.checkRoom(1, 1, 'urgent');
+  await assert.rejects(store.checkFreeSpace(1, 1, 'ordinary'), /a table is damaged/);
+  await store.checkFreeSpace(1, 1, 'urgent');
 });
 
 test('a transient failure stops a start at any step, and is not mistaken for damage', async () => {

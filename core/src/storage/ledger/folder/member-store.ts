@@ -101,8 +101,8 @@ class FolderMemberStore implements MemberStore {
     if (this.#folders.isOpen(generation)) await this.#folders.sync(generation).catch(unlessNoFreeSpace);
   }
 
-  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void> {
-    return this.#folders.checkRoom(generation, bytes, need);
+  checkFreeSpace(generation: number, bytes: number, need: SpacePriority): Promise<void> {
+    return this.#folders.checkFreeSpace(generation, bytes, need);
   }
 
   isDamaged(generation: number): boolean {

@@ -20,7 +20,7 @@ export interface MemberStore {
   /** Makes the commits durable that had resolved before the call. It blocks no commit, and costs nothing if there was none. */
   sync(generation: number): Promise<void>;
   /** Throws NoFreeSpace unless the disk accepts a commit of `bytes`. */
-  checkRoom(generation: number, bytes: number, need: SpacePriority): Promise<void>;
+  checkFreeSpace(generation: number, bytes: number, need: SpacePriority): Promise<void>;
   /** Whether a table of the generation is too damaged to accept rows. */
   isDamaged(generation: number): boolean;
   /** The generation that waits for a swap, if any. A start opens it beside the current one. */

@@ -23,9 +23,9 @@ test('a deleted row is left only in WAL files that etcd no longer keeps', async 
     fence,
   );
   await engine.commit([{ key: GONE, value: undefined }], fence);
-  const options = { log: systemEnv().log, isWanted: () => true, hasDiskRoom: () => true };
+  const options = { log: systemEnv().log, isWanted: () => true, hasDiskSpace: () => true };
   await assert.rejects(
-    rewriteFiles(etcd.client, { ...options, isWanted: () => false, hasDiskRoom: () => false }),
+    rewriteFiles(etcd.client, { ...options, isWanted: () => false, hasDiskSpace: () => false }),
     /too full/,
   );
   assert.equal(await rewriteFiles(etcd.client, options), true);
