@@ -138,7 +138,8 @@ export class PostgresqlEngine extends RemoteEngine {
     const write = (sql: string, ...values: readonly Parameter[]) =>
       this.#withRetries(() => this.#connections.writing.run(sql, values, ATTEMPT_MS_MAX));
     let mine: WriterRow | undefined;
-    for (let i = 0; i < TAKE_OVERS_MAX; i++) {
+    let isTaken = false;
+    for (let i = 0; i < TAKE_OVERS_MAX && !isTaken; i++) {
       const [row] = await write(writer);
       if (row === undefined) {
         await write(makeWriter, encodeWriterRow(INITIAL_WRITER_ROW));
@@ -146,12 +147,13 @@ export class PostgresqlEngine extends RemoteEngine {
       }
       const found = decodeWriterRow(row[0] as Bytes);
       // The last attempt was applied, but its response was lost.
-      if (mine !== undefined && isSameWriterRow(found, mine)) break;
+      isTaken = mine !== undefined && isSameWriterRow(found, mine);
+      if (isTaken) break;
       mine = afterTakeOver(found);
       const [taken] = await write(takeOver, encodeWriterRow(found), encodeWriterRow(mine));
-      if (taken !== undefined) break;
+      isTaken = taken !== undefined;
     }
-    if (mine === undefined) throw new Fault('other nodes keep taking over the storage');
+    if (mine === undefined || !isTaken) throw new Fault('other nodes keep taking over the storage');
     this.#writerRow = mine;
     this.#reverted = undefined;
     return mine;

@@ -213,3 +213,14 @@ test('a replica that took over without the newest commits is noticed by reads an
   await both.close();
   await server.start();
 });
+
+test('a takeover that loses every attempt fails, and the writer stays', async () => {
+  const other = await open(server.url('?sslmode=disable'));
+  // The trigger skips each update, as if another node had always changed the writer row first.
+  await server.sql(`CREATE FUNCTION skip_update() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+    CREATE TRIGGER skip_update BEFORE UPDATE ON "${table}" FOR EACH ROW EXECUTE FUNCTION skip_update()`);
+  await assert.rejects(other.acquire(), /other nodes keep taking over the storage/);
+  await server.sql(`DROP TRIGGER skip_update ON "${table}"`);
+  await other.close();
+  await put('a');
+});
