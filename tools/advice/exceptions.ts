@@ -74,6 +74,11 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     why: 'needs the Kubernetes plugin',
     runBy: ['tests/proof/plugins/migrants/kubernetes.ts', 'docs/plugins.md'],
   },
+  {
+    pattern: /^holdfast operator export(?: -(?:to|nonce)=.*)?$/,
+    why: 'needs a Vault or OpenBao server as the target',
+    runBy: ['tests/proof/convert/export-cli.test.ts', '`-nonce='],
+  },
   { pattern: /^go install \S+\/vault-plugin-/, why: INSTALLATION },
   { pattern: /^readlink -f/, why: "part of a plugin's wrapper script" },
   { pattern: /^lego /, why: 'an ACME client', runBy: ['tests/proof/hosts/acme.test.ts', '--eab --kid'] },

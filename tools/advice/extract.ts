@@ -24,7 +24,7 @@ const WITH_ARGUMENTS = /^[a-z/.][\w/.*-]*(?: [\w/.-]+)* (?:--?[a-z\d]|\w+=\S)/;
 const GROUPS = ['', 'operator dr ', 'operator ', 'operator raft ', 'operator performance ', 'kv '];
 /** Quoted messages may begin like a command: `namespace not found`. */
 const SENTENCE =
-  / (?:is|are|was|has|not|already|must|can|cannot|failed|of|the|to|in|and|deleted peers\.json)(?:[ ;:]|$)/;
+  / (?:is|are|was|has|not|already|must|can|cannot|failed|expired|of|the|to|in|and|deleted peers\.json)(?:[ ;:]|$)/;
 /** Not the command `operator seal`. */
 const SEAL_STANZA = /^seal "/;
 /** The last two words of each command, such as `filter set`. */

@@ -33,7 +33,7 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
   [/^(v-root-readonly-)\w{20}-\d+$/, '$1EXAMPLEEXAMPLE000000-1772355600'],
   [/\d{4}-\d\d-\d\d(?= [\d:]{8} UTC)/g, '2026-03-01'],
   [/[\d:]{8} UTC/g, '09:00:00 UTC'],
-  [/\b[\d.]+ s\b/g, '0.3 s'],
+  [/(?<!up to )\b[\d.]+ s\b/g, '0.3 s'],
   // The text of a report repeats its fields.
   [/\n\nReport .*/s, '\n\n…'],
   [/\bindex \d+/g, `index ${INDEX}`],

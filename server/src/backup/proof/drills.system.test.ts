@@ -63,7 +63,7 @@ test('a drill runs the checks on a promoted copy, and signs what it found', asyn
   await assert.rejects(order(a, 'start', {}), /400 Not a DR secondary/);
 });
 
-test('a drill and a restore test pass with plugin mounts, and start no plugin', async (t) => {
+test('a drill and a restore test pass with plugin mounts, and set up no plugin', async (t) => {
   const plugin = new CachingPlugin();
   const [ofA, ofB] = [plugin.install(), plugin.install()];
   const { a, b, inSync } = await sites(t).pair(
@@ -72,7 +72,7 @@ test('a drill and a restore test pass with plugin mounts, and start no plugin', 
   );
   await mountAcme({ write: (path, body) => a.call('POST', path, body) });
   for (const path of ['acme/creds/app', 'auth/acme/state']) await a.call('GET', path);
-  const starts = ofA.started.length;
+  const setups = ofA.used.length;
   await a.configure({ increment_interval: '1h' });
   await a.task('run');
   assert.match(JSON.stringify(await a.task('verify')), /"passed":true/);
@@ -80,8 +80,8 @@ test('a drill and a restore test pass with plugin mounts, and start no plugin', 
   const checks = [{ path: 'acme/creds/other', status: OUTAGE_STATUS }];
   const { record } = await recordOf(b, (await order(b, 'start', { checks, token: a.keys.token })).id);
   assert.deepEqual(
-    [record.error, ofA.started.length, ofB.started, [...plugin.live]],
-    ['', starts, [], ['creds/app']],
+    [record.error, ofA.used.length, ofB.used, [...plugin.live]],
+    ['', setups, [], ['creds/app']],
   );
 });
 
