@@ -87,6 +87,21 @@ test('a token that cannot be sent is not shown', async () => {
   assert.equal(host.err().includes(CANARY), false);
 });
 
+test('a value that no HTTP header can carry is refused, and not shown', async () => {
+  const value = `${CANARY}…`;
+  for (const [env, flags, message] of [
+    [{ VAULT_TOKEN: value }, [], /the value for X-Vault-Token contains/],
+    [{ VAULT_NAMESPACE: value }, [], /the value for X-Vault-Namespace contains/],
+    [{}, [`-header=X-Team=${value}`], /the value for X-Team contains/],
+    [{}, ['-header=X Team=red'], /"X Team" is not a valid header name/],
+  ] as const) {
+    const host = pretendedHost({ env: { VAULT_ADDR: 'http://127.0.0.1:1', ...env } });
+    assert.notEqual(await run(host, 'vault', ['read', ...flags, 'cubbyhole/x']), 0);
+    assert.match(host.err(), message);
+    assert.equal(host.err().includes(CANARY), false);
+  }
+});
+
 test('the token is not in a generated cURL command', async () => {
   const host = pretendedHost({ env: { VAULT_ADDR: 'http://127.0.0.1:1', VAULT_TOKEN: CANARY } });
   assert.equal(await run(host, 'vault', ['read', '-output-curl-string', 'cubbyhole/x']), 0);

@@ -246,7 +246,7 @@ export class Client {
       method,
       url: requestUrl(address, path, query),
       socketPath: address.socketPath,
-      headers: [...this.requestHeaders(method, path), ...(options.headers ?? [])],
+      headers: sendable([...this.requestHeaders(method, path), ...(options.headers ?? [])]),
       body: options.body === undefined ? undefined : compactJson(options.body),
     };
   }
@@ -275,6 +275,17 @@ export class Client {
     }
     return curlCommand(request, this.settings.transport.tls.names, this.settings.program);
   }
+}
+
+/** Throws RequestError for a header that Node.js would refuse with an exception. The value may be a secret, so it is not shown. */
+function sendable(headers: Exchange['headers']): Exchange['headers'] {
+  for (const [name, value] of headers) {
+    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
+      throw new RequestError(`${JSON.stringify(name)} is not a valid header name`);
+    if (/[^\t -~\x80-\xff]/.test(value))
+      throw new RequestError(`the value for ${name} contains a character that an HTTP header cannot carry`);
+  }
+  return headers;
 }
 
 /** Returns the warnings or data that an error body has besides `errors`; undefined when it is not an envelope. */
