@@ -83,7 +83,8 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
       await assertLacks(visitor.page.locator(part), /WAL|null|Update Primary/);
 
     await source.must('POST', 'kv/app', { value: 'two' });
-    await visitor.follow('Switch over to dublin');
+    await visitor.follow('Switch over');
+    await visitor.see('Switch over to dublin');
     await visitor.page.getByText('I already have a token').click();
     await visitor.fill('DR Operation Token', await operationToken(site));
     await visitor.press('Use this token');
