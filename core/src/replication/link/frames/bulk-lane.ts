@@ -1,5 +1,5 @@
 /**
- * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and write lease grants. The
+ * Keeps large frames from holding up the small ones of the same connection, such as heartbeats and lease grants. The
  * network gets only as many of their bytes (the window) as it delivers in a round trip and `QUEUE_MS`. The rest waits here, where
  * other frames can overtake it.
  *
