@@ -1,11 +1,12 @@
 /** The mount tables' description of a type of secrets engine or auth method; `backends.ts` has the list. */
 
 import { absentType, notInHoldfast } from '@holdfast/api/absent';
+import type { BackendKind } from '@holdfast/api/backend-types';
 import { badRequest, type Refusal } from '../../base/refusal.ts';
 import { EXTERNAL } from './external-plugins.ts';
 import type { MountEntry } from './mount.ts';
 
-export type PluginKind = 'secret' | 'auth';
+export type PluginKind = BackendKind;
 
 export type Plugin = {
   /** The type, as `secrets enable` and `auth enable` name it. */
