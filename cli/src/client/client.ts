@@ -1,6 +1,7 @@
 /** The Vault API client that commands use. It is immutable: `with` returns a copy with other settings. */
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import { isHeaderName } from '@holdfast/api/header-name';
 import type { WebSocket } from 'ws';
 import { Generated, RequestError } from '../failure.ts';
 import { compactJson } from '../output/json.ts';
@@ -280,8 +281,7 @@ export class Client {
 /** Throws RequestError for a header that Node.js would refuse with an exception. The value may be a secret, so it is not shown. */
 function sendable(headers: Exchange['headers']): Exchange['headers'] {
   for (const [name, value] of headers) {
-    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
-      throw new RequestError(`${JSON.stringify(name)} is not a valid header name`);
+    if (!isHeaderName(name)) throw new RequestError(`${JSON.stringify(name)} is not a valid header name`);
     if (/[^\t -~\x80-\xff]/.test(value))
       throw new RequestError(`the value for ${name} contains a character that an HTTP header cannot carry`);
   }

@@ -1,4 +1,5 @@
 /** `custom_response_headers` of a listener: extra headers by status. */
+import { isHeaderName } from '@holdfast/api/header-name';
 import type { HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { type Findings, type SourcePosition, sourcePosition } from './findings.ts';
 
@@ -61,8 +62,7 @@ function readHeaders(file: string, object: HclObject, into: Map<string, string>,
     const place = sourcePosition(file, key.position);
     const name = key.text.toLowerCase();
     const value = headerValue(header.value);
-    if (!/^[a-z0-9!#$%&'*+.^_`|~-]+$/.test(name))
-      findings.problem(place, `"${key.text}" is not a valid header name`);
+    if (!isHeaderName(name)) findings.problem(place, `"${key.text}" is not a valid header name`);
     else if (name.startsWith('x-vault-') || OWNED.has(name)) {
       findings.warning(place, `header "${key.text}" has no effect: it belongs to the server`);
     } else if (value === undefined || !/^[\t\x20-\x7e]*$/.test(value)) {

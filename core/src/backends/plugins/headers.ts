@@ -1,11 +1,11 @@
 /** The headers that pass between a client and a plugin: only those that the mount's tuning names. */
+import { isHeaderName } from '@holdfast/api/header-name';
 import type { PluginHeaders } from '../../base/plugins.ts';
 import type { Context } from '../../model/logical/context.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 
 const BEARER = /^bearer /i;
 const WITH_TOKEN = /^bearer \W*(?:hv)?[sbr]\./i;
-const NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 /** Headers that frame the response, or that other nodes act on. */
 const RESERVED =
   /^(?:connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade|x-vault-index|x-holdfast-.*)$/;
@@ -41,7 +41,7 @@ export function allowedHeaders({ config }: MountEntry, headers: PluginHeaders = 
       .map(([name, values]) => [name.toLowerCase(), values.join(', ')] as const)
       .filter(
         ([name, value]) =>
-          allowed.includes(name) && NAME.test(name) && !RESERVED.test(name) && isHeaderValue(value),
+          allowed.includes(name) && isHeaderName(name) && !RESERVED.test(name) && isHeaderValue(value),
       ),
   );
 }

@@ -1,5 +1,6 @@
 /** Which request headers audit lines show: `shared/core/audited-headers`. */
 
+import { isHeaderName } from '@holdfast/api/header-name';
 import { AUDITED_HEADERS_MAX } from '../../base/limits.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -9,6 +10,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 export type AuditedHeaders = Readonly<Record<string, { readonly hmac: boolean }>>;
 
 export const KEY = 'shared/core/audited-headers';
+const NAME_CHARACTERS_MAX = 256;
 
 /** The headers that Vault shows by default. They identify the client, and hold no secret. */
 export const DEFAULT_AUDITED_HEADERS: AuditedHeaders = {
@@ -29,7 +31,7 @@ export async function setAuditedHeader(
 ): Promise<AuditedHeaders> {
   const name = header.toLowerCase();
   if (name === '') throw badRequest('missing header name');
-  if (!/^[!#$%&'*+.^_`|~0-9a-z-]{1,256}$/.test(name)) throw badRequest('malformed header name');
+  if (!isHeaderName(name) || name.length > NAME_CHARACTERS_MAX) throw badRequest('malformed header name');
   const headers = new Map(Object.entries(await getAuditedHeaders(tx)));
   if (settings === undefined) headers.delete(name);
   else headers.set(name, settings);

@@ -1,5 +1,6 @@
 /** sys/config/ui/headers: response headers of the web interface. Stored at `shared/core/ui-headers`. */
 import { sysConfigUiHeader, sysConfigUiHeaders } from '@holdfast/api/endpoints/sys-config';
+import { isHeaderName } from '@holdfast/api/header-name';
 import { badRequest, notFound } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
@@ -27,9 +28,9 @@ async function loadUiHeaders(tx: ReadTx): Promise<Headers> {
   return (await getJson<Headers>(tx, UI_HEADERS_KEY)) ?? {};
 }
 
-/** Converts `x-frame-options` to `X-Frame-Options`. Throws Refusal 400 for an invalid header name (RFC 9110 token). */
+/** Converts `x-frame-options` to `X-Frame-Options`. Throws Refusal 400 for an invalid header name. */
 function canonical(name: string): string {
-  if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw badRequest('header and values must be specified');
+  if (!isHeaderName(name)) throw badRequest('header and values must be specified');
   return name.toLowerCase().replace(/(^|-)[a-z]/g, (letter) => letter.toUpperCase());
 }
 
