@@ -152,11 +152,16 @@ export function knownTypes(kind: 'auth' | 'secret'): readonly string[] {
   const rank = (type: BackendType) =>
     keys.includes(uniqueName(type)) ? keys.indexOf(uniqueName(type)) : keys.length;
   return BACKEND_TYPES.filter(
-    (type) =>
-      type.kind === kind && !type.isSingleton && (type.aliasOf === undefined || uniqueName(type) in TYPES),
+    (type) => type.kind === kind && !type.isSingleton && !isHiddenAlias(kind, type.name),
   )
     .sort((a, b) => rank(a) - rank(b))
     .map(({ name }) => name);
+}
+
+/** Whether `name` is only another name of a built-in type. An alias that has its own description here is offered as well. */
+export function isHiddenAlias(kind: 'auth' | 'secret', name: string): boolean {
+  const type = BACKEND_TYPES.find((one) => one.kind === kind && one.name === name);
+  return type?.aliasOf !== undefined && !(uniqueName(type) in TYPES);
 }
 
 /** Known types first and in their order, others behind them. */

@@ -1,6 +1,6 @@
 import { sysPluginsCatalog } from '@holdfast/api/endpoints/sys-plugins-catalog';
 import { useRead } from '../../api/use-read.ts';
-import { inOrder, knownTypes } from '../../mount-types.ts';
+import { inOrder, isHiddenAlias, knownTypes } from '../../mount-types.ts';
 import { type Plugin, pluginsIn } from '../plugins/catalog.ts';
 
 type Mountable = {
@@ -16,8 +16,7 @@ export function useMountable(kind: 'auth' | 'secret'): Mountable {
   const all = pluginsIn(useRead(sysPluginsCatalog).answer?.data).filter(({ type }) => type === kind);
   // Without a version, kv always means the built-in engine.
   const plugins = all.filter(({ isBuiltIn, key }) => !isBuiltIn && key !== 'secret/kv/');
-  // openldap is another name of ldap.
-  const builtIn = all.filter(({ isBuiltIn, name }) => isBuiltIn && name !== 'openldap');
+  const builtIn = all.filter(({ isBuiltIn, name }) => isBuiltIn && !isHiddenAlias(kind, name));
   return {
     types:
       all.length === 0
