@@ -108,6 +108,7 @@ test('each syntax error is reported at its position', () => {
   fails('a = "\\ud800"', '1:6', /escape/);
   fails('a = "\\U00110000"', '1:6', /escape/);
   fails('a = [1 2]', '1:8', /"," or "\]"/);
+  fails('a = ["x"secret]', '1:9', /found an unquoted word$/);
   fails('a = [,]', '1:6', /a value/);
   fails('a {', '1:4', /^"\}" is missing: the "\{" of line 1 is not closed$/);
   fails('a { b {} }\nc {\n d = 1\n\ne {}\n', '6:1', /"\}" is missing: the "\{" of line 2 /);

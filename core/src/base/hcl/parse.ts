@@ -181,9 +181,10 @@ function shrinkToFit<T>(items: T[]): T[] {
   return items.slice();
 }
 
+/** Names the kind of a token without its text, which may be a secret. */
 function describe(token: Token): string {
   if (token.kind === 'string') return 'a string';
   if (token.kind === 'number') return 'a number';
-  if (token.kind === 'identifier') return `"${token.text}"`;
+  if (token.kind === 'identifier') return 'an unquoted word';
   return `"${token.kind}"`;
 }
