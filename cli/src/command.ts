@@ -100,7 +100,10 @@ export function group(declared: {
   return { ...command({ ...declared, run: async () => 1 }), group: true };
 }
 
-/** Every replication command takes -dr-token. Unless it declares the flag itself, `connect` sends that token in place of the caller's. */
+/**
+ * Every replication command takes -dr-token, and so does `operator raft snapshot save`. Unless the command declares the flag
+ * itself, `connect` sends that token in place of the caller's.
+ */
 export function takesSharedDrToken({ name, flags, group }: Command): boolean {
   return !group && /^operator (?:dr |performance |raft snapshot save$)/.test(name) && !('dr-token' in flags);
 }

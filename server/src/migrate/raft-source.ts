@@ -38,6 +38,7 @@ export async function openRaftSource(
   // the cluster's.
   if (kind === 'lone') return embedded;
   const folder = join(path, MEMBER_FOLDER);
+  // A folder that has lost `member.json` may still have its log.
   const member = await ((await hasMember(folder)) ? openStoppedMember : openOrphanedLog)(folder, env);
   if (member === undefined) {
     if (kind !== 'member' || (await summarizeStore(embedded, sha256))?.isDamaged !== false)
@@ -45,6 +46,7 @@ export async function openRaftSource(
     return embedded;
   }
   const { client } = opened.adopt(member, close);
+  // Version 0.2.0 keeps the storage entries themselves in etcd, and later versions a log of commits.
   const hasLog = (await formatOf(client)) === 'log';
   if (!hasLog && kind !== 'member')
     return opened.adopt(openEtcdEngine(client, { type: 'raft', log: env.log }), close);

@@ -1,4 +1,4 @@
-/** Fault injection, with a separate rate for each class. Every fault ends by itself after a while, and all end with the phase. */
+/** Fault injection, with a separate rate for each class. A fault with a duration ends by itself, or with the phase. */
 
 import type { Environment } from '../world/environment.ts';
 import type { Machine } from '../world/machine.ts';

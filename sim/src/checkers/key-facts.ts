@@ -40,6 +40,7 @@ export function watchHolders(world: World) {
       durableHead(world, machine),
       ...left.filter(({ name }) => name === machine.name).map(({ head }) => head),
     ].some((head) => head !== undefined && world.history.holds(head, fact));
+  /** The number of machines other than `machine` that have had the WAL entry `fact`. */
   const besides = (machine: Machine, fact: Fact | undefined) =>
     world.machines.filter((other) => other !== machine && (fact === undefined || hasHeld(other, fact)))
       .length;

@@ -81,7 +81,7 @@ export function accountHolders(
     folder,
     needsLater: true,
     async plan(at, from, to) {
-      requireSameName(from, to, 'two keepers would rotate one account');
+      requireSameName(from, to, 'two roles would rotate one account');
       if ((await at.past.view.get(stored + from)) === undefined) return undefined;
       const isDeleted = (await at.view.get(stored + from)) === undefined;
       if (isDeleted && !at.later.isKnown) at.note(OLD_CREDENTIALS);

@@ -12,7 +12,7 @@ import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { compareKeys } from '../../storage/engine/key-order.ts';
 
 export const RAW_ENTRIES = 'raw/';
-/** `pieces/<key>/<n>`, from 0, for a value above `max_entry_size`. */
+/** `pieces/<key>/<n>`, from 0, for a value above `max_entry_size` or above that setting's default. */
 export const VALUE_PIECES_PREFIX = 'pieces/';
 
 /** The KV plugin encrypts the segments of a path, which makes its keys longer than the path. */

@@ -185,8 +185,8 @@ export class Lifecycle {
   // Converting.
 
   /**
-   * Converts a lone node. Resolves when the node is the active member of its new cluster. After a rejection it is a lone node as
-   * before.
+   * Converts a lone node. Resolves when the node is the first member of its new cluster, and is active or has had
+   * `TAKEOVER_MS_MAX` to take over. After a rejection it is a lone node as before.
    */
   convert(self: RaftCandidate): Promise<void> {
     const state = this.#state;

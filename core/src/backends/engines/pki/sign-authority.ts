@@ -101,7 +101,7 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
   };
 }
 
-/** The extensions that describe the old issuer: authority information access, and the CRL and delta CRL locations. */
+/** The extensions that describe the old issuer: authority information access, the CRL and delta CRL locations, its key ID. */
 const OF_THE_ISSUER = ['1.3.6.1.5.5.7.1.1', '2.5.29.31', '2.5.29.46', AUTHORITY_KEY_ID];
 
 async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Response> {

@@ -19,8 +19,9 @@ type Replies = ReadonlyMap<string, LeaseReply | undefined>;
 const SPREAD_MS = 50;
 
 /**
- * Runs the pre-vote, and returns the bid. Undefined while the lease is held, or too few voters respond. `id` becomes the ID of
- * the new term.
+ * Runs the pre-vote, and returns the bid. `id` becomes the ID of the new term. Undefined while the lease is held, when too few of
+ * the present voters are free, or when the last claim has a newer generation. Throws Fault if too few voters of the last lease
+ * respond to show that it has ended.
  */
 export async function prepareBid(parts: LeaseParts, info: NodeInfo, id: string): Promise<Bid | undefined> {
   const { record, network, promiser, ms } = parts;

@@ -24,7 +24,7 @@ export function whyIneligible(record: WitnessRecord, claimant: Claimant): string
   const { clusterId } = claimant;
   if (record.holder !== claimant.primaryClusterId) return REASON.otherHolder;
   if (record.claims.some((claim) => claim.clusterId !== clusterId)) return REASON.claimed;
-  // A primary of 0.3.0 stores no position, and any of its writes rules out a takeover.
+  // A primary of 0.3.0 stores no position, so a write to the record after its last heartbeat rules out a takeover.
   if (record.required === undefined) return claimant.hasPermit ? undefined : REASON.voided;
   const position = requiredPositionOf(record);
   if (position === 'open' || record.settings.revision !== claimant.settings.revision) return REASON.voided;

@@ -231,7 +231,7 @@ test('a database mount and a static role return with their last passwords, and n
   const first = (await world.settle(a.read('db/static-creds/app'))).text('data.password');
   const past = await world.snapshot(a);
   await assert.rejects(past.recover('db/', 'copy/'), /same credentials/);
-  await assert.rejects(past.atPath('db/static-roles/copy', 'db/static-roles/app'), /two keepers/);
+  await assert.rejects(past.atPath('db/static-roles/copy', 'db/static-roles/app'), /two roles would rotate/);
   await world.settle(a.write('db/rotate-root/cache'));
   for (const path of ['db/static-roles/app', 'sys/mounts/db']) {
     await world.settle(a.write('db/rotate-role/app'));

@@ -16,7 +16,7 @@ const REASON_CHARACTERS_MAX = 400;
 
 /**
  * Collects the result of each item, free-text notes, and remarks. A remark says that a path grants access again (`regains`), or
- * why it was left out. The lists are capped, but the counts are complete.
+ * why it was left out. The lists are capped, and the counts go on past the cap, where each remark on a path counts.
  */
 export class Report {
   readonly #namespace: Namespace | undefined;

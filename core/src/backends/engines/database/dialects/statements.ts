@@ -123,7 +123,10 @@ function placeholders({ name, password, expiration }: Values): ReadonlyMap<strin
   ]);
 }
 
-/** Escapes a value. Returns undefined where no escaping is safe: outside quotes, and in a code body, whose quotes may be nested. */
+/**
+ * Escapes a value, or returns undefined if it is unsafe. A NUL is never safe. Outside quotes, and in a code body, whose quotes may
+ * be nested, nothing can be escaped, so only a value without special characters is safe there.
+ */
 function escaped(sql: Sql, part: string, value: string): string | undefined {
   const opening = part.charAt(0);
   if (value.includes('\0')) return undefined;
