@@ -123,8 +123,8 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'later-keys-get-old-policies',
     file: `${RECOVERY}/provenance.ts`,
-    find: 'if (newest === 0) return;',
-    replace: 'if (newest >= 0) return;',
+    find: 'if (newest === 0) return undefined;',
+    replace: 'if (newest >= 0) return undefined;',
     breaks: 'a recovered namespace has later keys under its earlier policies',
   },
   {

@@ -63,7 +63,12 @@ export type CopiedWrite = Pick<ReturningData, 'origins'> & {
   readonly key: string;
   readonly index: number;
   readonly isKeyMaterial: boolean;
+  /** An earlier recovery wrote it, as a copy of an older entry. */
+  readonly isStaged: boolean;
 };
+
+/** A range of the WAL in which a mount was disabled, or in another namespace. `until` is Infinity if it has not returned. */
+type Absence = { readonly from: number; until: number };
 
 /** A later write to an entry that grants access. */
 export type RuleChange = Pick<Write, 'firstIndex' | 'value'> & {
@@ -85,6 +90,7 @@ type TrackedMount = {
   readonly homes: Map<string, Namespace | undefined>;
   /** The UUIDs that have moved out of that namespace. */
   readonly moved: Set<string>;
+  readonly absences: Absence[];
   /**
    * The first `NAMES_MAX` keys of ordinary data that were written. For the system mount of a namespace, the paths of its mounts
    * and child namespaces.
@@ -184,6 +190,7 @@ export class LaterWrites {
         undone: new Set(),
         writers: new Set(),
         moved: new Set(),
+        absences: [],
         names: new Set(),
         last: mount,
       });
@@ -243,7 +250,7 @@ export class LaterWrites {
       if (!family?.needsLaterWrites || !ACCESS_CLASSES.includes(family.class)) continue;
       const own = new Set(later.writes.get(key));
       const writes = (tracked?.writes.get(key) ?? []).filter((write) => own.has(write));
-      for (const [at, { uuid, index, value }] of writes.entries()) {
+      for (const [at, { uuid, index, value, isStaged }] of writes.entries()) {
         if (value === undefined) continue;
         const until = writes[at + 1]?.index;
         // `of` keeps only the writes of the same tenant, whose namespace may have had other IDs.
@@ -254,7 +261,7 @@ export class LaterWrites {
               ? { ...origin, namespace: mount.namespace }
               : origin,
           );
-        yield { key, index, origins, isKeyMaterial: family.class === 'key-material' };
+        yield { key, index, origins, isStaged, isKeyMaterial: family.class === 'key-material' };
       }
     }
   }
@@ -272,6 +279,15 @@ export class LaterWrites {
         if (family?.class === 'grant' || (isOfAccess && family?.class === 'credential' && !family.revokes))
           for (const { firstIndex, value } of all) yield { mount: past, key, firstIndex, value };
       }
+    }
+  }
+
+  /** Yields the later absences of the auth methods that govern `mount`, and that are recovered with it. */
+  *absentMethods(mount: MountEntry): Generator<Readonly<Absence> & { readonly method: MountEntry }> {
+    for (const { past, absences } of new Set(this.#tracked.values())) {
+      if (past.table !== 'auth' || past.uuid === mount.uuid || !isWithin(mount.namespace, past.namespace))
+        continue;
+      for (const absence of absences) yield { ...absence, method: past };
     }
   }
 
@@ -391,7 +407,12 @@ export class LaterWrites {
       tracked.writers.add(uuid);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     }
-    for (const uuid of removedBy(ops)) this.#purged.add(uuid);
+    for (const uuid of removedBy(ops)) {
+      this.#purged.add(uuid);
+      // A recovery also schedules the deletion of its staged data, under a UUID that is not yet mounted.
+      const tracked = this.#tracked.get(uuidStem(uuid));
+      if (tracked?.homes.has(uuid)) recordPresence(tracked, index, false);
+    }
   }
 
   /** Returns the tracked mount that owns a storage key, and the key relative to that mount. */
@@ -441,7 +462,10 @@ export class LaterWrites {
       if (tracked === undefined) continue;
       this.#locations.see(index, mount);
       const { homes, moved } = tracked;
-      if (namespacePath(namespace) === namespacePath(tracked.last.namespace)) tracked.last = mount;
+      const isAtHome = namespacePath(namespace) === namespacePath(tracked.last.namespace);
+      if (isAtHome) tracked.last = mount;
+      // A copy in another namespace leaves the original where it is.
+      if (uuid === tracked.last.uuid) recordPresence(tracked, index, isAtHome);
       if (!homes.has(uuid)) homes.set(uuid, namespace);
       if (sameNamespace(homes.get(uuid), namespace)) moved.delete(uuid);
       else moved.add(uuid);
@@ -464,6 +488,14 @@ export class LaterWrites {
 
 function addName(tracked: TrackedMount | undefined, name: string): void {
   if (tracked !== undefined && tracked.names.size < NAMES_MAX) tracked.names.add(name);
+}
+
+/** Begins or ends an absence at the WAL entry `index`, unless the mount is already in that state. */
+function recordPresence({ absences }: TrackedMount, index: number, isPresent: boolean): void {
+  const last = absences.at(-1);
+  const open = last?.until === Number.POSITIVE_INFINITY ? last : undefined;
+  if (isPresent && open) open.until = index;
+  if (!isPresent && !open) absences.push({ from: index, until: Number.POSITIVE_INFINITY });
 }
 
 function trackingKeyOf({ type, uuid, namespace }: MountEntry): string {

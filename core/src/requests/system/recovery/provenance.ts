@@ -10,7 +10,7 @@ import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { familyOf } from '../../../model/logical/key-table.ts';
 import type { RecoveryPlan, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
-import { sameLocation } from '../../../model/mounts/location.ts';
+import { enablingPath, sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { descend, namespaceById } from '../../../model/namespaces/registry.ts';
 import { mayAllowMore } from '../../../model/policy/grants.ts';
@@ -24,7 +24,7 @@ import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { policiesIn, policiesNamedIn, policiesOfGroups } from '../replication/put-back/login-policies.ts';
 import { PutBackRules } from '../replication/put-back/rules.ts';
 import { type Comparison, ownerFor, rolledBack, viewFor } from './comparison.ts';
-import type { RuleChange } from './later-writes.ts';
+import type { CopiedWrite, RuleChange } from './later-writes.ts';
 import type { RecoveryRun } from './task.ts';
 
 type CallerContext = Comparison & Pick<RecoveryRun, 'caller'>;
@@ -231,29 +231,40 @@ function hasMorePolicies(document: Bytes | undefined, than: Bytes): boolean {
 
 /**
  * Checks that no later key returns under older, wider rules. A whole mount gets its later keys, but the roles of the snapshot.
- * With its namespace it also gets the policies of the snapshot.
+ * With its namespace it also gets the policies and the auth methods of the snapshot.
  */
 export async function admitLaterKeys(
   run: HistoryContext,
   { past, now }: Pair<MountEntry>,
   later: WritesSinceSnapshot,
 ): Promise<void> {
-  let newest = 0;
-  for (const { index, isKeyMaterial } of run.history.copiedWrites(past, later))
-    if (isKeyMaterial) newest = Math.max(newest, index);
-  if (newest === 0) return;
+  const keys = [...run.history.copiedWrites(past, later)].filter(({ isKeyMaterial }) => isKeyMaterial);
+  const path = await undoneRestriction(run, past, keys);
+  const lacks = path && `the mount got keys after a change of ${path}, which the recovery would undo`;
+  await admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: REMEDY_LATER_TIME });
+}
+
+/** Returns the path of a restriction that governed one of the later `keys` of a mount, and that the snapshot lacks. */
+async function undoneRestriction(
+  run: HistoryContext,
+  past: MountEntry,
+  keys: readonly CopiedWrite[],
+): Promise<string | undefined> {
+  const newest = keys.reduce((last, { index }) => Math.max(last, index), 0);
+  if (newest === 0) return undefined;
+  for (const { method, from, until } of run.history.absentMethods(past)) {
+    await run.pace();
+    if (keys.some(({ index, isStaged }) => !isStaged && from < index && index < until))
+      return enablingPath(method);
+  }
   for (const change of run.history.ruleChanges(past)) {
     await run.pace();
     if (change.firstIndex >= newest || !(await mayRestrict(run, change))) continue;
     const { mount, key, value } = change;
-    const { path } = new PutBackRules(run.core).ruling({
-      owner: ownerFor(run.core, mount),
-      key,
-      value: () => value,
-    });
-    const lacks = `the mount got keys after a change of ${path}, which the recovery would undo`;
-    return admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: REMEDY_LATER_TIME });
+    return new PutBackRules(run.core).ruling({ owner: ownerFor(run.core, mount), key, value: () => value })
+      .path;
   }
+  return undefined;
 }
 
 /** Whether the entry allowed less after the change than it does in the snapshot. */
