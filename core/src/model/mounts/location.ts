@@ -5,6 +5,9 @@ import { type MountEntry, mountRequestPath } from './mount.ts';
 
 export type MountLocation = Pick<MountEntry, 'namespace' | 'table' | 'path'>;
 
+/** A location of some data. `arrivalIndex` is the WAL entry that moved the data there, and is absent where it was written. */
+export type Origin = MountLocation & { readonly arrivalIndex?: number };
+
 export function locationOf({ namespace, table, path }: MountLocation): MountLocation {
   return { ...(namespace && { namespace: { id: namespace.id, path: namespace.path } }), table, path };
 }
@@ -46,12 +49,12 @@ export class LocationHistory {
     initial: MountLocation | undefined,
     from: number,
     until: number = Number.POSITIVE_INFINITY,
-  ): readonly MountLocation[] {
+  ): readonly Origin[] {
     const locations = this.#locations.get(uuid) ?? [];
     const first = locations.findLast(({ index }) => index <= from)?.location ?? initial;
     const later = locations
       .filter(({ index }) => index > from && index < until)
-      .map(({ location }) => location);
+      .map(({ index, location }) => ({ ...location, arrivalIndex: index }));
     return first ? [first, ...later] : later;
   }
 }

@@ -9,7 +9,7 @@ import { paceOf, runPaced } from '../../base/pace.ts';
 import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
-import { enablingPath, type MountLocation, sameLocation } from '../../model/mounts/location.ts';
+import { enablingPath, type MountLocation, type Origin, sameLocation } from '../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
 import { descend } from '../../model/namespaces/registry.ts';
 import type { Acl, Capability } from '../../model/policy/acl.ts';
@@ -21,7 +21,7 @@ import type { Core } from './core.ts';
 /** Data that is about to take effect in a mount. */
 export type ReturningData = {
   /** Where it was written, and each location that it then moved to with its mount. Empty when that is unknown. */
-  readonly origins: readonly MountLocation[];
+  readonly origins: readonly Origin[];
   readonly destination: MountLocation & Pick<MountEntry, 'type'>;
   /** Its API path below the mount. Absent when it is the mount itself, or all of its data. */
   readonly below?: string | undefined;
@@ -44,6 +44,11 @@ export const AFTER_MOVE = 'choose a time after the move of its mount, or ask an 
 /** Whether the destination is a location that never had the data. */
 export function isDisplaced({ origins, destination }: ReturningData): boolean {
   return !origins.some((origin) => sameLocation(origin, destination));
+}
+
+/** The WAL entry of the move that first took the data to its destination. 0 if it was written there, or never was there. */
+export function arrivalIndexOf({ origins, destination }: ReturningData): number {
+  return origins.find((origin) => sameLocation(origin, destination))?.arrivalIndex ?? 0;
 }
 
 /** Returns why the data needs a caller with additional rights, or undefined if it needs none. */

@@ -422,6 +422,31 @@ test('a secret waits for the lost revocation of a token that could read it', asy
   assert.deepEqual(await putBack({ all: true }), ['shop/secret/ci/key put-back', 'shop/secret/other same']);
 });
 
+for (const isNew of [false, true]) {
+  test(`a secret waits for a restriction before the move that brought its ${isNew ? 'new mount there' : 'mount back'}`, async () => {
+    let token = '';
+    const { b, putBack, revoke } = await failover({
+      async before(a) {
+        await policy(a, 'reader', 'shop/*');
+        token = await holder(a, 'reader');
+      },
+      async lost(a) {
+        if (isNew) await a.write('payroll/sys/mounts/secret', { type: 'kv' });
+        else await move(a, 'shop/secret', 'payroll/secret');
+        await a.write('payroll/secret/bank', { v: 'payroll' });
+        await a.write('auth/token/revoke', { token });
+        await move(a, 'payroll/secret', isNew ? 'shop/new' : 'shop/secret');
+      },
+    });
+    const path = isNew ? 'shop/new/bank' : 'shop/secret/bank';
+    assert.ok((await putBack({ all: true })).includes(`${path} conflict`));
+    assert.equal(await reads(b, path, token), undefined);
+    await revoke();
+    assert.ok((await putBack({ all: true })).includes(`${path} put-back`));
+    assert.deepEqual([await reads(b, path), await reads(b, path, token)], ['payroll', undefined]);
+  });
+}
+
 test('a secret waits for the lost end of a login that leads to it, directly or through a group', async () => {
   const { list } = await failover({
     async before(a) {

@@ -17,6 +17,7 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import {
+  arrivalIndexOf,
   authorizeReturn,
   isDisplaced,
   type ReturningData,
@@ -151,7 +152,9 @@ export class PutBackAdmission {
     const data = { origins: origins ?? [destination], destination, below: write.below };
     if (isDisplaced(data) || onlyRemoves(write, plan)) return data;
     if (!this.#isKnown) return { ...data, lacks: UNKNOWN };
-    for await (const restriction of this.#prerequisites.missing(tx, write, destination, together)) {
+    // Data that moved to the destination with its mount counts as written there at the time of the move.
+    const arrived = { ...write, lastIndex: Math.max(write.lastIndex, arrivalIndexOf(data)) };
+    for await (const restriction of this.#prerequisites.missing(tx, arrived, destination, together)) {
       if (isPlanned(restriction)) continue;
       const { kind, path } = restriction;
       return {

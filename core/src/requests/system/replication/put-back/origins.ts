@@ -4,7 +4,12 @@
  */
 
 import { namespacePath } from '../../../../base/namespace.ts';
-import { LocationHistory, type MountLocation, sameLocation } from '../../../../model/mounts/location.ts';
+import {
+  LocationHistory,
+  type MountLocation,
+  type Origin,
+  sameLocation,
+} from '../../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { type Move, movesOf } from '../../../../model/mounts/moves.ts';
 import { mountsIn } from '../../../../model/mounts/stored-table.ts';
@@ -90,7 +95,7 @@ export class Origins {
    * Returns the locations at which the data of a write may have been stored. The write was made at the WAL index `index`, when
    * `mount` had the UUID `uuid`. See `ReturningData.origins`.
    */
-  of(mount: MountEntry, uuid: string, index = 0): readonly MountLocation[] {
+  of(mount: MountEntry, uuid: string, index = 0): readonly Origin[] {
     const start = this.#starts.get(mount.uuid);
     // An incomplete set may lack a move, but then it has a later state of the table.
     const isKnown =
