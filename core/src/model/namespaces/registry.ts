@@ -115,6 +115,14 @@ export function isSameTenant(past: NamespaceEntry, now: NamespaceEntry): boolean
   return now.path === past.path && now.originId !== undefined && now.originId === past.originId;
 }
 
+/** Returns the ID that a namespace had in the snapshot of its last recovery, if that snapshot is not older than `snapshot`. */
+export function sourceSince(
+  { source }: NamespaceEntry,
+  snapshot: { readonly index: number; readonly time: number },
+): string | undefined {
+  return source && snapshot.index <= source.index && snapshot.time <= source.time ? source.id : undefined;
+}
+
 /** The last segment of its path. */
 export function nameOf({ path }: Namespace): string {
   return path.slice(path.lastIndexOf('/', path.length - 2) + 1, -1);

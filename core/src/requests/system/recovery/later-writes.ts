@@ -22,7 +22,7 @@ import {
 } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
-import { familyOf, type KeyTable } from '../../../model/logical/key-table.ts';
+import { familyOf, type KeyFamily, type KeyTable } from '../../../model/logical/key-table.ts';
 import type { LaterWrite, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { removedBy } from '../../../model/mounts/deletions.ts';
@@ -35,6 +35,7 @@ import {
   isSameTenant,
   type NamespaceEntry,
   nameOf,
+  sourceSince,
 } from '../../../model/namespaces/registry.ts';
 import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -67,8 +68,16 @@ export type CopiedWrite = Pick<ReturningData, 'origins'> & {
   readonly isStaged: boolean;
 };
 
-/** A range of the WAL in which a mount was disabled, or in another namespace. `until` is Infinity if it has not returned. */
-type Absence = { readonly from: number; until: number };
+/** A range of WAL indexes. `until` is Infinity if it has not ended. */
+type WalRange = { readonly from: number; until: number };
+
+/** A mount that an earlier recovery created from `original`. Its staging began at the WAL entry `from`. */
+export type MountCopy = {
+  readonly original: MountEntry;
+  readonly from: number;
+  /** Whether a key of the snapshot's mount holds a rule that the copy was created without. */
+  readonly lacksRule: (key: string) => boolean;
+};
 
 /** A later write to an entry that grants access. */
 export type RuleChange = Pick<Write, 'firstIndex' | 'value'> & {
@@ -90,7 +99,13 @@ type TrackedMount = {
   readonly homes: Map<string, Namespace | undefined>;
   /** The UUIDs that have moved out of that namespace. */
   readonly moved: Set<string>;
-  readonly absences: Absence[];
+  /**
+   * When the mount was disabled or in another namespace. For the system mount of a namespace, when the namespace had the policies
+   * and identities of an earlier time.
+   */
+  readonly absences: WalRange[];
+  /** When an earlier recovery staged each UUID. */
+  readonly stagings: Map<string, WalRange>;
   /**
    * The first `NAMES_MAX` keys of ordinary data that were written. For the system mount of a namespace, the paths of its mounts
    * and child namespaces.
@@ -191,6 +206,7 @@ export class LaterWrites {
         writers: new Set(),
         moved: new Set(),
         absences: [],
+        stagings: new Map(),
         names: new Set(),
         last: mount,
       });
@@ -266,29 +282,39 @@ export class LaterWrites {
     }
   }
 
-  /**
-   * Yields the later changes of the rules that govern `mount`: its roles, and the policies, identities and logins that are
-   * recovered with it.
-   */
+  /** Yields the later changes of the rules that govern `mount`. */
   *ruleChanges(mount: MountEntry): Generator<RuleChange> {
-    for (const { past, keys, writes } of new Set(this.#tracked.values())) {
-      const isOfAccess = past.table === 'auth' || SINGLETON_TYPES.has(past.type);
-      if (past.uuid !== mount.uuid && !(isOfAccess && isWithin(mount.namespace, past.namespace))) continue;
-      for (const [key, all] of writes) {
-        const family = familyOf(keys, key);
-        if (family?.class === 'grant' || (isOfAccess && family?.class === 'credential' && !family.revokes))
+    for (const { past, keys, writes } of this.#governing(mount))
+      for (const [key, all] of writes)
+        if (isRule(past, familyOf(keys, key)))
           for (const { firstIndex, value } of all) yield { mount: past, key, firstIndex, value };
-      }
-    }
   }
 
-  /** Yields the later absences of the auth methods that govern `mount`, and that are recovered with it. */
-  *absentMethods(mount: MountEntry): Generator<Readonly<Absence> & { readonly method: MountEntry }> {
-    for (const { past, absences } of new Set(this.#tracked.values())) {
-      if (past.table !== 'auth' || past.uuid === mount.uuid || !isWithin(mount.namespace, past.namespace))
-        continue;
-      for (const absence of absences) yield { ...absence, method: past };
-    }
+  /** Yields the later absences of the other mounts whose rules govern `mount`. */
+  *absences(mount: MountEntry): Generator<Readonly<WalRange> & { readonly absent: MountEntry }> {
+    for (const { past, absences } of this.#governing(mount))
+      if (past.uuid !== mount.uuid) for (const absence of absences) yield { ...absence, absent: past };
+  }
+
+  /** Yields the later copies of the mounts whose rules govern `mount`. A copy of an earlier time lacks rules without deleting them. */
+  *copies(mount: MountEntry): Generator<MountCopy> {
+    for (const { past, keys, writes, homes, stagings } of this.#governing(mount))
+      for (const [uuid, { from, until }] of stagings) {
+        const isAtHome = namespacePath(homes.get(uuid)) === namespacePath(past.namespace);
+        if (!homes.has(uuid) || !(isAtHome || past.uuid === mount.uuid)) continue;
+        const lacksRule = (key: string) =>
+          isRule(past, familyOf(keys, key)) &&
+          !writes.get(key)?.some((write) => write.uuid === uuid && write.firstIndex <= until);
+        yield { original: past, from, lacksRule };
+      }
+  }
+
+  /** Returns `mount` for its roles, and the mounts of the policies, identities and logins that are recovered with it. */
+  #governing(mount: MountEntry): readonly TrackedMount[] {
+    return [...new Set(this.#tracked.values())].filter(
+      ({ past }) =>
+        past.uuid === mount.uuid || (grantsAccess(past) && isWithin(mount.namespace, past.namespace)),
+    );
   }
 
   #isHome(mount: MountEntry, { namespace }: MountLocation): boolean {
@@ -376,7 +402,7 @@ export class LaterWrites {
       if (value !== undefined && partOfKey(key) !== undefined)
         this.#recordMounts(index, mountsIn(key, await this.#plaintext(key, value)));
       if (value !== undefined && key.startsWith(CHILDREN))
-        await this.#recordNamespace(parseJsonEntry(await this.#plaintext(key, value)));
+        await this.#recordNamespace(index, parseJsonEntry(await this.#plaintext(key, value)));
       if (value !== undefined && QUOTA.test(key)) this.quotas.set(key, await this.#plaintext(key, value));
       const { followed: tracked, uuid, below } = this.#locate(key);
       if (tracked === undefined || (value === undefined && this.#purged.has(uuid))) continue;
@@ -412,6 +438,8 @@ export class LaterWrites {
       // A recovery also schedules the deletion of its staged data, under a UUID that is not yet mounted.
       const tracked = this.#tracked.get(uuidStem(uuid));
       if (tracked?.homes.has(uuid)) recordPresence(tracked, index, false);
+      else if (!tracked?.stagings.has(uuid))
+        tracked?.stagings.set(uuid, { from: index, until: Number.POSITIVE_INFINITY });
     }
   }
 
@@ -439,11 +467,16 @@ export class LaterWrites {
    * Records a write to a namespace entry. A namespace that was recovered under its own name counts as the snapshot's namespace.
    * Entries removed by its deletion do not count as revocations.
    */
-  async #recordNamespace(now: NamespaceEntry): Promise<void> {
+  async #recordNamespace(index: number, now: NamespaceEntry): Promise<void> {
     addName(this.#tracked.get(`system ${now.parentId}`), `${nameOf(now)}/`);
     const past = (await descend(this.#comparison.past, undefined, now.path)).chain.at(-1);
     if (past?.path !== now.path || !isSameTenant(past, now)) return;
     this.locks.set(past.id, now.lock);
+    const system = this.#tracked.get(`system ${past.id}`);
+    const sourceId = sourceSince(now, this.#comparison.snapshot);
+    const isAsLate =
+      now.id === past.id || (sourceId !== undefined && this.#tracked.get(`system ${sourceId}`) === system);
+    if (system && !isAsLate) recordPresence(system, index, false);
     for (const type of BUILTIN_TYPES) {
       const [tracked, uuid] = [this.#tracked.get(`${type} ${past.id}`), builtinUuid(type, now.id)];
       if (tracked === undefined) continue;
@@ -466,6 +499,8 @@ export class LaterWrites {
       if (isAtHome) tracked.last = mount;
       // A copy in another namespace leaves the original where it is.
       if (uuid === tracked.last.uuid) recordPresence(tracked, index, isAtHome);
+      const staging = tracked.stagings.get(uuid);
+      if (staging) staging.until = Math.min(staging.until, index);
       if (!homes.has(uuid)) homes.set(uuid, namespace);
       if (sameNamespace(homes.get(uuid), namespace)) moved.delete(uuid);
       else moved.add(uuid);
@@ -484,6 +519,17 @@ export class LaterWrites {
     if (restores.length > 0) throw new LostKey();
     throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
   }
+}
+
+function grantsAccess({ table, type }: MountEntry): boolean {
+  return table === 'auth' || SINGLETON_TYPES.has(type);
+}
+
+/** Whether the entries of a family say who may do what: roles, policies, identities and logins. */
+function isRule(mount: MountEntry, family: KeyFamily | undefined): boolean {
+  return (
+    family?.class === 'grant' || (grantsAccess(mount) && family?.class === 'credential' && !family.revokes)
+  );
 }
 
 function addName(tracked: TrackedMount | undefined, name: string): void {

@@ -104,6 +104,60 @@ test('a namespace returns with its last lock, and without keys that its former p
   assert.equal((await a.read('sys/namespaces/frozen')).at('data.locked'), true);
 });
 
+test('a key of a copy does not return under a login, a policy or a role that the copy lacked', async () => {
+  const rules = [
+    ['team/auth/people/users/ann', { password: 'secret' }, 'team/', 'sys/namespaces/team'],
+    ['team/auth/people/users/ann', { password: 'secret' }, 'team/auth/people/', 'team/sys/auth/people'],
+    [
+      'team/sys/policies/acl/dev',
+      { policy: 'path "pki/*" { capabilities = ["update"] }' },
+      'team/',
+      'sys/namespaces/team',
+    ],
+    ['team/pki/roles/web', { allow_any_name: true }, 'team/pki/', 'team/sys/mounts/pki'],
+  ] as const;
+  for (const [rule, body, copied, removal] of rules)
+    for (const copy of ['lacks the rule', 'has the rule', 'gets no key']) {
+      const { world, a } = await RecoveryWorld.with({});
+      await a.write('sys/namespaces/team');
+      await a.write('team/sys/auth/people', { type: 'userpass' });
+      await a.write('team/sys/mounts/pki', { type: 'pki' });
+      await a.write('team/pki/root/generate/internal', CA);
+      const earlier = await world.snapshot(a);
+      await a.write(rule, body);
+      const past = await world.snapshot(a);
+      await world.remove(a, removal);
+      await (await (copy === 'has the rule' ? past : earlier).on(a)).recover(copied);
+      if (copy !== 'gets no key') await a.write('team/pki/root/generate/internal', CA);
+      await world.remove(a, 'sys/namespaces/team');
+      const recovery = (await past.on(a)).as(await world.token(a, ON_CALL)).recover('team/');
+      if (copy === 'lacks the rule')
+        await assert.rejects(
+          recovery,
+          new RegExp(`403.*change of ${copied === 'team/' ? copied : rule},`, 's'),
+          rule,
+        );
+      else assert.equal((await recovery).counts.refused, 0, `${copied} ${copy}`);
+    }
+});
+
+test('a key that only a copy had does not return under a login that was created after its deletion', async () => {
+  const { world, a } = await RecoveryWorld.with({});
+  await a.write('sys/namespaces/team');
+  await a.write('team/sys/auth/people', { type: 'userpass' });
+  await a.write('team/sys/mounts/totp', { type: 'totp' });
+  await a.write('team/totp/keys/bank', { key: 'JBSWY3DPEHPK3PXP' });
+  const earlier = await world.snapshot(a);
+  await world.remove(a, 'team/totp/keys/bank');
+  await a.write('team/auth/people/users/ann', { password: 'secret' });
+  const past = await world.snapshot(a);
+  await world.remove(a, 'sys/namespaces/team');
+  await (await earlier.on(a)).recover('team/');
+  await world.remove(a, 'sys/namespaces/team');
+  const onCall = (await past.on(a)).as(await world.token(a, ON_CALL));
+  await assert.rejects(onCall.recover('team/'), /403.*got keys after a change of team\//s);
+});
+
 test('the policies of a user do not return to a later user of the same name', async () => {
   const { world, a } = await RecoveryWorld.with({ 'auth/people': 'userpass' });
   const write = (name: string, password: string, token_policies: string) =>

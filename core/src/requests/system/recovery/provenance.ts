@@ -12,11 +12,12 @@ import { familyOf } from '../../../model/logical/key-table.ts';
 import type { RecoveryPlan, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
 import { enablingPath, sameLocation } from '../../../model/mounts/location.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
-import { descend, namespaceById } from '../../../model/namespaces/registry.ts';
+import { descend, namespaceById, sourceSince } from '../../../model/namespaces/registry.ts';
 import { mayAllowMore } from '../../../model/policy/grants.ts';
 import { POLICY_PREFIX, type PolicyEntry } from '../../../model/policy/policies.ts';
 import { roleOnlyWidens } from '../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../../storage/barrier/listing.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AFTER_MOVE, authorizeReturn, type Requester, type ReturningData } from '../../kernel/provenance.ts';
@@ -32,6 +33,8 @@ type HistoryContext = CallerContext & Pick<RecoveryRun, 'history'>;
 
 /** An item's path below the mount, and the function that plans its recovery. */
 type Item = { readonly below: string; readonly planIn: (tx: Tx) => Promise<RecoveryPlan> };
+
+const SCAN_PAGE_KEYS = 256;
 
 const REMEDY_LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
@@ -88,12 +91,11 @@ async function recoveredEarlier(
   { live, past, snapshot }: Comparison,
   { namespace }: MountEntry,
 ): Promise<string | undefined> {
-  for (const { id, path, originId, source } of (await descend(live, undefined, namespacePath(namespace)))
-    .chain) {
-    if (originId === undefined || (await namespaceById(past, id))) continue;
-    const isAsLate = source && snapshot.index <= source.index && snapshot.time <= source.time;
-    if (!isAsLate || !(await namespaceById(past, source.id)))
-      return `the namespace ${path} was recovered as of another time, and may have policies or logins that were removed before this one`;
+  for (const entry of (await descend(live, undefined, namespacePath(namespace))).chain) {
+    if (entry.originId === undefined || (await namespaceById(past, entry.id))) continue;
+    const sourceId = sourceSince(entry, snapshot);
+    if (sourceId === undefined || !(await namespaceById(past, sourceId)))
+      return `the namespace ${entry.path} was recovered as of another time, and may have policies or logins that were removed before this one`;
   }
   return undefined;
 }
@@ -239,9 +241,49 @@ export async function admitLaterKeys(
   later: WritesSinceSnapshot,
 ): Promise<void> {
   const keys = [...run.history.copiedWrites(past, later)].filter(({ isKeyMaterial }) => isKeyMaterial);
-  const path = await undoneRestriction(run, past, keys);
+  const path =
+    (await undoneAbsence(run, past, await withoutCopies(run, past, keys))) ??
+    (await undoneRestriction(run, past, keys));
   const lacks = path && `the mount got keys after a change of ${path}, which the recovery would undo`;
   await admitRecovery(run, { origins: [now], destination: now, lacks }, { remedy: REMEDY_LATER_TIME });
+}
+
+/** Leaves out the writes with which an earlier recovery copied a key that the snapshot, or an earlier write, already has. */
+async function withoutCopies(
+  run: Comparison,
+  mount: MountEntry,
+  keys: readonly CopiedWrite[],
+): Promise<readonly CopiedWrite[]> {
+  const view = await viewFor(run.core, run.past, mount);
+  const [seen, kept] = [new Set<string>(), [] as CopiedWrite[]];
+  for (const write of keys) {
+    await run.pace();
+    if (!write.isStaged || !(seen.has(write.key) || (await view.get(write.key)))) kept.push(write);
+    seen.add(write.key);
+  }
+  return kept;
+}
+
+/** Returns the path of a rule of the snapshot that was absent, though not deleted, when a mount got one of the later `keys`. */
+async function undoneAbsence(
+  run: HistoryContext,
+  past: MountEntry,
+  keys: readonly CopiedWrite[],
+): Promise<string | undefined> {
+  for (const { absent, from, until } of run.history.absences(past)) {
+    await run.pace();
+    if (keys.some(({ index }) => from < index && index < until))
+      return absent.table === 'auth' ? enablingPath(absent) : namespacePath(absent.namespace);
+  }
+  for (const { original, from, lacksRule } of run.history.copies(past)) {
+    if (!keys.some(({ index }) => from < index)) continue;
+    const view = await viewFor(run.core, run.past, original);
+    for await (const key of eachKey(view, '', SCAN_PAGE_KEYS)) {
+      await run.pace();
+      if (lacksRule(key)) return pathOfRule(run, { mount: original, key, value: await view.get(key) });
+    }
+  }
+  return undefined;
 }
 
 /** Returns the path of a restriction that governed one of the later `keys` of a mount, and that the snapshot lacks. */
@@ -252,19 +294,15 @@ async function undoneRestriction(
 ): Promise<string | undefined> {
   const newest = keys.reduce((last, { index }) => Math.max(last, index), 0);
   if (newest === 0) return undefined;
-  for (const { method, from, until } of run.history.absentMethods(past)) {
-    await run.pace();
-    if (keys.some(({ index, isStaged }) => !isStaged && from < index && index < until))
-      return enablingPath(method);
-  }
   for (const change of run.history.ruleChanges(past)) {
     await run.pace();
-    if (change.firstIndex >= newest || !(await mayRestrict(run, change))) continue;
-    const { mount, key, value } = change;
-    return new PutBackRules(run.core).ruling({ owner: ownerFor(run.core, mount), key, value: () => value })
-      .path;
+    if (change.firstIndex < newest && (await mayRestrict(run, change))) return pathOfRule(run, change);
   }
   return undefined;
+}
+
+function pathOfRule({ core }: Comparison, { mount, key, value }: Omit<RuleChange, 'firstIndex'>): string {
+  return new PutBackRules(core).ruling({ owner: ownerFor(core, mount), key, value: () => value }).path;
 }
 
 /** Whether the entry allowed less after the change than it does in the snapshot. */
