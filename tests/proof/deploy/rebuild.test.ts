@@ -119,6 +119,30 @@ for (const seal of ['static', 'shamir'] as const) {
     assert.equal(await up({ send: readOnly }), 0);
   });
 
+  test(`a rebuild with a ${seal} seal names the directory whose key shares a rekey has replaced`, async (t) => {
+    const { a, b, up, destroy, restart, interrupted, output, read, write, must, store, value } =
+      await livedIn(t, seal);
+    const rekey = seal === 'shamir' ? 'sys/rekey' : 'sys/rekey-recovery-key';
+    const { nonce } = await must(a, 'POST', `${rekey}/init`, { secret_shares: 3, secret_threshold: 2 });
+    await must(a, 'POST', `${rekey}/update`, { nonce, key: read(LAYOUT.keyShare(1)) });
+    const { keys } = await must(a, 'POST', `${rekey}/update`, { nonce, key: read(LAYOUT.keyShare(2)) });
+    await store(a, 'second');
+    const hint = /were read from \S+secrets\/key-shares\. If a rekey has replaced them/;
+    if (seal === 'shamir') {
+      await restart(b, 'wiped');
+      assert.ok(await interrupted(({ path }) => path.endsWith('drill/start'), { rebuilds: true }));
+      await restart(b);
+      assert.ok(await interrupted(() => hint.test(output()), { rebuilds: true }));
+    } else {
+      await destroy();
+      write(LAYOUT.sealKey('a'), 'c'.repeat(64));
+      await assert.rejects(up({ rebuilds: true }), hint);
+    }
+    for (const [at, share] of keys.entries()) write(LAYOUT.keyShare(at + 1), share);
+    assert.equal(await up({ rebuilds: true }), 0);
+    assert.equal(await value(a), 'second');
+  });
+
   test(`a lost site with a ${seal} seal follows the other one, which is never wiped or promoted`, async (t) => {
     const { a, b, up, restart, read, value, write, readOnly, must } = await livedIn(t, seal);
     await restart(a, 'wiped');

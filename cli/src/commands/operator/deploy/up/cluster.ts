@@ -11,6 +11,7 @@ import { type NodeHealth, nodesOf } from './nodes.ts';
 import { allOf, allowing, hasStatus, Pending, reasonOf } from './requests.ts';
 import type { Run } from './run.ts';
 import type { SiteKeys, SiteState } from './state.ts';
+import { staleSharesHint } from './stored-shares.ts';
 
 export class Cluster {
   readonly run: Run;
@@ -87,7 +88,8 @@ export class Cluster {
             path: 'sys/seal-status',
           });
           const what = `${address} ${initialized ? 'is sealed' : 'has not joined its cluster'}`;
-          return [what, status.seal_reason ?? refusal].filter(Boolean).join(': ');
+          const reason = [what, status.seal_reason ?? refusal].filter(Boolean).join(': ');
+          return [reason, refusal && initialized && staleSharesHint(this.run)].filter(Boolean).join('. ');
         }),
     );
     if (reasons.length > 0) throw new Pending(reasons.join('; '));

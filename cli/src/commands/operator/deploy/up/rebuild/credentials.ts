@@ -3,8 +3,7 @@
  * deployment. They come from the deployment directory, the environment or a prompt, and are not saved. Replacing single hosts
  * (kind `hosts`) needs only the on-call token, and replacing a site needs an administrator.
  */
-import { existsSync, readdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
 import { ON_CALL } from '@holdfast/api/operator-policies';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { variable } from '../../../../../environment.ts';
@@ -12,24 +11,18 @@ import { Failure, RequestError } from '../../../../../failure.ts';
 import { askHidden, askKeyShare } from '../../../../../input/hidden.ts';
 import { logIn, onCallToken, passwordOf } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { readOptional } from '../files.ts';
 import { allowing, DR } from '../requests.ts';
 import type { Run } from '../run.ts';
+import { SHARES_DIRECTORY, storedShares } from '../stored-shares.ts';
 
-/** A longer file holds a PGP-encrypted share, which cannot be used. */
-const SHARE_LENGTH_MAX = 100;
 /** The TTL of the on-call token with which this run reads the DR secondary's status. */
 const TOKEN_TTL = '8h';
 const DRY_RUN_TOKEN_TTL = '1m';
 
 /** Collects key shares from the directory, and from the key holders if it has too few. */
 export async function collectKeyShares(run: Run): Promise<void> {
-  const { folder, description, call } = run.options;
-  const directory = dirname(LAYOUT.keyShare(1));
-  const shares = (existsSync(run.pathOf(directory)) ? readdirSync(run.pathOf(directory)) : [])
-    .filter((name) => !name.startsWith('.'))
-    .map((name) => readOptional(folder, `${directory}/${name}`)?.trim() ?? '')
-    .filter((text) => text !== '' && text.length <= SHARE_LENGTH_MAX);
+  const { description, call } = run.options;
+  const shares = storedShares(run);
   if (shares.length < description.keyThreshold && canPrompt(run)) {
     const ask = () =>
       askKeyShare(call.host, `Key share ${shares.length + 1} (will be hidden; none to continue): `);
@@ -38,7 +31,7 @@ export async function collectKeyShares(run: Run): Promise<void> {
   if (shares.length === 0)
     throw new Failure(
       1,
-      `This rebuild needs ${description.keyThreshold} key shares. Enter them at a terminal, or put each into a file in ${run.pathOf(directory)}.`,
+      `This rebuild needs ${description.keyThreshold} key shares. Enter them at a terminal, or put each into a file in ${run.pathOf(SHARES_DIRECTORY)}.`,
     );
   run.keyShares = shares;
 }

@@ -19,6 +19,7 @@ import { enablePrimary } from '../replication.ts';
 import { allowing, DR, hasStatus, Pending, reasonOf } from '../requests.ts';
 import type { Run } from '../run.ts';
 import type { Rebuild } from '../state.ts';
+import { staleSharesHint } from '../stored-shares.ts';
 import { collectKeyShares } from './credentials.ts';
 
 const RESTORE_MS_MAX = 24 * 3_600_000;
@@ -102,7 +103,10 @@ async function sendRestore(
     if (error.body.includes('is being restored')) throw new Pending(reasonOf(error));
     if (time !== '' && error.body.includes('no backup covers'))
       throw new Failure(2, `${error.message.trimEnd()}\n\nGive another -time, or -time=latest.`);
-    if (!error.body.includes('do not open the backup') || run.keyShares !== undefined) throw error;
+    if (!error.body.includes('do not open the backup')) throw error;
+    const hint = staleSharesHint(run);
+    if (hint) throw new Failure(2, `${error.message.trimEnd()}\n\n${hint}`);
+    if (run.keyShares !== undefined) throw error;
   } finally {
     done.abort();
     await progress;
