@@ -1,6 +1,8 @@
 /** Recoveries from the backups that `deploy up` has configured. */
 import assert from 'node:assert/strict';
-import { chmodSync, statSync } from 'node:fs';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import type { OnCall } from '../on-call.ts';
@@ -70,6 +72,7 @@ export async function backupsAreFailing(call: OnCall): Promise<void> {
   // Both runs only spare the wait for the schedule.
   assert.notEqual((await call.attempt(primary, 'operator dr backup run -full')).status, 0);
   await call.isSentTo(primary, 'backups-are-failing');
+  await call.watch(primary, 'operator dr status -brief', /^Problem: +The backup "main" has failed: EACCES/m);
   await call.watch(primary, 'operator dr doctor', /^backups +warn/m);
   chmodSync(deployment.backupDirectory, mode);
   await call.run(primary, 'operator dr backup run -full');
@@ -77,6 +80,9 @@ export async function backupsAreFailing(call: OnCall): Promise<void> {
 
 export async function sitesAreDestroyed(call: OnCall): Promise<void> {
   const { deployment, writers } = call;
+  // A rekey in an earlier procedure may have outdated the shares in the directory, so the key holders supply theirs.
+  for (const [at, share] of call.primary.keys.entries())
+    writeFileSync(join(deployment.folder, LAYOUT.keyShare(at + 1)), share);
   const rebuild = async (sites: readonly Cluster[], token: string) => {
     await Promise.all(sites.map((site) => site.stop('SIGKILL')));
     for (const server of sites.flatMap(({ servers }) => servers)) deployment.wipe(server);

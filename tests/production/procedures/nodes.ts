@@ -9,7 +9,10 @@ export async function nodeIsDown(call: OnCall): Promise<void> {
   await lost.stop('SIGKILL');
   await writers.nextWrite();
   await call.isSentTo(secondary, 'a-node-is-down');
+  const other = primary.servers.find((server) => server !== lost) ?? assert.fail();
+  await call.watch(other, 'operator dr status -brief', /primary, 2 of 3 nodes up$.*^Problem: +The node /ms);
   await primary.resume([lost]);
+  await call.watch(primary, 'operator dr status -brief', /primary, 3 of 3 nodes up$/m);
 }
 
 export async function serverIsSealed(call: OnCall): Promise<void> {
