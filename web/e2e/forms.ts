@@ -126,11 +126,10 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   },
   'tools/wrap.tsx': { screens: ['tools-wrap'], valid: { 'Key 1': 'other' } },
   'secondary/decode.tsx': {
-    screens: ['dr-operation-token-made'],
+    screens: ['dr-operation-token-made', 'dr-operation-token-decrypt'],
     buttons: ['Decode here'],
     sendsNothing: true,
   },
-  'secondary/decrypt.tsx': { screens: ['dr-operation-token-decrypt'], sendsNothing: true },
   'secondary/manage-secondary.tsx': {
     screens: ['dr-manage'],
     buttons: ['Recover', 'Reindex', 'Check the index'],

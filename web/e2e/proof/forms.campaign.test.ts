@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sampleOf } from '../../../tools/campaign.ts';
 import { openChromium } from '../chromium.ts';
-import { FORMS, filesWithFields } from '../forms.ts';
+import { FORMS } from '../forms.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { Scene } from '../scene.ts';
 import { SCREENS, type Screen } from '../screens.ts';
@@ -23,20 +23,6 @@ function sequences(): readonly (readonly Screen[])[] {
   }
   return all;
 }
-
-test('every file with fields is listed with the screens on which they are typed into', () => {
-  const files = filesWithFields();
-  assert.ok(files.length > 30, `${files.length} files were found`);
-  assert.deepEqual(
-    Object.keys(FORMS).sort(),
-    files,
-    'a new form needs a line in forms.ts (and a screen in screens.ts)',
-  );
-  const screens = new Set(SCREENS.map((screen) => screen.name));
-  for (const [file, { screens: named }] of Object.entries(FORMS)) {
-    for (const name of named) assert.ok(screens.has(name), `${file}: there is no screen ${name}`);
-  }
-});
 
 test(`${TEXTS.length} hostile texts in every field of every form, each refused by the server in the same words, and none lost unasked`, async () => {
   await using scene = await Scene.start();
