@@ -1,3 +1,4 @@
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Fact } from '../world/history.ts';
 import type { Operation } from '../world/operations.ts';
 import type { World } from '../world/world.ts';
@@ -26,7 +27,7 @@ function checkRead(world: World, read: Operation): void {
   const calls = world.operations.all.filter(
     ({ subject, kind }) => subject === read.subject && (kind === 'put' || kind === 'delete'),
   );
-  if (awaitsReplica(world, read) && isLastAcknowledged(calls, got)) return;
+  if (isLossUndetected(world, read, head) && isLastAcknowledged(calls, got)) return;
   const madeBy = (fact: Fact | undefined) => calls.find((call) => fact !== undefined && call.fact === fact);
   const known = madeBy(facts.at(-1));
   if (known !== undefined) {
@@ -50,12 +51,16 @@ function checkRead(world: World, read: Operation): void {
   }
 }
 
-/** The history already lacks what the database lost. The active node learns of that only when a replica takes over. */
-function awaitsReplica(world: World, { machine }: Operation): boolean {
-  return (
-    world.rolledBack.has(machine.name) &&
-    world.several.some(({ name, database }) => name === machine.name && !database.up)
-  );
+/**
+ * Whether the database has lost WAL entries that the active node still has in memory. The history lacks them at once. The node
+ * learns of the loss only when it reconnects to the promoted replica, and then writes them again.
+ */
+function isLossUndetected(world: World, { machine }: Operation, stored: Head): boolean {
+  if (!world.rolledBack.has(machine.name) || !world.several.some(({ name }) => name === machine.name))
+    return false;
+  const known = machine.vault?.core.barrier.ledger.head();
+  const last = known && world.history.records.get(known.hash);
+  return last !== undefined && !world.history.holds(stored, last);
 }
 
 function isLastAcknowledged(calls: readonly Operation[], got: string | undefined): boolean {
