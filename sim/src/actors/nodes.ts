@@ -75,6 +75,8 @@ const TROUBLES = {
     order.reply = { kind: 'lost' };
     order.ended = world.now;
     world.rolledBack.add(cluster.name);
+    for (const { vault, headsAtFailover } of cluster.nodes.values())
+      if (vault !== undefined) headsAtFailover.push(vault.core.barrier.ledger.head());
     const lost = await cluster.database.failOver(
       1 + random.below(20),
       random.pick([300, 3000]) * random.between(0.5, 1.5),

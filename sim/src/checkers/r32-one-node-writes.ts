@@ -23,8 +23,15 @@ const ROLE_CHANGES: readonly string[] = [
   'restore',
 ];
 
-/** WAL entries that a database had stored and then lost. */
-type Loss = { readonly from: number; readonly to: number; readonly knower: string };
+type Indexes = { readonly from: number; readonly to: number };
+
+/** WAL entries up to `head` that a database had stored and then lost. `writer` is the ID of the node that was active. */
+type Loss = {
+  readonly cluster: SeveralNodes;
+  readonly from: number;
+  readonly head: Head;
+  readonly writer: string;
+};
 
 export const R32: Invariant = {
   id: 'R32',
@@ -33,20 +40,18 @@ export const R32: Invariant = {
   watch: (world) => {
     for (const cluster of world.several) void watchTakeovers(world, cluster);
     const register = new Register(world);
-    const heads = new Map<string, { readonly head: Head; readonly knower: string }>();
+    const heads = new Map<string, { readonly head: Head; readonly writer: string }>();
     const losses: Loss[] = [];
-    const told: { readonly from: number; readonly to: number }[] = [];
+    const logged: Indexes[] = [];
     /** Apparent violations, which are acceptable if the database lost commits and the log reports it. */
     const doubts: string[] = [];
-    const isExcused = ({ from, to, knower }: Loss) =>
-      told.some((each) => each.from <= from && each.to >= to) ||
-      !world.several.some((cluster) => [...cluster.nodes.values()].some((node) => node.id === knower));
+    const isLogged = ({ from, to }: Indexes) => logged.some((each) => each.from <= from && each.to >= to);
     return {
       committed({ disk, after, current }) {
         const cluster = world.several.find(({ name }) => name === disk.name);
         if (cluster === undefined || !current || after.repairing) return;
         const before = heads.get(disk.name);
-        heads.set(disk.name, { head: after.head, knower: cluster.active?.id ?? before?.knower ?? '' });
+        heads.set(disk.name, { head: after.head, writer: cluster.active?.id ?? before?.writer ?? '' });
         const last = before && world.history.records.get(before.head.hash);
         if (before === undefined || last === undefined || world.history.holds(after.head, last)) return;
         if (world.commands.some(({ kind, machine }) => machine === cluster && ROLE_CHANGES.includes(kind))) {
@@ -54,7 +59,7 @@ export const R32: Invariant = {
         }
         const from = world.history.fork(before.head, after.head) + 1;
         world.note('checker', `${disk.name} lost records ${from} to ${before.head.index}`);
-        losses.push({ from, to: before.head.index, knower: before.knower });
+        losses.push({ cluster, from, ...before });
       },
       answered(machine, request, reply) {
         const call = world.register.get(request.id);
@@ -66,12 +71,14 @@ export const R32: Invariant = {
       },
       logged(_machine, _level, message, { from_index: from, to_index: to }) {
         if (message.startsWith('the storage has lost acknowledged WAL entries'))
-          told.push({ from: Number(from), to: Number(to) });
+          logged.push({ from: Number(from), to: Number(to) });
       },
       async phaseEnded(phase) {
         if (phase !== 'liveness') return;
         for (const cluster of world.several) await askEveryNode(world, cluster);
-        const silent = losses.find((loss) => !isExcused(loss));
+        const silent = losses
+          .map((loss) => reportableOf(world, loss))
+          .find((lost) => lost && !isLogged(lost));
         if (silent !== undefined) {
           world.violate('R32', `records ${silent.from} to ${silent.to} are lost, and no log says so`);
         } else if (losses.length === 0 && doubts[0] !== undefined) world.violate('R32', doubts[0]);
@@ -79,6 +86,21 @@ export const R32: Invariant = {
     };
   },
 };
+
+/**
+ * Returns the lost WAL entries that a log must name: those that are still missing, and that a running node knows were stored. The
+ * writer does not know that of a commit whose response the failover cut off.
+ */
+function reportableOf(world: World, { cluster, head, writer, from: first }: Loss): Indexes | undefined {
+  const node = [...cluster.nodes.values()].find(({ id }) => id === writer);
+  if (node === undefined) return undefined;
+  const sharedWith = (other: Head) => world.history.fork(head, other);
+  const stored = world.history.standing(cluster.name)?.head;
+  const from = Math.max(first, stored === undefined ? 0 : sharedWith(stored) + 1);
+  const to =
+    node.headsAtFailover.length === 0 ? head.index : Math.max(...node.headsAtFailover.map(sharedWith));
+  return from <= to ? { from, to } : undefined;
+}
 
 /** Checks that, once the faults have ended, every node accepts a request. */
 async function askEveryNode(world: World, cluster: SeveralNodes): Promise<void> {

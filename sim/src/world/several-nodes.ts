@@ -12,6 +12,7 @@ import {
 } from '@holdfast/core/cluster/election/cluster-node';
 import type { Request } from '@holdfast/core/model/logical/request';
 import type { Vault } from '@holdfast/core/node/vault';
+import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { SimulatedWorkers } from '@holdfast/core/testing/workers';
 import { apiRequest, type Reply, replyOf } from './api.ts';
 import { SimDatabase } from './database.ts';
@@ -45,6 +46,8 @@ export class Node {
   workers: SimulatedWorkers | undefined;
   /** Callbacks of the requests that wait for a response from this node. */
   readonly owed: Set<() => void> = new Set();
+  /** Its WAL head at each lossy failover of the database. */
+  readonly headsAtFailover: Head[] = [];
 
   constructor(name: string, process: Process, start: number) {
     this.name = name;
