@@ -1,5 +1,5 @@
 import type { Promotion } from '../world/failover-book.ts';
-import { EPOCHS_KEY } from '../world/history.ts';
+import { EPOCHS_KEY, type Fact } from '../world/history.ts';
 import type { Command, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
@@ -22,27 +22,27 @@ export const R12: Invariant = {
   sentence:
     'An epoch starts only by an operator command, one for each, or on the designated secondary while automatic failover is on, not paused and past its cooldown.',
   watch: (world) => {
-    const used = new Set<Command>();
+    /** The WAL entry with which each command opened its epoch. */
+    const openings = new Map<Command, Fact>();
     return {
-      committed({ disk, fresh }) {
+      committed({ disk, fresh, after }) {
         const automatic = world.failovers.automaticIn(fresh);
         if (automatic !== undefined) return checkAutomatic(world, automatic);
-        const machine = world.machine(disk.name);
-        for (const { record, index } of fresh) {
-          if (!record.ops.some(({ key }) => key === EPOCHS_KEY)) continue;
-          const order = world
-            .possible(machine, OPENING)
-            .find((command) =>
-              !used.has(command) && command.ended === undefined
-                ? true
-                : !used.has(command) && command.reply?.kind === 'lost',
-            );
+        const mayOpen = (command: Command): boolean => {
+          const opening = openings.get(command);
+          if (opening === undefined) return command.ended === undefined || command.reply?.kind === 'lost';
+          // A later failover of the database lost this epoch. A node that saw it opens one with a higher counter.
+          return command.kind === 'lossy-fail-over' && !world.history.holds(after.head, opening);
+        };
+        for (const fact of fresh) {
+          if (!fact.record.ops.some(({ key }) => key === EPOCHS_KEY)) continue;
+          const order = world.possible(world.machine(disk.name), OPENING).find(mayOpen);
           if (order === undefined) {
             world.violate(
               'R12',
-              `${disk.name} opened an epoch with record ${index} and nobody had ordered it`,
+              `${disk.name} opened an epoch with record ${fact.index} and nobody had ordered it`,
             );
-          } else used.add(order);
+          } else openings.set(order, fact);
         }
       },
     };
