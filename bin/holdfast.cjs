@@ -46,9 +46,7 @@ const DEFAULTS = new Map([
   ['--initial-old-space-size=64', '--initial-old-space-size=0'],
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
   ['--external-memory-accounted-in-global-limit', '--no-external-memory-accounted-in-global-limit'],
-  ['--no-separate-gc-phases', '--separate-gc-phases'],
   ['--no-allocation-site-pretenuring', '--allocation-site-pretenuring'],
-  ['--no-memory-reducer-favors-memory', '--memory-reducer-favors-memory'],
   ['--retain-maps-for-n-gc=1000', '--retain-maps-for-n-gc=2'],
   ['--no-regexp-peephole-optimization', '--regexp-peephole-optimization'],
 ]);

@@ -170,7 +170,7 @@ export function needJars(pom: string): string {
   const folder = join(tmpdir(), `holdfast-jars-${hash.slice(0, 16)}`);
   if (!existsSync(folder)) {
     const beside = mkdtempSync(`${folder}-`);
-    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies';
+    const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies';
     runInstaller('mvn', ['--batch-mode', '--quiet', '--file', pom, goal, `-DoutputDirectory=${beside}`]);
     publish(beside, folder);
   }
@@ -215,7 +215,7 @@ export function needPkilint(): string {
 
 /** The folder for PYTHONPATH that has the CycloneDX project's library, with its validator of JSON. */
 export function needCycloneDx(): string {
-  return pythonPackage('cyclonedx', 'cyclonedx-python-lib[json-validation]', '11.12.0');
+  return pythonPackage('cyclonedx', 'cyclonedx-python-lib[json-validation]', '11.14.0');
 }
 
 /** The folder for PYTHONPATH that has hvac, the client library. */

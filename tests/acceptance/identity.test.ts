@@ -1,11 +1,11 @@
 /** Entities, group memberships and identity tokens survive a promotion. */
 import assert from 'node:assert/strict';
-import { createPublicKey, generateKeyPairSync, type JsonWebKey, sign, verify } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, sign, verify, type webcrypto } from 'node:crypto';
 import { test } from 'node:test';
 import { settled } from '../../tools/cluster/settled.ts';
 import { operationToken, promote, type Site, startPair } from './site.ts';
 
-type Jwk = JsonWebKey & { readonly kid: string };
+type Jwk = webcrypto.JsonWebKey & { readonly kid: string };
 
 /** Whether one of `keys` signed the token, checked as a service would. */
 function signedBy(token: string, keys: readonly Jwk[]): boolean {

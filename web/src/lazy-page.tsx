@@ -19,6 +19,7 @@ export function lazyPage<P extends object>(load: Load<P>): LazyPage<P> {
     loaded ??= (await load()).default;
     return loaded;
   };
+  // biome-ignore lint/correctness/noComponentHookFactories: lazyPage is called once for each page, not while rendering
   function Page(props: P) {
     const [Shown, show] = useState<ComponentType<P> | undefined>(() => loaded);
     const [failure, fail] = useState<{ readonly error: unknown }>();

@@ -245,7 +245,7 @@ function markIdle(thread: Thread): void {
 }
 
 /** Handles a thread's exit. Its current job fails, and waiting jobs go to the next thread. */
-function end(thread: Thread, cause: Error | undefined): void {
+function end(thread: Thread, cause: unknown): void {
   if (!threads.delete(thread)) return;
   clearTimeout(thread.idle);
   thread.job?.reject(new Fault('a crypto worker thread exited', cause));

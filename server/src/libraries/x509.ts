@@ -1,7 +1,4 @@
-/**
- * Encodes X.509 extensions and signing requests with the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. Object IDs
- * that operators supply are encoded by core's own code, because the library garbles arcs of 50 to 56 bits.
- */
+/** Encodes X.509 extensions and signing requests with the schemas of `@peculiar/asn1-x509` and `@peculiar/asn1-csr`. */
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import {
   type CertificatePolicy,

@@ -23,14 +23,10 @@ export const V8_FLAGS: readonly string[] = [
   HEAP_GROWTH_FLAG,
   // Buffers count like objects. Under a limit of their own, each large body makes V8 mark the heap in a few long steps.
   '--external-memory-accounted-in-global-limit',
-  // V8 would not collect the young generation while it marks the old one. Under load it then grows by 40 MB, which V8 keeps.
-  '--no-separate-gc-phases',
   // Requests are started in batches that outlive one collection. With pretenuring, V8 would then allocate the objects of all
   // later requests in the old generation.
   '--no-allocation-site-pretenuring',
-  // Without these two flags, the collection after 8 s of idle time would drop the hidden classes of request objects, and with
-  // them nearly all optimized code.
-  '--no-memory-reducer-favors-memory',
+  // A collection in idle time would drop the hidden classes of request objects, and with them nearly all optimized code.
   '--retain-maps-for-n-gc=1000',
   // On a small machine, four helpers of the collector take the processor from the main thread for 100 ms.
   '--v8-pool-size=1',

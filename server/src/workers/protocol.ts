@@ -119,12 +119,15 @@ export type ToMain =
   /** The worker has closed its last connection. */
   | { readonly kind: 'idle' };
 
+/** A `Worker`, or the `MessagePort` to its parent. */
+type Port = { postMessage(value: unknown): void };
+
 /** Sends the messages of one turn of the event loop as one list. */
 export class Outbox<Message> {
-  readonly #port: Pick<MessagePort, 'postMessage'>;
+  readonly #port: Port;
   #waiting: Message[] = [];
 
-  constructor(port: Pick<MessagePort, 'postMessage'>) {
+  constructor(port: Port) {
     this.#port = port;
   }
 

@@ -109,7 +109,7 @@ export function registryVersionOf({ generation, version }: RegistryVersion): Reg
  */
 export function within<T>(promise: Promise<T>, ms: number): Promise<T | 'late'> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => setImmediate(resolve, 'late'), ms);
+    const timer = setTimeout(() => setImmediate(() => resolve('late')), ms);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -1,6 +1,6 @@
 module holdfast.example/plugins
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hashicorp/vault-plugin-auth-gcp v0.22.0

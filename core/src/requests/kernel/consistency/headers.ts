@@ -127,6 +127,7 @@ function requiredIndex(core: Core, { headers }: Request): bigint | undefined {
   if (given === undefined || core.replication.performance.mode() !== 'secondary') return undefined;
   const mac = macOf(core);
   const indexes = given.split(',', STATES_MAX).map((value) => readIndex(value.trim(), mac)?.replicated ?? 0n);
+  // biome-ignore lint/complexity/useMathMinMax: Math.max throws on a bigint
   return indexes.reduce((greatest, index) => (index > greatest ? index : greatest)) || undefined;
 }
 

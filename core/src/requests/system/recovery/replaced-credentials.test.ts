@@ -77,8 +77,8 @@ for (const mishap of MISHAPS) {
   test(`a replaced trusted certificate stays replaced, with its constraints: ${mishap}`, async () => {
     const { write, read, snapshot, recover } = await mounted('auth/cert');
     const [leaked, next] = [
-      await certify('leaked', { authority: {} }),
-      await certify('next', { authority: {} }),
+      await certify('CN=leaked', { authority: {} }),
+      await certify('CN=next', { authority: {} }),
     ];
     await write('certs/r', { certificate: leaked.pem, token_ttl: 60 });
     const past = await snapshot();
@@ -341,7 +341,9 @@ test('an AWS auth method keeps its later denied tags, nonces, certificates, exte
   const configure = async (name: string) => {
     await write('config/client', { access_key: name, secret_key: name, iam_server_id_header_value: name });
     await write('config/sts/1', { sts_role: 'role', external_id: name });
-    await write('config/certificate/c', { aws_public_cert: (await certify(name, { authority: {} })).pem });
+    await write('config/certificate/c', {
+      aws_public_cert: (await certify(`CN=${name}`, { authority: {} })).pem,
+    });
   };
   await configure('leaked');
   await write('role/r', EC2_ROLE);
@@ -371,7 +373,7 @@ test('an AWS auth method keeps its later denied tags, nonces, certificates, exte
 
 test('a used TOTP code, a CRL and a denied role tag count although a failover has stranded them', async () => {
   const { world, a } = await RecoveryWorld.with({ totp: 'totp', 'auth/cert': 'cert', 'auth/aws': 'aws' });
-  const [b, ca] = [await world.add('b'), await certify('ca', { authority: {} })];
+  const [b, ca] = [await world.add('b'), await certify('CN=ca', { authority: {} })];
   const code = passcodeOf((await a.write('totp/keys/k', TOTP_KEY)).text('data.url'), world.env.clock.now());
   await a.write('auth/cert/certs/r', { certificate: ca.pem });
   await a.write('auth/aws/role/r', EC2_ROLE);

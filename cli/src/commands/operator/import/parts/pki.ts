@@ -142,7 +142,7 @@ async function crlNumber({ source, mount }: ImportContext, id: string): Promise<
   for (const path of ['crl', 'crl/delta']) {
     const pem = textOf((await source.read(`${mount}issuer/${id}/${path}`))?.get('crl'));
     const der = Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64');
-    const at = der.lastIndexOf(CRL_NUMBER, undefined, 'hex');
+    const at = der.lastIndexOf(CRL_NUMBER, 'hex');
     // The length of the value and the tag of its INTEGER come first.
     const [length = 0, ...rest] = at < 0 ? [] : der.subarray(at + CRL_NUMBER.length / 2 + 2);
     highest = Math.max(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
+import { createPublicKey, verify, type webcrypto } from 'node:crypto';
 import { test } from 'node:test';
 import { Refusal } from '../../../../base/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 const ED = { algorithm: 'EdDSA', allowed_client_ids: '*' };
 const running = new AbortController().signal;
 
-type Jwk = JsonWebKey & { readonly kid: string; readonly alg: string };
+type Jwk = webcrypto.JsonWebKey & { readonly kid: string; readonly alg: string };
 
 async function world() {
   const made = await identityWorld();

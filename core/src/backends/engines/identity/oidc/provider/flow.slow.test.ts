@@ -1,6 +1,6 @@
 /** The authorization code flow. The tests share one server with request workers. */
 import assert from 'node:assert/strict';
-import { createHash, createPublicKey, type JsonWebKey, verify } from 'node:crypto';
+import { createHash, createPublicKey, verify, type webcrypto } from 'node:crypto';
 import { test } from 'node:test';
 import type { Json } from '../../../../../model/logical/request.ts';
 import {
@@ -51,7 +51,9 @@ test('a code gives a signed ID token and an access token, with the claims of the
   assert.deepEqual([answer.at('token_type'), answer.at('expires_in')], ['Bearer', 1200]);
   assert.equal(answer.headers['pragma'], 'no-cache');
   const [head, body, signature = ''] = answer.text('id_token').split('.');
-  const key = (await site.read(`${OIDC}/provider/default/.well-known/keys`)).at('keys.0') as JsonWebKey;
+  const key = (await site.read(`${OIDC}/provider/default/.well-known/keys`)).at(
+    'keys.0',
+  ) as webcrypto.JsonWebKey;
   const signed = Buffer.from(`${head}.${body}`);
   assert.ok(
     verify(null, signed, createPublicKey({ key, format: 'jwk' }), Buffer.from(signature, 'base64url')),
