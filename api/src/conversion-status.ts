@@ -12,12 +12,7 @@ export const STOP_THE_SOURCE =
  * from a cluster node that has restarted during a restore.
  */
 export type ConversionState =
-  | 'awaiting-keys'
-  | 'converting'
-  | 'installing'
-  | 'completed'
-  | 'failed'
-  | 'unknown';
+  'awaiting-keys' | 'converting' | 'installing' | 'completed' | 'failed' | 'unknown';
 
 /** `restore` in sys/seal-status. It names no path of the data, and is absent once the restore has completed. */
 export type RestoreProgress = {

@@ -47,13 +47,7 @@ export type ExportReport = {
  * A dry run goes from `exporting` to `completed`. `none`: this node knows of no export.
  */
 export type ExportState =
-  | 'none'
-  | 'awaiting-keys'
-  | 'authorized'
-  | 'exporting'
-  | 'ready'
-  | 'completed'
-  | 'failed';
+  'none' | 'awaiting-keys' | 'authorized' | 'exporting' | 'ready' | 'completed' | 'failed';
 
 /** The part of the status that a key holder can see. */
 export type ExportAttempt = {

@@ -60,7 +60,7 @@ function leafFirst(certificates: readonly BerElement[]): readonly string[] {
 export function berParts(element: BerElement | undefined): readonly BerElement[] | undefined {
   if (element === undefined) return undefined;
   const parts: BerElement[] = [];
-  for (let at = 0; at < element.content.length; ) {
+  for (let at = 0; at < element.content.length;) {
     const part = elementAt(element.content, at, 0);
     if (part === undefined) return undefined;
     parts.push(part);

@@ -58,7 +58,7 @@ export function* decodeTextChunks(bytes: Uint8Array): Generator<string, undefine
   const encoding = encodingOf(bytes);
   // Searching again from the first byte would take as long as decoding all chunks.
   let before = TEXT_START;
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = characterStart(bytes, at + PART_BYTES, encoding);
     const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: at > 0 });
     let part: string;

@@ -67,7 +67,7 @@ export const identities = measurement({
       const warmed = async (side: Side) => {
         const clients = await setUp(side, policiesOf(small.entities));
         const turn = (turns = 1) => serve(side.cluster, clients, { connections, seconds: turns * seconds });
-        for (let sent = 0; !run.tiny && sent < warmRequests; ) sent += (await turn(WARM_TURNS)).count;
+        for (let sent = 0; !run.tiny && sent < warmRequests;) sent += (await turn(WARM_TURNS)).count;
         return turn;
       };
       run.say(`${name}: warming up`);

@@ -43,7 +43,7 @@ export const recover = measurement({
       const [tookS, during, around]: [number[], number[], number[]] = [[], [], []];
       run.say(`warming up for ${name}`);
       await alone(WARM_TURNS);
-      for (let before = await alone(); during.length < rounds; ) {
+      for (let before = await alone(); during.length < rounds;) {
         during.push(
           await cluster.rateDuring({ calls, connections }, async () =>
             tookS.push(await loseAndRecover(server, secrets - 1, tell)),

@@ -103,7 +103,7 @@ async function warmServer(run: Run, name: string, place: CpuPlacement, sizes: Si
   run.cleanup.defer(() => server.node.signal('SIGCONT'));
   run.say(`warming up the ${name}`);
   const stop = writeSteadily(run, server, place, sizes);
-  for (let left = Math.min(sizes.secrets, WARM_WRITES_MAX); left > 0; )
+  for (let left = Math.min(sizes.secrets, WARM_WRITES_MAX); left > 0;)
     left -= (await written(server, 2)).count;
   await stop();
   return server;

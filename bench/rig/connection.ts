@@ -76,7 +76,7 @@ export function responseIn(text: string): Response | undefined {
 }
 
 function unchunked(text: string): string | undefined {
-  for (let at = 0, body = ''; ; ) {
+  for (let at = 0, body = ''; ;) {
     const lineEnd = text.indexOf('\r\n', at);
     if (lineEnd === -1) return undefined;
     const length = Number.parseInt(text.slice(at, lineEnd), 16);

@@ -24,7 +24,7 @@ export function wholeStoreCases(cleanup: AsyncDisposableStack): readonly Case[] 
     {
       name: 'store: a search finds nothing',
       async run(client) {
-        for (let after = ''; after !== null; )
+        for (let after = ''; after !== null;)
           after = (await client.json('GET', `sys/search?${new URLSearchParams({ query: 'none', after })}`))
             .data.next;
       },

@@ -27,7 +27,7 @@ function* smaller(scenario: Scenario): Generator<Scenario> {
 export async function shrink(scenario: Scenario, invariant: string, tries = 200): Promise<Scenario> {
   let best = scenario;
   let left = tries;
-  for (let found = true; found && left > 0; ) {
+  for (let found = true; found && left > 0;) {
     found = false;
     for (const candidate of smaller(best)) {
       if (left-- <= 0) break;

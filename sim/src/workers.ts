@@ -12,8 +12,7 @@ export const PROCESSES: number = availableParallelism();
 
 /** A worker's response: a result, or the reason why it has none. */
 export type WorkerAnswer =
-  | { readonly kind: 'result'; readonly result: Result }
-  | { readonly kind: 'failure'; readonly text: string };
+  { readonly kind: 'result'; readonly result: Result } | { readonly kind: 'failure'; readonly text: string };
 
 /**
  * Runs every scenario, each in one of `processes` processes; `take` gets the results as they come and returns

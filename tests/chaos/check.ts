@@ -171,7 +171,7 @@ export async function strandedSetsOf(site: Site, last?: number): Promise<readonl
   for (const set of (await ask(base)).sets) {
     if (last !== undefined && set.last_index !== last) continue;
     const changes: StrandedReport['changes'][number][] = [];
-    for (let from: number | null = 0; from !== null; ) {
+    for (let from: number | null = 0; from !== null;) {
       const page: AnyJson = await ask(`${base}/${set.id}?from=${from}&limit=1000`);
       changes.push(...page.changes);
       from = page.next_index;

@@ -65,7 +65,7 @@ function commandIn(script: string): string {
 /** A world is expensive, so it serves until a role changes or a command fails. Only a failure in a new world counts. */
 async function followSharing(advice: readonly Advice[]): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];
-  for (let done = 0; done < advice.length; ) {
+  for (let done = 0; done < advice.length;) {
     await using world = new World();
     for (const [earlier, one] of advice.slice(done).entries()) {
       const own = await follow(world, [one]);

@@ -9,7 +9,7 @@ const REFUSALS_MAX = 2;
  * alternative is a page reload, which ends the session.
  */
 export async function loadWithRetry<T>(load: () => Promise<T>): Promise<T> {
-  for (let refusals = 0; ; ) {
+  for (let refusals = 0; ;) {
     try {
       return await load();
     } catch (error) {

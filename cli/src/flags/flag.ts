@@ -31,12 +31,7 @@ type ValueOf<K extends FlagKind> = K extends 'bool'
           : ReadonlyMap<string, string>;
 
 export type FlagValue =
-  | boolean
-  | undefined
-  | string
-  | number
-  | readonly string[]
-  | ReadonlyMap<string, string>;
+  boolean | undefined | string | number | readonly string[] | ReadonlyMap<string, string>;
 
 /** Values by flag name, of every declared flag. */
 export type FlagValues<F extends Flags> = { readonly [name in keyof F]: ValueOf<F[name]['kind']> };

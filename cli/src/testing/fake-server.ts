@@ -17,10 +17,7 @@ export type Asked = {
 
 /** `silence` never answers, and `hang-up` closes the connection. */
 type Planned =
-  | FakeAnswer
-  | 'silence'
-  | 'hang-up'
-  | ((asked: readonly Asked[]) => FakeAnswer | Promise<FakeAnswer>);
+  FakeAnswer | 'silence' | 'hang-up' | ((asked: readonly Asked[]) => FakeAnswer | Promise<FakeAnswer>);
 
 export type FakeServer = AsyncDisposable & {
   readonly address: string;

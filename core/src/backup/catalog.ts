@@ -158,7 +158,7 @@ export class Catalog {
   /** Plans the shortest restore to the end of `last` whose full backup is no later than `moment`. */
   planTo(last: Tip, moment: number = Number.POSITIVE_INFINITY): RestorePlan {
     const incrementals: BackupFile[] = [];
-    for (let point = last.to; ; ) {
+    for (let point = last.to; ;) {
       const here = this.#endingAt.get(point) ?? [];
       const fulls = here.filter(({ from, time }) => from === undefined && time <= moment);
       const full = fulls.findLast(({ time }) => time <= last.time) ?? fulls[0];

@@ -86,7 +86,7 @@ export class Spool {
         if (end > run) (isRunTaken ? unwritten : others).push(piece.subarray(run, end));
         run = end;
       };
-      for (let at = 0; at < piece.length; ) {
+      for (let at = 0; at < piece.length;) {
         const { name, nameEnd, end } = boundsAt(piece, at);
         const key = piece.subarray(name, nameEnd);
         const isTaken = (beginsWith(key, SHARED) || beginsWith(key, LOCAL)) && isBefore(last, key);

@@ -40,14 +40,7 @@ export type Certificate = {
 
 /** Hashes that `sys/tools/hash` offers, by the names Vault gives them (FIPS 180-4 and FIPS 202). */
 export type DigestAlgorithm =
-  | 'sha2-224'
-  | 'sha2-256'
-  | 'sha2-384'
-  | 'sha2-512'
-  | 'sha3-224'
-  | 'sha3-256'
-  | 'sha3-384'
-  | 'sha3-512';
+  'sha2-224' | 'sha2-256' | 'sha2-384' | 'sha2-512' | 'sha3-224' | 'sha3-256' | 'sha3-384' | 'sha3-512';
 
 /**
  * Identifies who requests CPU-heavy work. Requesters with the same `queueKey` share one position in a fair queue, so none of them

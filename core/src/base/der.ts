@@ -49,7 +49,7 @@ export type Element = Pick<ParsedElement, 'content' | 'whole'> & { readonly tag:
 /** Parses `content` as consecutive elements. Returns undefined if it is malformed. */
 export function elementsIn(content: Bytes): readonly Element[] | undefined {
   const found: Element[] = [];
-  for (let rest = content; rest.length > 0; ) {
+  for (let rest = content; rest.length > 0;) {
     const tag = rest[0] as number;
     const read = readElement(rest, tag);
     if (read === undefined) return undefined;

@@ -48,7 +48,7 @@ export class RoundRobinQueue<T> {
 
   /** Removes and returns the next item of the owner that has waited longest. */
   next(): T | undefined {
-    for (let level = this.#root; ; ) {
+    for (let level = this.#root; ;) {
       const [first] = level;
       if (first === undefined) return undefined;
       const [name, waiting] = first;

@@ -69,7 +69,7 @@ function* partsOf(value: unknown): Generator<string, void, undefined> {
 
 function* partsOfList(items: readonly unknown[]): Generator<string, void, undefined> {
   let separator = '[';
-  for (let from = 0; from < items.length; ) {
+  for (let from = 0; from < items.length;) {
     let to = from;
     let left = PART_LENGTH;
     while (to < items.length) {

@@ -14,13 +14,7 @@ import type { DigestAlgorithm, Requester } from './crypto.ts';
 export type KeyType = 'rsa-2048' | 'rsa-3072' | 'rsa-4096' | 'rsa-8192' | Exclude<KeyKind, 'rsa'>;
 
 export type KeyKind =
-  | 'rsa'
-  | 'ecdsa-p224'
-  | 'ecdsa-p256'
-  | 'ecdsa-p384'
-  | 'ecdsa-p521'
-  | 'ed25519'
-  | 'x25519';
+  'rsa' | 'ecdsa-p224' | 'ecdsa-p256' | 'ecdsa-p384' | 'ecdsa-p521' | 'ed25519' | 'x25519';
 
 /** A parsed key. */
 export type Key = {

@@ -33,12 +33,7 @@ export type OcspResponse = {
 
 /** The step of a path validation that failed. `issuer` means that a certificate is not signed by the next one. */
 export type PathCheck =
-  | 'issuer'
-  | 'time'
-  | 'path-length'
-  | 'critical-extension'
-  | 'name-constraints'
-  | 'other';
+  'issuer' | 'time' | 'path-length' | 'critical-extension' | 'name-constraints' | 'other';
 
 export type PathRules = {
   /** ms since 1970. Without it, validity periods are not checked. */

@@ -92,7 +92,7 @@ export async function mapPaced<T, U>(
 
 /** Splits `text` into slices of about `length` characters, without splitting a surrogate pair. */
 export function* slicesOf(text: string, length: number): Generator<string, void, undefined> {
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     let to = Math.min(from + length, text.length);
     if ((text.codePointAt(to - 1) ?? 0) > 0xffff) to += 1;
     yield text.slice(from, to);

@@ -15,13 +15,7 @@ const TAG_BYTES = 16;
 const NONCE: Bytes = new Uint8Array(12);
 
 export type BoxUse =
-  | 'renewal'
-  | 'activation'
-  | 'bootstrap'
-  | 'root key'
-  | 'key shares'
-  | 'key handover'
-  | 'succession';
+  'renewal' | 'activation' | 'bootstrap' | 'root key' | 'key shares' | 'key handover' | 'succession';
 
 /** Encrypts `plaintext` to `publicKey`, for one use. */
 export function sealTo(crypto: Crypto, publicKey: Bytes, use: BoxUse, plaintext: Bytes): Bytes {

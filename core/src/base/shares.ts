@@ -107,7 +107,7 @@ export class Shares {
   /** Returns the largest owner: the tenant that holds the most, its largest child, and so on. */
   largest(): Owner {
     const owner: string[] = [];
-    for (let { below } = this.#all; below !== undefined && below.size > 0; ) {
+    for (let { below } = this.#all; below !== undefined && below.size > 0;) {
       const [name, holder] = [...below].reduce((most, one) => (one[1].held > most[1].held ? one : most));
       owner.push(name);
       below = holder.below;

@@ -29,7 +29,7 @@ export function meteredMatch(
   const isAnchored = inst[start]?.op === OP.assertion && inst[start].arg === AT.textStart;
   let current = [start];
   let next: number[] = [];
-  for (let at = 0, before = NONE; current.length > 0; ) {
+  for (let at = 0, before = NONE; current.length > 0;) {
     const character = text.codePointAt(at) ?? NONE;
     let steps = 1;
     let isMatch = false;

@@ -31,7 +31,7 @@ export class FrameAssembler {
    * there.
    */
   push(chunk: Bytes): number | undefined {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const part = chunk.subarray(at, at + this.#target.length - this.#filled);
       this.#target.set(part, this.#filled);
       this.#filled += part.length;

@@ -53,7 +53,7 @@ export class Output {
       const now = this.#clock.monotonic();
       if (now >= this.#window.end) this.#window = windowUntil(now + WINDOW_MS);
       const window = this.#window;
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const isDropped = window.lines >= PARSED_LINES_MAX;
         // The handshake must get through a flood on another stream.
         const end = isDropped && at > 0 ? chunk.lastIndexOf(NEWLINE) : chunk.indexOf(NEWLINE, at);

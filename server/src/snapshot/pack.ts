@@ -92,7 +92,7 @@ async function* joined(
 ): AsyncGenerator<Uint8Array> {
   try {
     yield head;
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const batch = Buffer.allocUnsafe(Math.min(BATCH_BYTES, length - at));
       const { bytesRead } = await file.read(batch, 0, batch.length, at);
       if (bytesRead === 0) throw new Error('a snapshot became shorter while it was sent');

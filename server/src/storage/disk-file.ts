@@ -56,7 +56,7 @@ export class DiskFile implements VolumeFile {
         () => promisify(write)(this.descriptor, bytes, at, bytes.length - at, offset + at),
         writeError,
       );
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       at +=
         bytes.length > DIRECT_BYTES_MAX
           ? (await pooled(at)).bytesWritten
@@ -82,7 +82,7 @@ export class DiskFile implements VolumeFile {
 
   async #readAll(offset: number, length: number, buffer: Bytes | undefined): Promise<Bytes> {
     const bytes = buffer?.subarray(0, length) ?? new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const { bytesRead } = await readPart(this.descriptor, bytes, at, length - at, offset + at);
       if (bytesRead === 0) return bytes.subarray(0, at);
       at += bytesRead;

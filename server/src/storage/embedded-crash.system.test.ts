@@ -28,7 +28,7 @@ async function check(path: string, acknowledged: readonly number[]): Promise<num
   const verdict = await ledger.verify();
   assert.deepEqual(verdict.corrupted, []);
   assert.equal(verdict.root, ledger.head().root);
-  for (let index = 1; index <= ledger.head().index; ) {
+  for (let index = 1; index <= ledger.head().index;) {
     const records = await ledger.read(index, 1_000_000);
     assert.ok(records.length > 0);
     index += records.length;

@@ -61,7 +61,7 @@ export async function eraseDeleted(database: Erasable): Promise<void> {
  * ends. It has seven levels.
  */
 async function compactDown(database: Erasable, from: Key, to: Key): Promise<void> {
-  for (let reached = -1; ; ) {
+  for (let reached = -1; ;) {
     const levels = [...(await tablesIn(database.path)).values()]
       .filter(({ first, last }) => compareKeys(first, to) <= 0 && compareKeys(last, from) >= 0)
       .map(({ level }) => level);

@@ -76,7 +76,7 @@ type BlockScan = { readonly damage: number | undefined; readonly begins: boolean
 
 function scanBlock(block: Buffer, damagedBefore: boolean): BlockScan {
   let damage: number | undefined;
-  for (let at = 0; at + HEADER_BYTES <= block.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= block.length;) {
     const record = recordAt(block, at);
     if (record !== undefined) {
       const begins = record.type === FULL || record.type === FIRST;

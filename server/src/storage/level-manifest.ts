@@ -75,7 +75,7 @@ export function withoutCompactionKeys(content: Buffer): Buffer {
 
 function* editsIn(content: Buffer): Generator<{ readonly edit: Buffer; readonly end: number }> {
   let fragments: Buffer[] = [];
-  for (let at = 0; at + HEADER_BYTES <= content.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= content.length;) {
     const type = content.readUInt8(at + 6);
     const end = at + HEADER_BYTES + content.readUInt16LE(at + 4);
     if (end > content.length) return;

@@ -55,7 +55,7 @@ async function keysOf(
 ): Promise<readonly Entry[] | undefined> {
   const entries: Entry[] = [];
   let hasProbed = false;
-  for (let from = first; entries.length < limit && compareKeys(from, to) < 0; ) {
+  for (let from = first; entries.length < limit && compareKeys(from, to) < 0;) {
     const left = limit - entries.length;
     let span = known.lookup(from, to, left);
     if (span === undefined) {

@@ -110,7 +110,7 @@ function blockOf(stored: Buffer): Block {
 /** Iterates over a block's entries, and stops where LevelDB would report a bad entry. */
 function* entriesOf({ entries, restarts }: Block, from = restarts[0] ?? 0): Generator<BlockEntry> {
   let key = Buffer.alloc(0);
-  for (let header = varintsAt(entries, from, 3); header !== undefined; ) {
+  for (let header = varintsAt(entries, from, 3); header !== undefined;) {
     const [shared = 0, keyBytes = 0, valueBytes = 0] = header.values;
     const valueAt = header.end + keyBytes;
     const end = valueAt + valueBytes;
@@ -131,7 +131,7 @@ function handleAt(bytes: Buffer, at: number): Handle | undefined {
 function varintsAt(bytes: Buffer, from: number, count: number) {
   const values: number[] = [];
   let end = from;
-  for (let value = 0, length = 0; values.length < count; ) {
+  for (let value = 0, length = 0; values.length < count;) {
     const byte = bytes[end++];
     if (byte === undefined || length === VARINT_BYTES_MAX) return undefined;
     value |= (byte & 0x7f) << (7 * length++);

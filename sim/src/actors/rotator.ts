@@ -25,7 +25,7 @@ export async function runRotator(world: World): Promise<void> {
 /** Stops whichever cluster serves, in each of the planned ways, for as long as the scenario says. */
 export async function stopAsPlanned(world: World, random: Random): Promise<void> {
   const kinds = world.several.length > 0 ? (['step-down'] as const) : STOPS;
-  for (const end = world.now + world.scenario.safetyMs; world.now < end; ) {
+  for (const end = world.now + world.scenario.safetyMs; world.now < end;) {
     await world.scheduler.sleep(random.exponential(STOP_MS));
     const machine = world.serving;
     const other = world.machines.find((each) => each !== machine && each.up);

@@ -100,7 +100,7 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
 /** Checks that the values of a stranded set can be read: a list of names alone is not a copy of what was lost. */
 async function checkValues(world: World, machine: Machine, set: StrandedSet): Promise<void> {
   const replication = machine.vault?.core.replication;
-  for (let from: number | undefined = 0; from !== undefined && replication !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined && replication !== undefined;) {
     const page = await replication.exportStranded(set.id, { from, limit: 500 }, () => true);
     const unread = page.records?.find(({ action, value }) => action === 'put' && value === undefined);
     if (unread !== undefined) {

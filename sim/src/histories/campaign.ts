@@ -15,7 +15,7 @@ export async function* resultsOf(first: number, last: number): AsyncGenerator<Re
 /** Removes steps while the history, run alone, fails the same check. */
 export async function shrunk(failed: Result): Promise<Result> {
   let best = failed;
-  for (let count = Number.POSITIVE_INFINITY; best.history.steps.length < count; ) {
+  for (let count = Number.POSITIVE_INFINITY; best.history.steps.length < count;) {
     count = best.history.steps.length;
     for (let at = count - 1; at >= 0; at--) {
       const { steps } = best.history;

@@ -138,7 +138,7 @@ export class Cluster {
     const outcomes: Outcome[] = [];
     const tried = new Set<string>();
     // Writes that share a path take one request each, because a request has one CAS value for a path.
-    for (let isShared = true; isShared; ) {
+    for (let isShared = true; isShared;) {
       const left = (await listed()).filter(
         (write) => write.state === 'conflict' && !tried.has(write.path + write.name),
       );

@@ -363,7 +363,7 @@ function itemsOf(parameter: Parameter | undefined): readonly Bytes[] {
   const items: Bytes[] = [];
   if (array.readInt32BE(0) === 0) return items;
   const count = array.readInt32BE(12);
-  for (let at = 20; items.length < count; ) {
+  for (let at = 20; items.length < count;) {
     const length = array.readInt32BE(at);
     items.push(new Uint8Array(array.subarray(at + 4, at + 4 + length)));
     at += 4 + length;

@@ -188,7 +188,7 @@ export class History {
   /** Hashes of the WAL entries from the first up to `hash`, by index - 1; those that no disk ever had are missing. */
   chain(hash: string): readonly string[] {
     const out: string[] = [];
-    for (let fact = this.records.get(hash); fact !== undefined; ) {
+    for (let fact = this.records.get(hash); fact !== undefined;) {
       out[fact.index - 1] = fact.hash;
       fact = this.records.get(fact.record.previousHash);
     }
@@ -223,7 +223,7 @@ export class History {
 
   /** The epochs of the history that ends at `head`. */
   epochs(head: Head): readonly Epoch[] {
-    for (let fact = this.records.get(head.hash); fact !== undefined; ) {
+    for (let fact = this.records.get(head.hash); fact !== undefined;) {
       const op = fact.record.ops.find(({ key }) => key === EPOCHS_KEY);
       if (op?.value !== undefined) return JSON.parse(text(op.value)) as Epoch[];
       fact = this.records.get(fact.record.previousHash);

@@ -67,7 +67,7 @@ export class SimSeal {
     const { seal } = vault.core;
     const { scheduler } = process;
     const recoversInOutage = this.#random.chance(0.3);
-    for (let worksSince = scheduler.now; !(await seal.whileOpen(async () => undefined)); ) {
+    for (let worksSince = scheduler.now; !(await seal.whileOpen(async () => undefined));) {
       const { auto } = await seal.status();
       const isAway = this.service !== undefined && this.service.state !== 'working';
       const { kind } = this.#change;

@@ -279,7 +279,7 @@ export class SeveralNodes extends Machine {
     const { clock, timers } = timeOf(entry.process, this.clock);
     const head = { method: METHODS[request.operation], path: request.path, noForwarding: false };
     const until = clock.monotonic() + FIND_ACTIVE_MS_MAX;
-    for (let declined = false; ; ) {
+    for (let declined = false; ;) {
       let reply: Reply | undefined;
       try {
         const place = await vault.elsewhere?.({ ...head, declined });

@@ -161,7 +161,7 @@ test('each request has its two audit lines before its response, and counts once 
 test('no worker answers once a seal is acknowledged, and all do after the unseal', async () => {
   let isSealed = false;
   const readers = clients.map(async (client) => {
-    for (let refused = 0; refused < 3; ) {
+    for (let refused = 0; refused < 3;) {
       const wasSealed = isSealed;
       const { status } = await client('GET', 'secret/data/fixed');
       assert.ok(status === 503 || (status === 200 && !wasSealed), `status ${status}`);

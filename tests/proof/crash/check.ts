@@ -61,7 +61,7 @@ async function checkLog(booted: Booted, complain: Complain): Promise<void> {
   if (verdict.root !== head.root || verdict.corrupted.length > 0)
     complain('R5: the root is not that of the data');
   let previous: string | undefined;
-  for (let index = ledger.oldest(); index <= head.index; ) {
+  for (let index = ledger.oldest(); index <= head.index;) {
     const records = await ledger.read(index, LOG_BYTES_READ);
     if (records.length === 0) {
       complain(`R4: record ${index} is missing`);

@@ -48,7 +48,7 @@ type Written = { readonly offset: number; readonly bytes: Buffer };
 function survivors(write: Written, path: string, random: Random): readonly Written[] {
   const { offset, bytes } = write;
   const sectors: Written[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES);
     sectors.push({ offset: offset + at, bytes: bytes.subarray(at, end) });
     at = end;

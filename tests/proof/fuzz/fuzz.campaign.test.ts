@@ -37,7 +37,7 @@ for (const target of TARGETS) {
 /** Keeps this thread at work, however little of the processor it gets. */
 function work(ms: number): void {
   const before = process.threadCpuUsage();
-  for (let done = 0; done < ms * 1000; ) {
+  for (let done = 0; done < ms * 1000;) {
     const { user, system } = process.threadCpuUsage(before);
     done = user + system;
   }

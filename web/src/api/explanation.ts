@@ -8,8 +8,7 @@ import type { ServerError } from './server-error.ts';
 
 /** A section of the runbook, or another page of the manual. */
 export type Topic =
-  | { readonly runbook: RunbookSection }
-  | { readonly page: string; readonly anchor?: string };
+  { readonly runbook: RunbookSection } | { readonly page: string; readonly anchor?: string };
 
 export type Explanation = {
   readonly text: string;

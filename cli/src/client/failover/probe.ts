@@ -6,8 +6,7 @@ import { type Exchange, exchange, type TransportSettings } from '../transport.ts
 import { type Epoch, NO_EPOCH, parseEpoch } from './epochs.ts';
 
 export type Probe =
-  | OpenNode
-  | { readonly kind: 'unavailable'; readonly address: Address; readonly problem: string };
+  OpenNode | { readonly kind: 'unavailable'; readonly address: Address; readonly problem: string };
 
 /** An unsealed node that responded to the probe. */
 export type OpenNode = {

@@ -31,9 +31,7 @@ export type Series = {
  * recorded for both. `createdAs` is the name that an external plugin gave an intended user.
  */
 export type UserState =
-  | 'intended'
-  | 'leased'
-  | { readonly renewedUntil?: number; readonly createdAs?: string };
+  'intended' | 'leased' | { readonly renewedUntil?: number; readonly createdAs?: string };
 
 export type IsRevoked = (view: ReadTx, id: UserId) => Promise<boolean>;
 

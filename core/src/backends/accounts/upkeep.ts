@@ -151,7 +151,7 @@ async function planEverything(
   planningKey: string,
 ): Promise<void> {
   for (const [kind, { prefix }] of duties) {
-    for (let last: string | undefined = ''; last !== undefined; ) {
+    for (let last: string | undefined = ''; last !== undefined;) {
       const after: string = last;
       last = await external.write(async (view) => {
         const keys = await view.scan(prefix, PLANS_PER_RECORD_MAX, after || undefined);

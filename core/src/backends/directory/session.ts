@@ -134,7 +134,7 @@ export async function allTextsOf(
   if (keyIn(first) === undefined) return textsOf(first, attribute);
   const parts: (readonly string[])[] = [];
   let entry: Entry | undefined = first;
-  for (let from = 0; entry !== undefined && parts.length < RANGES_MAX; ) {
+  for (let from = 0; entry !== undefined && parts.length < RANGES_MAX;) {
     const key = keyIn(entry);
     if (!key?.startsWith(`${ranged}${from}-`)) break;
     parts.push(textsOf(entry, key));

@@ -229,6 +229,6 @@ export async function waitedFor<T>({ clock }: TestEnv, work: Promise<T>): Promis
   void Promise.allSettled([work]).then(() => {
     isOver = true;
   });
-  for (await untilIdle(); !isOver; ) await clock.advance(500);
+  for (await untilIdle(); !isOver;) await clock.advance(500);
   return work;
 }

@@ -126,7 +126,7 @@ export function groupOf(serial: bigint): string {
 
 /** The contents of the serial numbers in a group. */
 export function* eachSerial(serials: Bytes): Generator<Bytes> {
-  for (let at = 0; at < serials.length; ) {
+  for (let at = 0; at < serials.length;) {
     const end = at + 2 + (serials[at + 1] ?? 0);
     yield serials.subarray(at + 2, end);
     at = end;

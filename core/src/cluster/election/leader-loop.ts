@@ -129,7 +129,7 @@ export class LeaderLoop {
   }
 
   async #run(signal: Signal): Promise<void> {
-    for (let kept: Term | undefined; !signal.aborted; ) {
+    for (let kept: Term | undefined; !signal.aborted;) {
       const term = kept ?? (await this.#standBy(signal));
       kept = await this.#lead(term, signal);
     }

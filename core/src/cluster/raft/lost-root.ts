@@ -35,7 +35,7 @@ async function newestGeneration(
   sha256: (message: Bytes) => Bytes,
 ): Promise<RowKeys | undefined> {
   let best: { readonly rows?: RowKeys; readonly sequence: number } = { sequence: 0 };
-  for (let from = GENERATIONS; ; ) {
+  for (let from = GENERATIONS; ;) {
     const [first] = await engine.range({ from, to: prefixEnd(GENERATIONS), limit: 1, keysOnly: true });
     const generation = first && generationOf(first.key);
     if (generation === undefined) return best.rows;

@@ -23,7 +23,7 @@ export async function watchOtherClusters(
 ): Promise<void> {
   const { env, client, targets } = deps;
   const known = new Set<string>();
-  for (let round = 0; ; ) {
+  for (let round = 0; ;) {
     await env.timers.sleep(backoffMs(round, PAUSE_MS_MIN, PAUSE_MS_MAX), signal);
     const ours = ownClusterId();
     if (ours === undefined) continue;

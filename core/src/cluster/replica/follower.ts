@@ -95,7 +95,7 @@ export class Follower {
     return this.#reads[consistency].run(async () => {
       const local = this.#local;
       let ahead: Ahead | undefined;
-      for (let end: number | undefined; local.machine.reads && !local.isEmpty; ) {
+      for (let end: number | undefined; local.machine.reads && !local.isEmpty;) {
         if (!this.#isAnchored && (consistency === 'local' || !(await this.#anchor()))) return false;
         const { position } = local;
         if (end !== undefined && position.sequence >= end) return true;

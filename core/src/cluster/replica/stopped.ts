@@ -69,7 +69,7 @@ export async function summarizeLog(log: Pick<CommitLog, 'read'>, sha256: Sha256)
     });
   const obstacles: Obstacle[] = [];
   let swapId = '';
-  for (let sequence = oldest; sequence <= last; ) {
+  for (let sequence = oldest; sequence <= last;) {
     if (obstacles.length > OBSTACLES_MAX) throw new Fault('the Raft log is damaged');
     const page = (await read(sequence, READ_BYTES)) ?? (await read(sequence, 1));
     for (const bytes of page?.commits.length ? page.commits : [undefined]) {
@@ -87,7 +87,7 @@ export async function summarizeLog(log: Pick<CommitLog, 'read'>, sha256: Sha256)
 export async function applyLog(deps: Omit<ReplicaDeps, 'peers'>, last: number): Promise<void> {
   const replica = Replica.start({ ...deps, peers: NO_PEERS });
   try {
-    for (let [applied, stalledMs] = [-1, 0]; applied < last; ) {
+    for (let [applied, stalledMs] = [-1, 0]; applied < last;) {
       await deps.env.timers.sleep(POLL_MS);
       const status = replica.status();
       const problem = status?.problem ?? (stalledMs > STALLED_MS ? 'there is no progress' : undefined);

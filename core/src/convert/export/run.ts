@@ -133,7 +133,7 @@ class Run {
       !inner.some((other) => (other.endsWith('/') ? key.startsWith(other) : key === other));
     const isFolder = keys.endsWith('/');
     let left = isIndependent && this.#input.isQuick ? QUICK_KEYS : Number.POSITIVE_INFINITY;
-    for (let page = isFolder ? await view.scan(keys, PAGE_KEYS) : [keys]; page.length > 0; ) {
+    for (let page = isFolder ? await view.scan(keys, PAGE_KEYS) : [keys]; page.length > 0;) {
       for (const key of page.filter(isOwn)) {
         const value = await view.get(key);
         if (value !== undefined) yield [key, value];

@@ -43,7 +43,7 @@ export class Claims {
   *unclaimed(otherFolders: readonly string[]): Generator<readonly [folder: string, name: string]> {
     if (this.#claimed.has(this.#prefix)) return;
     const known = new Set([this.#prefix, ...this.#claimed, ...otherFolders].flatMap(foldersAbove));
-    for (let [entry] = this.#below(this.#prefix); entry !== undefined; ) {
+    for (let [entry] = this.#below(this.#prefix); entry !== undefined;) {
       const folders = foldersAbove(entry.key);
       const parent = folders.findLast((folder) => known.has(folder)) ?? '';
       const unknown = folders.find((folder) => !known.has(folder));
@@ -54,7 +54,7 @@ export class Claims {
 
   /** Yields the entries below `folder`, except those that a longer prefix claims. */
   *#below(folder: string, first = folder): Generator<SourceEntry> {
-    for (let from: string | undefined = first; from !== undefined; ) {
+    for (let from: string | undefined = first; from !== undefined;) {
       const entries: Iterable<SourceEntry> = this.#source.scan(folder, from);
       from = undefined;
       for (const entry of entries) {

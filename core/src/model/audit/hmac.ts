@@ -75,7 +75,7 @@ export function* hashedJson(document: Fields, rules: HashRules): Steps<string> {
   let parts = ['{'];
   let seen = 0;
   let isClients = false;
-  for (let open: Open | undefined = opened(document, '', undefined); open !== undefined; ) {
+  for (let open: Open | undefined = opened(document, '', undefined); open !== undefined;) {
     if (open.at === open.length) {
       parts.push(open.names === undefined ? ']' : '}');
       open = open.outer;

@@ -50,7 +50,7 @@ async function* eachPage<T>(
 ): AsyncGenerator<T> {
   const throttle = new Throttle(env, COUNTING_SHARE, signal);
   let after: string | undefined;
-  for (let seen = 0; seen < USAGE_ROWS_MAX; ) {
+  for (let seen = 0; seen < USAGE_ROWS_MAX;) {
     const limit = Math.min(pageRows, USAGE_ROWS_MAX - seen);
     const { keys, made: result } = await readUnvalidated(store, async (tx) => {
       const found = await tx.scan(prefix, limit, after);

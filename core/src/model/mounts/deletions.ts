@@ -100,7 +100,7 @@ export async function deleteRemovedMounts(
   inUse: InUse = async () => false,
   now: number = Number.POSITIVE_INFINITY,
 ): Promise<void> {
-  for (let after = ''; !signal?.aborted; ) {
+  for (let after = ''; !signal?.aborted;) {
     const key = await store.read((tx) => deletionAfter(tx, after));
     if (key === undefined) return;
     if (!(await store.transact((tx) => deleteSome(tx, key, inUse, now)))) after = key;

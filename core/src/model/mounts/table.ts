@@ -134,7 +134,7 @@ export async function mountsInCluster(
   goesOn: (hidden: MountEntry) => boolean = () => true,
 ): Promise<readonly MountEntry[]> {
   let shared: readonly MountEntry[] = [];
-  for (let after = slot; shared.length === 0; ) {
+  for (let after = slot; shared.length === 0;) {
     const stored = await partMountsAfter(tx, { table, local: false }, selection, after, limit);
     shared = await withoutHidden(tx, stored);
     const last = stored.at(-1);

@@ -58,7 +58,7 @@ export function eachPluginMount(store: Reads, pace: Pace, table: MountTable): As
  */
 async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
   const first = builtinUuidPrefix('identity');
-  for (let after = first; ; ) {
+  for (let after = first; ;) {
     const page = { after, limit: 1 };
     const [name] = await store.read(async (tx) =>
       [...(await tx.list('shared/logical/', page)), ...(await tx.list('local/logical/', page))].sort(),

@@ -263,7 +263,7 @@ function* mergeRuns(
   const left = yield* mergeRuns(runs.slice(0, runs.length >> 1), work);
   const right = yield* mergeRuns(runs.slice(runs.length >> 1), work);
   const merged: RuleEntry[] = [];
-  for (let l = 0, r = 0; ; ) {
+  for (let l = 0, r = 0; ;) {
     const a = left[l];
     const b = right[r];
     if (a === undefined || b === undefined) return merged.concat(left.slice(l), right.slice(r));

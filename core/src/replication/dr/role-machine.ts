@@ -36,12 +36,7 @@ import { forgetSource } from './source/rows.ts';
 import { WarmStandbyRole } from './source/standby-role.ts';
 
 type RunningRole =
-  | DisabledRole
-  | DrPrimaryRole
-  | DrSecondaryRole
-  | DrBootstrap
-  | WarmStandbyRole
-  | SourceBootstrap;
+  DisabledRole | DrPrimaryRole | DrSecondaryRole | DrBootstrap | WarmStandbyRole | SourceBootstrap;
 
 export class DrRoleMachine implements DrState {
   readonly #parts: DrParts;

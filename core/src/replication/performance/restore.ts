@@ -148,7 +148,7 @@ async function removeWithheld(
   )) {
     const prefix = mountPrefix({ ...departure, local: false });
     await barrier.transact((tx) => addDeparture(tx, departure));
-    for (let after: string | undefined = prefix; after !== undefined; ) {
+    for (let after: string | undefined = prefix; after !== undefined;) {
       after = await barrier.transact(async (tx): Promise<string | undefined> => {
         const keys = await tx.scan(prefix, ROWS_PER_PAGE, after);
         for (const key of keys) tx.delete(key);

@@ -174,7 +174,7 @@ test("a cluster's own rows are never sent, whatever is requested", async () => {
   const attacker = await admitted(connect);
   for (const keyClass of ['shared', 'local'] as const) {
     await attacker.send({ kind: 'range-request', id: 1, class: keyClass, path: '' });
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const answer = await attacker.next();
       assert.ok(answer?.kind === 'entries-answer');
       for (const { key } of answer.entries) assert.ok(key.startsWith(`${keyClass}/`), key);

@@ -74,7 +74,7 @@ test('stranded writes can be exported with their values, page by page, even afte
   const [set] = await a.replication.strandedSets();
   assert.ok(set);
   const found: [string, string, string | undefined][] = [];
-  for (let from: number | undefined = 0; from !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined;) {
     const page = await a.replication.exportStranded(set.id, { from, limit: 2 }, (key) => !key.endsWith('/3'));
     assert.ok(page.records && page.records.length <= 2);
     for (const { key, action, value } of page.records) {

@@ -26,7 +26,7 @@ async function replaced(): Promise<Pair> {
 async function kept(cluster: Cluster): Promise<Readonly<Record<string, string>>> {
   const found: Record<string, string> = {};
   for (const { id } of await cluster.replication.strandedSets()) {
-    for (let from: number | undefined = 0; from !== undefined; ) {
+    for (let from: number | undefined = 0; from !== undefined;) {
       const page = await cluster.replication.exportStranded(id, { from, limit: 100 }, () => true);
       for (const { key, value } of page.records ?? []) {
         if (key.startsWith('shared/test/') && value !== undefined) found[key.slice(12)] = text(value);

@@ -21,7 +21,7 @@ const OWN_ROWS_PER_PAGE = 200;
 const OWN_ROWS_PER_COMMIT = 8;
 
 export async function copyOwnRows(from: Store, to: Store): Promise<void> {
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const keys = await from.read((tx) => tx.scan('own/', OWN_ROWS_PER_PAGE, after));
     const keysToCopy = keys.filter((key) => !NOT_COPIED.test(key));
     for (let at = 0; at < keysToCopy.length; at += OWN_ROWS_PER_COMMIT) {

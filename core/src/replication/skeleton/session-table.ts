@@ -26,8 +26,7 @@ export interface Sender<View> {
 }
 
 type Entry<S, View> =
-  | { readonly kind: 'connected'; readonly sender: S }
-  | { readonly kind: 'disconnected'; readonly last: View };
+  { readonly kind: 'connected'; readonly sender: S } | { readonly kind: 'disconnected'; readonly last: View };
 
 export class SessionTable<S extends Sender<View>, View extends SessionProgress> {
   readonly #env: Env;

@@ -166,7 +166,7 @@ async function* piecesOf(
   );
   let [position, end] = [offset, 0];
   for (const file of files) {
-    for (end += file.bytes; position < end; ) {
+    for (end += file.bytes; position < end;) {
       // An interruption loses the piece in transit, so pieces are large only on a connection that has already transferred a lot.
       const rampedBytes = Math.max(PIECE_BYTES_MIN, Math.floor((position - offset) / 2));
       const bytes = Math.min(end - position, bytesMax, rampedBytes);

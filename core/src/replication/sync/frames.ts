@@ -117,6 +117,5 @@ export type TrieRequest = Of<
 >;
 export type TrieResponse = Of<typeof NODES_RESPONSE | typeof ENTRIES_RESPONSE | typeof SIZE_RESPONSE>;
 export type SyncResponse =
-  | TrieResponse
-  | Of<typeof HEAD_RESPONSE | typeof LOG_RESPONSE | typeof HASH_RESPONSE>;
+  TrieResponse | Of<typeof HEAD_RESPONSE | typeof LOG_RESPONSE | typeof HASH_RESPONSE>;
 export type SyncRequest = Exclude<Of<(typeof SYNC_FRAMES)[number]>, SyncResponse>;

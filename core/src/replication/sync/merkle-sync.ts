@@ -131,7 +131,7 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
 /** Replays the WAL entries after `index`. Undefined when the primary no longer retains them. */
 async function replay({ primary }: SyncOptions, to: Target, index: number): Promise<Head | undefined> {
   const { head } = await primary.request({ kind: 'head-request' });
-  for (let next = index + 1; next <= head.index; ) {
+  for (let next = index + 1; next <= head.index;) {
     const response = await primary.request({ kind: 'log-request', index: next });
     const records = response.records.filter((record) => record.index <= head.index);
     const last = records.at(-1);

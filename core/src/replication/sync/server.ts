@@ -75,7 +75,7 @@ export async function serveScanRequest(
 ): Promise<void> {
   let { after } = request;
   let left = Math.max(1, Math.min(request.bytes, SCAN_BYTES_MAX));
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const entries = await ledger.scan(after, Math.min(left, SHIP_BYTES_MAX));
     for (const { key, value } of entries) {
       left -= key.length + value.length;

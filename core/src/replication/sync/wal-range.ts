@@ -9,7 +9,7 @@ export async function* walBetween(
   to: number,
   pace: Pace,
 ): AsyncGenerator<EncodedRecord> {
-  for (let next = from; next <= to; ) {
+  for (let next = from; next <= to;) {
     const batch = await ledger.read(next, SHIP_BYTES_MAX);
     for (const entry of batch) {
       if (entry.index > to) return;

@@ -105,7 +105,7 @@ async function revokeFirst(
 ): Promise<true> {
   const { clock } = external.env;
   const deadline = clock.monotonic() + REVOKING_MS_MAX;
-  for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline; ) {
+  for (let secrets = first; secrets.length > 0 && clock.monotonic() < deadline;) {
     const due = secretsOutliveMove(core, entry)
       ? await external.writeAll((tx) => releaseLeases(core, tx, secrets))
       : secrets;

@@ -101,7 +101,7 @@ export class ChangeRing {
 function decode(units: Uint16Array): readonly Change[] {
   const changes: Change[] = [];
   const unit = (at: number) => units[at] ?? 0;
-  for (let at = 0; at < units.length; ) {
+  for (let at = 0; at < units.length;) {
     const sequence = (unit(at) * UNIT + unit(at + 1)) * UNIT + unit(at + 2);
     const start = at + ENTRY_HEADER_UNITS;
     at = start + unit(at + 3);

@@ -96,7 +96,7 @@ export class WorkerLink {
       () => true,
       () => false,
     );
-    for (let ended = -1; ended !== this.#begun; ) {
+    for (let ended = -1; ended !== this.#begun;) {
       ended = this.#ended;
       const outcome = await this.#within(RELEASE_MS_MAX, released);
       if (outcome === true || this.#channel.isClosed) return;

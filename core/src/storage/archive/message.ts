@@ -39,7 +39,7 @@ export function encodeMessages(messages: readonly Message[]): Bytes {
 
 /** Calls `take` with the name and value of each message in `piece`, which comes from `encodeMessages`. Both are views of `piece`. */
 export function forEachEncoded(piece: Bytes, take: (name: Bytes, value: Bytes) => void): void {
-  for (let at = 0; at < piece.length; ) {
+  for (let at = 0; at < piece.length;) {
     const size = varintAt(piece, at);
     const name = size && varintAt(piece, size.next + 1);
     if (size === undefined || name === undefined) throw malformed();

@@ -95,7 +95,7 @@ export async function* writeState(ledger: Reading, options: StateWriteOptions): 
     ledger.logReaders.add(reader);
     watch.check();
     yield encodeMessages([await beginMessage(BEGIN_NAME, ledger.features(), options)]);
-    for (let next = ledger.settledScan('', PAGE_BYTES); ; ) {
+    for (let next = ledger.settledScan('', PAGE_BYTES); ;) {
       const page = await next;
       watch.check();
       const last = page.entries.at(-1);
@@ -181,7 +181,7 @@ async function* logPages(
   last: number,
   check: () => void,
 ): AsyncGenerator<readonly EncodedRecord[]> {
-  for (let next = after + 1; next <= last; ) {
+  for (let next = after + 1; next <= last;) {
     const page = (await ledger.read(next, LOG_PAGE_BYTES)).filter(({ index }) => index <= last);
     check();
     if (page.length === 0)

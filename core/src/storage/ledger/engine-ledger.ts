@@ -211,7 +211,7 @@ export class EngineLedger<Index extends IndexStore = IndexStore> {
       () => machine.exclusive(() => sweepLog(machine)),
       () => this.#sweeps.run(() => this.#upkeep.sweep()),
     ]) {
-      for (let more = true; more && !this.#scope.signal.aborted; ) more = await step();
+      for (let more = true; more && !this.#scope.signal.aborted;) more = await step();
     }
   }
 }

@@ -80,7 +80,7 @@ async function tokenWith(site: Site, rules: Record<string, string>): Promise<str
 
 async function entriesOf(rows: { range(range: AnyJson): Promise<readonly AnyJson[]> }, limit: number) {
   const all: string[] = [];
-  for (let from = 'shared/'; ; ) {
+  for (let from = 'shared/'; ;) {
     const page = await rows.range({ from, to: 'shared0', limit });
     all.push(...page.map(({ key, value }) => `${key} ${Buffer.from(value).toString('hex')}`));
     if (page.length < limit) return all;

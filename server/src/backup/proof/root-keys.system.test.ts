@@ -138,7 +138,7 @@ test('a file that the retired keys wrote after a rotation is refused, and earlie
   await copy.call('POST', RESTORE, { path_prefix: world.folder, force: true });
   await a.call('POST', 'sys/rotate/root');
   await a.task('run');
-  for (const since = Date.parse(earlier); Date.parse(world.pass()) < since + 30_000; );
+  for (const since = Date.parse(earlier); Date.parse(world.pass()) < since + 30_000;);
 
   Object.assign(copy.keys, a.keys);
   await copy.call('POST', 'sys/unseal', { key: a.keys.key });

@@ -203,7 +203,7 @@ async function* partsOf({ length, bytes }: Content): AsyncGenerator<Bytes> {
   let part = Buffer.allocUnsafe(size);
   let filled = 0;
   for await (const piece of bytes) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const fitting = piece.subarray(at, at + size - filled);
       part.set(fitting, filled);
       at += fitting.length;

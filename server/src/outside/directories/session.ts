@@ -130,7 +130,7 @@ function sessionOn(link: Link, timeoutMs: number): DirectorySession {
   async function search(asked: Search): Promise<readonly Entry[]> {
     const pages: (readonly Entry[])[] = [];
     // Fetch pages until the cookie is empty. If it never is, the connection's byte limit ends the search.
-    for (let cookie: Buffer | undefined; cookie?.length !== 0; ) {
+    for (let cookie: Buffer | undefined; cookie?.length !== 0;) {
       const answer = succeeded(await link.send(searchOrRefusal(asked, cookie), timeoutMs));
       pages.push(answer.entries);
       cookie = answer.cookie;

@@ -121,7 +121,7 @@ class EtcdLog implements EtcdCommitLog {
   }
 
   async trim(sequence: number, fence: FencingToken): Promise<void> {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = await this.#writes.run(async () => {
         const bounds = boundsIn(this.#requireWriterRow(fence));
         const goal = Math.min(sequence, bounds.last + 1);

@@ -315,7 +315,7 @@ export class RunningMember implements RaftMember {
 
   async #watchVoters(): Promise<void> {
     const { roster, peers } = this;
-    for (let misses = 0; misses < QUORUM_MISSES_MAX && !this.#isStopped; ) {
+    for (let misses = 0; misses < QUORUM_MISSES_MAX && !this.#isStopped;) {
       await Promise.all([peers.refresh(), this.#options.env.timers.sleep(BUSY_MS)]);
       const voters = roster.registry.nodes.filter(votes);
       const live = voters.filter(({ pin }) => peers.live.has(pin));

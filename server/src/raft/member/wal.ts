@@ -82,7 +82,7 @@ async function readTail(files: readonly string[]): Promise<Tail> {
   const tail: Tail = { end: { term: 0, index: 0 }, state: { term: 0, vote: '0' }, crc: 0, offset: 0 };
   for (const path of files) {
     const file = await readFile(path);
-    for (tail.offset = 0; tail.offset + LENGTH_BYTES <= file.length; ) {
+    for (tail.offset = 0; tail.offset + LENGTH_BYTES <= file.length;) {
       const length = file.readUIntLE(tail.offset, 6);
       if (length === 0) break;
       const start = tail.offset + LENGTH_BYTES;

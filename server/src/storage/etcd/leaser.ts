@@ -140,7 +140,7 @@ class EtcdLeaser implements Leaser {
     return {
       until: () => (ended ? Number.NEGATIVE_INFINITY : until),
       renew: async () => {
-        for (const begun = now(); !ended && !this.#client.isClosed && now() - begun < RENEW_MS_MAX; ) {
+        for (const begun = now(); !ended && !this.#client.isClosed && now() - begun < RENEW_MS_MAX;) {
           const sentAt = now();
           try {
             const { succeeded } = await this.#client.txn(

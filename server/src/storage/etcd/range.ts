@@ -54,7 +54,7 @@ export class RangeReader {
     let isWide = hint !== undefined;
     let first: Bytes | undefined;
     let last: Bytes | undefined;
-    for (let key = from, widenings = 0; !page.isFull(); ) {
+    for (let key = from, widenings = 0; !page.isFull();) {
       const rangeEnd = windowEnd(anchor, depth, to);
       if (key.compare(rangeEnd) < 0) {
         const { kvs, more, count } = await page.request({ key, rangeEnd, limit: page.nextLimit() });

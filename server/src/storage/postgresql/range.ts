@@ -87,7 +87,7 @@ async function readGroup(
 ): Promise<readonly Entry[]> {
   const found: Entry[] = [];
   const sql = statements.range({ ends: true, reverse: false, keysOnly: false, bounded: false });
-  for (let from = group.from; ; ) {
+  for (let from = group.from; ;) {
     const rows = (await query(sql, [from, GROUP_ROWS, group.to])) as readonly (readonly [string, Bytes])[];
     for (const [, value] of rows) {
       const entry = readLongRow(value);

@@ -26,7 +26,7 @@ export async function settleSet(set: PerformanceSet): Promise<boolean> {
   await heal(environment);
   await Promise.all(set.regions.filter(hasDr).map(({ world }) => settle(world)));
   const end = environment.now + CONVERGE_MS_MAX;
-  for (let nextHelp = environment.now + PATIENCE_MS; environment.violations.length === 0; ) {
+  for (let nextHelp = environment.now + PATIENCE_MS; environment.violations.length === 0;) {
     const primary = primaryOf(set);
     const apart = await regionsApart(set, primary);
     if (apart.length === 0) return true;

@@ -155,7 +155,7 @@ async function isInAnyRole(
       const keys = await view.scan(ROLES, ROLES_PER_PAGE, after);
       return { keys, isFound: (await Promise.all(keys.map(roleHasSecretId))).includes(true) };
     };
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       await pace();
       const { keys, isFound } = await readUnvalidated({ read: readAll }, (tx) => searchPage(tx, after));
       if (isFound) return true;

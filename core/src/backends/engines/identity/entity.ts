@@ -83,7 +83,7 @@ export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
       const pace = paceOf(env);
       let count = DELETED_AT_ONCE_MAX;
       let unknown = 0;
-      for (let at = 0; at < ids.length && !signal.aborted; ) {
+      for (let at = 0; at < ids.length && !signal.aborted;) {
         const batch = ids.slice(at, at + count);
         try {
           unknown += await writeAll(async (tx) => {

@@ -111,7 +111,7 @@ async function namesNotDeleted(call: Call): Promise<readonly string[]> {
   const page = pageOf(fields);
   const pace = paceOf(env);
   const kept: string[] = [];
-  for (let rest = page; ; ) {
+  for (let rest = page; ;) {
     const names = await listSecrets(call, fields.path, rest);
     for (const name of names) {
       const history = name.endsWith('/')

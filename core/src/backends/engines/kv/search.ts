@@ -111,7 +111,7 @@ async function* mountsOf({ below, after }: Search, { readAll }: ExternalContext)
   const around = below === '' ? undefined : (await readAll((tx) => findMount(tx, below)))?.mount;
   const first = around ?? (after && (await readAll((tx) => mountAt(tx, 'mounts', after.mount))));
   if (first?.type === 'kv') yield first;
-  for (let path = after?.mount ?? below; around === undefined; ) {
+  for (let path = after?.mount ?? below; around === undefined;) {
     const [mount] = await readAll((tx) => mountsAfter(tx, 'mounts', { order: 'type', value: 'kv' }, path, 1));
     if (!mount?.path.startsWith(below)) return;
     yield mount;

@@ -29,7 +29,7 @@ export const autoRotation: BackendJob = {
   async step(job) {
     const { instance, signal } = job;
     let from = '';
-    for (let isMore = true; isMore && !signal.aborted; ) {
+    for (let isMore = true; isMore && !signal.aborted;) {
       const page = { after: from, limit: KEYS_PER_STEP_MAX };
       const names = await instance.store.read(async (tx) => listKeys(await instance.view(tx), page));
       for (const name of names) if (!signal.aborted) await rotateIfDue(job, name);

@@ -138,7 +138,7 @@ export class LiveCopy {
     const { source } = this.#deps;
     const { keys } = this;
     const limits = { limit: source.limits.rangeEntriesMax, bytesMax: PAGE.bytesMax };
-    for (let next = after + 1; next <= last; ) {
+    for (let next = after + 1; next <= last;) {
       const page = await source.range({ from: keys.logRow(next), to: keys.logRow(last + 1), ...limits });
       const records = page.flatMap(
         ({ key, value }) => decodeLogRow(keys.indexOfLogRow(key), value, this.#sha256) ?? [],

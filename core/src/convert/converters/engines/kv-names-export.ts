@@ -99,7 +99,7 @@ function keyIn({ key, cipher, nonces }: Folder, name: string): string {
 /** `bytes` as one big-endian number. */
 function base62Of(bytes: Bytes): string {
   let digits = '';
-  for (let rest = BigInt(`0x${toHex(bytes)}`); rest > 0n; ) {
+  for (let rest = BigInt(`0x${toHex(bytes)}`); rest > 0n;) {
     let chunk = Number(rest % CHUNK);
     rest /= CHUNK;
     for (let count = 0; count < CHUNK_DIGITS && (chunk > 0 || rest > 0n); count++) {

@@ -40,8 +40,7 @@ export type LiveToken = {
  * `gone` one are orphans.
  */
 type State =
-  | { readonly kind: 'alive'; readonly token: LiveToken }
-  | { readonly kind: 'dead' | 'excluded' | 'gone' };
+  { readonly kind: 'alive'; readonly token: LiveToken } | { readonly kind: 'dead' | 'excluded' | 'gone' };
 
 /** As the first versions spelled them. Go reads field names in any case. */
 const CAPITALIZED = /^(?:ID|Accessor|Parent|Policies|Path|Meta|TTL|Role)$/;

@@ -175,7 +175,7 @@ function entropyOf(seed: MacKey, rank: string): Entropy {
   return {
     bytes(length) {
       const bytes = new Uint8Array(length);
-      for (let at = 0; at < length; ) {
+      for (let at = 0; at < length;) {
         const block = seed.mac(utf8(`${counter++} ${rank}`));
         bytes.set(block.subarray(0, length - at), at);
         at += block.length;

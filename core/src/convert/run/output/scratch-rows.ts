@@ -47,7 +47,7 @@ export class ScratchRows {
   }
 
   async *pages(whole: Range): AsyncGenerator<readonly Entry[]> {
-    for (let range = whole; ; ) {
+    for (let range = whole; ;) {
       const page = await this.page(range);
       const last = page.at(-1);
       if (last === undefined) return;

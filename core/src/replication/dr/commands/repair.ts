@@ -41,7 +41,7 @@ export async function repairFromPrimary(dr: Dr): Promise<boolean> {
 
 async function isReadable(ledger: Ledger): Promise<boolean> {
   try {
-    for (let after: string | undefined = ''; after !== undefined; )
+    for (let after: string | undefined = ''; after !== undefined;)
       after = (await ledger.scan(after, SHIP_BYTES_MAX)).at(-1)?.key;
     return true;
   } catch (error) {

@@ -97,7 +97,7 @@ async function takePage(tx: Tx): Promise<boolean> {
     parts.push(part);
     tx.delete(key);
   }
-  for (const reader = new BinaryReader(concat(...parts)); isComplete && reader.left > 0; )
+  for (const reader = new BinaryReader(concat(...parts)); isComplete && reader.left > 0;)
     writeAll(tx, [{ key: reader.text16(), value: reader.uint8() === 0 ? undefined : reader.bytes32() }]);
   return true;
 }

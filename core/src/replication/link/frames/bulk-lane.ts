@@ -86,7 +86,7 @@ export class BulkLane<F extends AnyFrame> {
   send(whole: F): Promise<void> {
     const encoded = this.#channel.encode(whole);
     return this.#mutex.run(async () => {
-      for (let offset = 0; offset < encoded.length; ) {
+      for (let offset = 0; offset < encoded.length;) {
         const partBytes = await this.#awaitCredit(encoded.length - offset);
         const bytes = encoded.subarray(offset, offset + partBytes);
         offset += partBytes;

@@ -116,7 +116,7 @@ export async function untilStalled(
   moved: () => number,
   signal: Signal,
 ): Promise<void> {
-  for (let idleChecks = 0; idleChecks < CHECKS_PER_DEADLINE; ) {
+  for (let idleChecks = 0; idleChecks < CHECKS_PER_DEADLINE;) {
     const before = moved();
     await timers.sleep(ms / CHECKS_PER_DEADLINE, signal);
     idleChecks = moved() === before ? idleChecks + 1 : 0;

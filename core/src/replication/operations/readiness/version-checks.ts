@@ -131,7 +131,7 @@ async function inUse(tx: ReadTx): Promise<InUse> {
   for (const table of MOUNT_TABLES) {
     pagedTable ||= (await smallTable(tx, table)) === undefined;
     for (const local of [false, true]) {
-      for (let after = 'type:'; ; ) {
+      for (let after = 'type:'; ;) {
         const [next] = await itemsAfter(tx, { table, local }, 'type', after);
         const [order, type] = next?.[0].split(':') ?? [];
         if (order !== 'type' || type === undefined) break;

@@ -167,7 +167,7 @@ export class Departures {
   /** Runs `step` for every departure. Throws when the scope ends first. */
   async #pass(step: Step, transact: <T>(work: (tx: Tx) => Promise<T>) => Promise<T>): Promise<void> {
     const { signal } = this.#scope;
-    for (let next: string | undefined = DEPARTURES_PREFIX; next !== undefined; ) {
+    for (let next: string | undefined = DEPARTURES_PREFIX; next !== undefined;) {
       const after: string = next;
       next = await transact((tx) => stepBatch(tx, step, after));
       if (next !== undefined && signal.aborted) throw signal.reason;

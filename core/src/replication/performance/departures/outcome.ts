@@ -21,8 +21,7 @@ import { type Departure, sharedId } from './rows.ts';
  * `undecided`: that is not known until the Merkle roots have matched.
  */
 export type DepartureOutcome =
-  | { readonly kind: 'held'; readonly mount: MountEntry }
-  | { readonly kind: 'ended' | 'absent' | 'undecided' };
+  { readonly kind: 'held'; readonly mount: MountEntry } | { readonly kind: 'ended' | 'absent' | 'undecided' };
 
 /**
  * Returns the outcome of a departure. `isVerified` means that the Merkle roots have matched since the paths filter was last

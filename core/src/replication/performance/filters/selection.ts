@@ -28,7 +28,7 @@ export async function scanSelection(
   after: string,
   bytesMax: number,
 ): Promise<readonly Entry[]> {
-  for (let cursor = compareKeys(after, 'shared/') < 0 ? 'shared/' : after; ; ) {
+  for (let cursor = compareKeys(after, 'shared/') < 0 ? 'shared/' : after; ;) {
     const page = await ledger.scan(cursor, bytesMax);
     const selected = page.filter(({ key }) => includes(key));
     const last = page.at(-1)?.key;

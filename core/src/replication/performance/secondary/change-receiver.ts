@@ -550,7 +550,7 @@ export class ChangeReceiver extends PerformanceReceiver {
    * both ways would deadlock.
    */
   async #acknowledge(signal: Signal): Promise<void> {
-    for (let index = -1; ; ) {
+    for (let index = -1; ;) {
       await this.applied.reached(index + 1, signal);
       index = this.applied.value;
       await this.#session.send({ kind: 'ack', index });

@@ -62,7 +62,7 @@ export class StagedWrites {
 
   /** Yields the batches before the number `end`, oldest first. The caller may delete the rows of each. */
   async *batches(end = Number.POSITIVE_INFINITY): AsyncGenerator<StagedBatch> {
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       const batch = await this.#store.read((tx) => batchAfter(tx, after));
       const number = numberOf(batch?.rows[0] ?? '');
       if (batch === undefined || number >= end) return;

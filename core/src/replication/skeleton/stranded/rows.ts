@@ -147,7 +147,7 @@ async function* joined(rows: StrandedRows, prefix: string, after = ''): AsyncGen
 }
 
 async function* eachRow(rows: StrandedRows, prefix: string, start = ''): AsyncGenerator<Entry> {
-  for (let after = start; ; ) {
+  for (let after = start; ;) {
     const page = await rows(prefix, after);
     const last = page.at(-1);
     if (last === undefined) return;

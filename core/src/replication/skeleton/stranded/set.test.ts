@@ -72,7 +72,7 @@ test('the pages of a set follow each other without a gap', async () => {
   const { set } = await keep(first - 1);
   for (const limit of [1, 3, 10, 11]) {
     const seen: (number | undefined)[] = [];
-    for (let from: number | undefined = 0; from !== undefined; ) {
+    for (let from: number | undefined = 0; from !== undefined;) {
       const page = await exportStranded(a.barrier, set.id, { from, limit }, () => true);
       seen.push(...(page.records ?? []).map(({ index }) => index));
       from = page.next;
@@ -93,7 +93,7 @@ test('entries that were replaced come after the WAL entries of their set, each o
   );
   for (const limit of [1, 2, 3, 100]) {
     const seen: (string | number | undefined)[] = [];
-    for (let from: number | undefined = 0; from !== undefined; ) {
+    for (let from: number | undefined = 0; from !== undefined;) {
       const page = await exportStranded(a.barrier, set.id, { from, limit }, () => false);
       seen.push(...(page.records ?? []).map(({ index, key }) => index ?? key));
       from = page.next;

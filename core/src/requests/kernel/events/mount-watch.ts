@@ -137,7 +137,7 @@ export class MountWatch {
 
   async #scanUntilCurrent(): Promise<void> {
     const { clock, timers } = this.#core.env;
-    for (let scanned = -1; scanned !== this.#sequence; ) {
+    for (let scanned = -1; scanned !== this.#sequence;) {
       // The commit may have brought a key that the barrier is about to load.
       if (this.#state !== 'first-scan') await timers.sleep(0, this.#scope.signal);
       scanned = this.#sequence;

@@ -140,7 +140,7 @@ async function namespacesWithPolicies(
 
 async function lifetimesOf(tx: ReadTx, core: Core, first: TokenEntry): Promise<readonly TokenEntry[]> {
   const chain: TokenEntry[] = [];
-  for (let token: TokenEntry | undefined = first; token && chain.length <= TOKEN_DEPTH_MAX + 1; ) {
+  for (let token: TokenEntry | undefined = first; token && chain.length <= TOKEN_DEPTH_MAX + 1;) {
     const now = tokenNow(core, token);
     const graceEnd = isExpired(token, now) ? await tokenGraceEnd(tx, token, now) : undefined;
     chain.push(graceEnd === undefined ? token : { ...token, expireTime: graceEnd });

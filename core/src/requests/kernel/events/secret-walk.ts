@@ -216,7 +216,7 @@ async function* keysOf(
 ): AsyncGenerator<readonly string[]> {
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
   if (prefix !== folder) yield (await read((view) => view.get(prefix))) ? [prefix] : [];
-  for (let after = isExact ? undefined : prefix; after !== undefined; ) {
+  for (let after = isExact ? undefined : prefix; after !== undefined;) {
     const scanned = await read((view) => view.scan(folder, STEP_ITEMS_MAX, after));
     const keys = scanned.filter((key) => key.startsWith(prefix));
     yield keys;

@@ -82,7 +82,7 @@ async function nextMount(tx: ReadTx, namespace: Namespace): Promise<MountEntry |
 async function reviewLocalMounts(store: Store, deps: MountDeps, signal: Signal): Promise<void> {
   const pace = paceOf(deps.env);
   for (const table of MOUNT_TABLES) {
-    for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted; ) {
+    for (let after: string | undefined = FIRST_NAMESPACE_SLOT; after !== undefined && !signal.aborted;) {
       const slot: string = after;
       after = await store.transact(async (tx) => {
         const [mount] = await partMountsAfter(tx, { table, local: true }, EVERY_MOUNT, slot, 1);

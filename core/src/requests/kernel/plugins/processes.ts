@@ -175,7 +175,7 @@ export class Processes {
 
   async #untilSilent(child: PluginProcess, signal: Signal): Promise<void> {
     const { timers } = this.#deps.env;
-    for (let missed = 0; missed < MISSED_PINGS_MAX; ) {
+    for (let missed = 0; missed < MISSED_PINGS_MAX;) {
       await timers.sleep(PING_INTERVAL_MS, signal);
       const isAlive = await withDeadline(timers, PING_MS_MAX, 'no answer', (late) => child.ping(late)).then(
         () => true,

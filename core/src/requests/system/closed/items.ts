@@ -11,7 +11,7 @@ export const closedItemRoute = systemRoute(sysClosedItem, {
     // The kernel passes a SystemContext to every sys route.
     prepare: async (context) => (context as SystemContext<typeof sysClosedItem>).fields.id,
     async call(id, { writeAll }) {
-      for (let isLeft = true; isLeft; ) isLeft = await writeAll((tx) => deleteSomeOfClosedItem(tx, id));
+      for (let isLeft = true; isLeft;) isLeft = await writeAll((tx) => deleteSomeOfClosedItem(tx, id));
     },
     handle: async () => NO_CONTENT,
   }),

@@ -56,7 +56,7 @@ async function lastRemovals(
   const found = new Map<string, number | undefined>();
   for (let last = ledger.head().index; last >= first && found.size < keys.size; last -= STEP_ENTRIES) {
     const ofStep = new Map<string, number | undefined>();
-    for (let next = Math.max(first, last - STEP_ENTRIES + 1); next <= last; ) {
+    for (let next = Math.max(first, last - STEP_ENTRIES + 1); next <= last;) {
       const page = await ledger.read(next, PAGE_BYTES_MAX);
       if (page[0]?.index !== next || clock.monotonic() > deadline) return found;
       for (const { bytes } of page.slice(0, last - next + 1)) {

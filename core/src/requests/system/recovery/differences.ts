@@ -304,7 +304,7 @@ async function* unequalKeys(
   pastPrefix: string,
   livePrefix: string | undefined,
 ): AsyncGenerator<string | undefined> {
-  for (let from: string | undefined = ''; from !== undefined; ) {
+  for (let from: string | undefined = ''; from !== undefined;) {
     const then: Map<string, Bytes> = await pageOf(snapshot.rows, pastPrefix, from);
     const here: Map<string, Bytes> =
       livePrefix === undefined ? new Map() : await pageOf(core.barrier.ledger.begin(), livePrefix, from);

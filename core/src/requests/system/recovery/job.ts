@@ -139,7 +139,7 @@ export class RecoveryJob {
         this.#progress.done += entries;
       },
     };
-    for (let at = 0; at < tasks.length; ) {
+    for (let at = 0; at < tasks.length;) {
       const next = tasks.slice(at, at + SECRETS_PER_BATCH);
       const batch = next.every(({ kind }) => kind === 'secret') ? next : next.slice(0, 1);
       const durabilityDemands = [...new Set(batch.map(({ target }) => target))].map((mount) =>

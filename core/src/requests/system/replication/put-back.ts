@@ -121,7 +121,7 @@ async function readyAmong(
     inWalOrder(restrictions).filter(({ source }) => 'mark' in source && marks.has(source.mark)),
   );
   // Those that wait only for each other are put back together.
-  for (let size = -1; size !== ready.size; ) {
+  for (let size = -1; size !== ready.size;) {
     size = ready.size;
     for (const restriction of ready) {
       const { source } = restriction;

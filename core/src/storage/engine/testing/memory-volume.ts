@@ -220,7 +220,7 @@ function encodeRows(disk: MemoryDisk): Bytes {
 
 function decodeRows(bytes: Bytes): MemoryDisk {
   const disk = new MemoryDisk();
-  for (const input = new BinaryReader(bytes); input.left > 0; )
+  for (const input = new BinaryReader(bytes); input.left > 0;)
     disk.rows.set(input.text16(), input.bytes32().slice());
   return disk;
 }
@@ -235,7 +235,7 @@ function surviving(content: FileContent, choose: Choice | undefined): Bytes {
   const after = { bytes: content.durable.slice(), size: content.durable.length };
   for (const { offset, bytes } of content.unsynced) {
     const fate = choose(3);
-    for (let at = 0; at < bytes.length && fate > 0; ) {
+    for (let at = 0; at < bytes.length && fate > 0;) {
       const end = Math.min(bytes.length, at + SECTOR_BYTES - ((offset + at) % SECTOR_BYTES));
       if (fate === 1 || choose(2) === 0) put(after, offset + at, bytes.subarray(at, end));
       at = end;

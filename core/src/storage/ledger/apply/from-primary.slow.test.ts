@@ -59,7 +59,7 @@ describe('a follower', () => {
     const source = await primary();
     const random = dice(testEnv('batches'));
     const { ledger, disk } = await open();
-    for (let index = 1; index <= source.head().index; ) {
+    for (let index = 1; index <= source.head().index;) {
       const records = await source.read(index, 1 + random(2000));
       await ledger.apply(records);
       index += records.length;

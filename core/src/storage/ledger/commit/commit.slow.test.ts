@@ -25,7 +25,7 @@ import { decodeRecord } from '../wal/record.ts';
 
 async function recordsOf(ledger: Ledger): Promise<readonly LogRecord[]> {
   const records: LogRecord[] = [];
-  for (let index = ledger.oldest(); index <= ledger.head().index; ) {
+  for (let index = ledger.oldest(); index <= ledger.head().index;) {
     const page = await ledger.read(index, 1000);
     assert.ok(page.length > 0);
     records.push(...page.map(({ bytes }) => decodeRecord(bytes)));

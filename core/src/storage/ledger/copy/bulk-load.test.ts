@@ -25,7 +25,7 @@ async function emptyTarget(wrap?: (engine: StorageEngine) => StorageEngine) {
 }
 
 async function fill(source: Ledger, filling: BulkLoad): Promise<void> {
-  for (let { key } = await filling.last(); !filling.isFull; ) {
+  for (let { key } = await filling.last(); !filling.isFull;) {
     const page = await source.scan(key, 1500);
     if (page.length === 0) break;
     await filling.add(page);

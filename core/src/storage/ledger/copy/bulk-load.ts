@@ -156,7 +156,7 @@ export class BulkLoader implements BulkLoad {
     const machine = this.#machine;
     const { batchBytesMax, batchWritesMax } = machine.engine.limits;
     return machine.exclusive(async () => {
-      for (let left = count; left > 0; ) {
+      for (let left = count; left > 0;) {
         let bytes = 0;
         const batch = this.#waiting.slice(0, Math.min(left, batchWritesMax)).filter(({ key, value }, i) => {
           bytes += key.length + (value?.length ?? 0);

@@ -77,7 +77,7 @@ export async function copyInKeyOrder({
     await target(page, cursor);
     await progress?.(cursor);
   };
-  for (let more = true; more; ) more = await source(cursor.key, take);
+  for (let more = true; more;) more = await source(cursor.key, take);
   return cursor;
 }
 

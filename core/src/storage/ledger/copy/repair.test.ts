@@ -31,7 +31,7 @@ async function repairFrom(target: Ledger, source: Ledger, between: () => Promise
   }
   // What was written while we compared is in the log; writing it again does no harm.
   const head = source.head();
-  for (let index = from + 1; index <= head.index; ) {
+  for (let index = from + 1; index <= head.index;) {
     const records: readonly EncodedRecord[] = (await source.read(index, 5000)).filter(
       (record) => record.index <= head.index,
     );

@@ -236,7 +236,7 @@ async function* pagesOf(
   const { rows } = content;
   const to = rows.dataRow(prefixEnd(DIFFERENCES_PREFIX));
   const limit = Math.min(SWEEP_ROWS_MAX, engine.limits.rangeEntriesMax);
-  for (let from = rows.dataRow(DIFFERENCES_PREFIX); ; ) {
+  for (let from = rows.dataRow(DIFFERENCES_PREFIX); ;) {
     const page = await engine.range({ from, to, limit, keysOnly, bytesMax: PAGE_BYTES });
     const last = page.at(-1);
     if (last === undefined) return;

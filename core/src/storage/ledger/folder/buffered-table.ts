@@ -107,7 +107,7 @@ export class BufferedTable {
     // Sorted in reverse, so that the next entry is the last element.
     added.sort((a, b) => sign * compareKeys(b.key, a.key));
     const limit = Math.min(range.limit + buffered.size - added.length, this.table.limits.rangeEntriesMax);
-    for (let rest: Range | undefined = { ...range, limit }; rest !== undefined; ) {
+    for (let rest: Range | undefined = { ...range, limit }; rest !== undefined;) {
       const page: readonly Entry[] = await this.table.range(rest);
       const merged: Entry[] = [];
       let bytes = 0;

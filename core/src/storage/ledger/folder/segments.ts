@@ -365,7 +365,7 @@ export class Segments {
       if (file === undefined) return;
       try {
         let chunk = EMPTY;
-        for (let at = 0, isLast = false; !isLast; ) {
+        for (let at = 0, isLast = false; !isLast;) {
           if (at + FRAME_HEADER_BYTES > chunk.length) [chunk, at] = [await file.read(offset, READ_BYTES), 0];
           if (!this.#isHeader(chunk, at, offset)) return;
           const length = FRAME_HEADER_BYTES + uint32At(chunk, at);

@@ -82,7 +82,7 @@ function* recordsOfBatch(input: BinaryReader): Generator<WalEntry> {
     const bytes = input.left > 0 ? input.bytes32() : undefined;
     return bytes && { bytes, record: decodeRecord(bytes) };
   };
-  for (let current = next(); current !== undefined; ) {
+  for (let current = next(); current !== undefined;) {
     const { bytes, record } = current;
     current = next();
     yield { encoded: { index: record.index, hash: current?.record.previousHash ?? lastHash, bytes }, record };

@@ -58,7 +58,7 @@ export async function* pagesIn(
   range: Omit<Range, 'reverse'> & { readonly to: Key },
 ): AsyncGenerator<readonly Entry[]> {
   const limit = Math.min(range.limit, engine.limits.rangeEntriesMax);
-  for (let { from } = range; compareKeys(from, range.to) < 0; ) {
+  for (let { from } = range; compareKeys(from, range.to) < 0;) {
     const page = await engine.range({ ...range, from, limit });
     const last = page.at(-1);
     if (last === undefined) return;

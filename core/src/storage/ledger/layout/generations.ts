@@ -175,7 +175,7 @@ export class Generations<Index extends IndexStore = IndexStore> {
 
   async #firstRows(first: Key, to: Key): Promise<readonly (readonly [Key, number])[]> {
     const found: [Key, number][] = [];
-    for (let from = first; from < to; ) {
+    for (let from = first; from < to;) {
       const [entry] = await this.#engine.range({ from, to, limit: 1, keysOnly: true });
       if (entry === undefined) break;
       const generation = generationOfRow(entry.key);
@@ -209,7 +209,7 @@ export async function deleteGenerations(
   layout: Layout,
   commit: (writes: readonly Write[]) => Promise<void>,
 ): Promise<boolean> {
-  for (let from = GENERATIONS; ; ) {
+  for (let from = GENERATIONS; ;) {
     const [first] = await layout.engine.range({ from, to: prefixEnd(GENERATIONS), limit: 1, keysOnly: true });
     if (first === undefined) return from !== GENERATIONS;
     await layout.drop(new RowKeys(generationOfRow(first.key)), first.key, commit);

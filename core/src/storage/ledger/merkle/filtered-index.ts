@@ -153,7 +153,7 @@ export class FilteredIndex {
     let work = this.#selection.excluded.length;
     let hashed = 0;
     for (const { from, to } of this.#selection.excluded) {
-      for (let next: Key | undefined = from; next !== undefined; ) {
+      for (let next: Key | undefined = from; next !== undefined;) {
         const page: readonly { readonly key: Key }[] = await this.#ledger
           .begin()
           .range({ from: next, to, limit: PAGE_KEYS, keysOnly: true });

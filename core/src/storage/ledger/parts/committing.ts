@@ -36,7 +36,7 @@ export function committing({ machine, upkeep, compact }: CommittingDeps): Commit
     resume: () => committer.resume(),
     frozen: () => committer.frozen(),
     async truncateBefore(index) {
-      for (let isDone = false; !isDone; ) isDone = await upkeep.truncate(index);
+      for (let isDone = false; !isDone;) isDone = await upkeep.truncate(index);
     },
     compact,
   };

@@ -30,7 +30,7 @@ export async function* storedBatches(
   rows: RowKeys,
   [first, last]: Span,
 ): AsyncGenerator<readonly WalEntry[]> {
-  for (let index = first; index <= last; ) {
+  for (let index = first; index <= last;) {
     const batch = await readContiguous(from, rows, [index, last]);
     if (batch.length === 0) throw new Divergence(`WAL entry ${index} is missing or damaged`);
     yield batch.map(({ encoded, row }) => ({ encoded, record: decodeRecord(encoded.bytes), row }));

@@ -31,7 +31,7 @@ export class MemoryCopy implements HeldFiles {
 export async function readFiles(copy: HeldFiles): Promise<readonly Buffer[]> {
   const contents = copy.files.map(({ bytes }) => Buffer.alloc(bytes));
   for (const content of contents) {
-    for (let at = 0; at < content.length; ) {
+    for (let at = 0; at < content.length;) {
       const piece = await copy.next();
       assert.ok(piece.length > 0);
       content.set(piece, at);

@@ -36,7 +36,7 @@ Usage: {program} operator dr stranded export [options] [ID]
     const id = argument === '' ? call.flags.id : argument;
     if (id === '') throw new Failure(1, 'Missing ID of the stranded set: specify it via the -id flag');
     const { client, base, withTokenHint: explained } = await strandedClient(call);
-    for (let from = '0'; from !== ''; ) {
+    for (let from = '0'; from !== '';) {
       const page = client.read(`${base}/${id}/records`, { from, limit: PAGE });
       const secret = await orFail('Error exporting the stranded set', explained(page));
       if (secret === undefined) throw new Failure(2, `No stranded set: ${id}`);

@@ -51,7 +51,7 @@ async function pathsBelow(context: ImportContext, root: string): Promise<readonl
       .filter((name) => name.endsWith('/') && !isExcluded(context, root + folder + name))
       .map((name) => folder + name);
   };
-  for (let folders = ['']; folders.length > 0; ) folders = (await inParallel(folders, list)).flat();
+  for (let folders = ['']; folders.length > 0;) folders = (await inParallel(folders, list)).flat();
   return paths;
 }
 

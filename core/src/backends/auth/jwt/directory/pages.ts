@@ -81,7 +81,7 @@ export async function groupPages(
   const pages: (readonly string[])[] = [];
   const groups = new Set<string>();
   const cursors = new Set<string>();
-  for (let cursor = ''; cursors.size < PAGES_MAX && !cursors.has(cursor); ) {
+  for (let cursor = ''; cursors.size < PAGES_MAX && !cursors.has(cursor);) {
     cursors.add(cursor);
     const page = await pageAt(cursor);
     const next = page.next ?? '';

@@ -108,7 +108,7 @@ async function applyTogether<T>(
   apply: Apply<T>,
   markOf: (item: T) => string | undefined,
 ): Promise<readonly (ApplyOutcome & { readonly item: T })[]> {
-  for (let group = waiting; group.length > 1; ) {
+  for (let group = waiting; group.length > 1;) {
     const marks = new Set(group.map(markOf));
     const attempted = group;
     try {

@@ -108,7 +108,7 @@ class FileWriter {
 
   async read(bytes: number, take: (piece: Bytes, offset: number) => Promise<void> | void): Promise<void> {
     const { progress, signal } = this.#receiving;
-    for (let offset = 0; offset < bytes; ) {
+    for (let offset = 0; offset < bytes;) {
       if (signal.aborted) throw signal.reason;
       const piece = await this.#stream.next();
       if (piece.length === 0 || offset + piece.length > bytes)
