@@ -203,7 +203,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       backupChecks: () => backups.checks(),
       repairFromBackups: (signal) => backups.repair(signal),
     }),
-    ...(autopilot && { raftChecks: () => autopilot.checks() }),
+    ...(autopilot && { autopilot }),
     ...(deps.hostFacts && { hostFacts: deps.hostFacts }),
     ...(ha.otherAddresses && { otherAddresses: ha.otherAddresses }),
     ...(ha.otherNodes && { otherNodes: ha.otherNodes }),

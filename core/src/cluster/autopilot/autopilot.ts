@@ -8,7 +8,7 @@ import type { Check } from '@holdfast/api/failover';
 import type { RaftState } from '@holdfast/api/raft-state';
 import type { Log, Signal } from '../../base/env.ts';
 import { Jobs } from '../../base/jobs.ts';
-import { createScope, orAborted, type Scope } from '../../base/scope.ts';
+import { createScope, orAborted, type Scope, withDeadline } from '../../base/scope.ts';
 import type { AutopilotControl, AutopilotDeps } from '../../model/ha/autopilot.ts';
 import { type AutopilotSettings, readSettings } from '../../model/ha/autopilot-settings.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -33,6 +33,8 @@ const ROUND_MS_JOINING = 250;
 const JOINING_MS_MAX = 5000;
 /** A survey is one observation of all servers. The readiness check ignores one that is older than this. */
 const SURVEY_AGE_MS_MAX = 10_000;
+/** How long `refresh` waits. Without a quorum a survey takes much longer. */
+const REFRESH_MS_MAX = 1000;
 
 const LOG_LINES: { readonly [kind in Change['kind']]: string } = {
   promote: 'promoting server',
@@ -84,6 +86,15 @@ export class Autopilot implements AutopilotControl {
 
   async state(apiLevel: string): Promise<RaftState> {
     return describeState(await this.#survey(), apiLevel);
+  }
+
+  async refresh(): Promise<void> {
+    if (this.#scope === undefined) return;
+    const survey = () => this.#survey();
+    // The rounds log why a survey fails.
+    await withDeadline(this.#deps.env.timers, REFRESH_MS_MAX, 'the survey is late', survey).catch(
+      () => undefined,
+    );
   }
 
   /** Returns the readiness check of the Raft cluster, or none while autopilot is stopped. */

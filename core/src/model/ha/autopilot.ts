@@ -30,6 +30,8 @@ export interface AutopilotControl {
   stop(): Promise<void>;
   /** Observes the servers now. `apiLevel` is shown as the version of a server that has sent no heartbeat. */
   state(apiLevel: string): Promise<RaftState>;
+  /** Observes the servers now, for `checks`. If that fails or takes long, the last observation stands until it is too old. */
+  refresh(): Promise<void>;
   /** Returns autopilot's checks for failover readiness. Only the active node has any. */
   checks(): readonly Check[];
 }

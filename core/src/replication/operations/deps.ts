@@ -6,6 +6,7 @@ import type { Signal } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
 import type { DeviceState } from '../../model/audit/broker.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
+import type { AutopilotControl } from '../../model/ha/autopilot.ts';
 import type { Prober } from './doctor/prober.ts';
 import type { HookEdge } from './hooks/edge.ts';
 import type { PluginBinaries } from './readiness/plugin-binaries.ts';
@@ -68,8 +69,8 @@ export type OperationsDeps = {
   readonly auditProbeFailed?: () => void;
   /** Writes a test line, in bounded time. Resolves with false if no device that would log an ordinary request accepts it. */
   readonly takesAuditLine?: () => Promise<boolean>;
-  /** Returns the readiness checks of the Raft cluster. Absent outside of one. */
-  readonly raftChecks?: () => readonly Check[];
+  /** Has the readiness checks of the Raft cluster. Absent outside of one. */
+  readonly autopilot?: Pick<AutopilotControl, 'checks' | 'refresh'>;
   /** A secondary uses these two to probe what it will need once it is promoted. Absent where there is nothing to probe. */
   readonly openAuditDevice?: OpenDevice;
   readonly hostFacts?: () => Promise<HostFacts>;

@@ -74,7 +74,7 @@ export async function examineNode(
     host.pluginBinaries?.examine() ?? [],
     publicAddress ? publicChecks(dr, publicAddress, signal) : [],
     membership.active ? linkChecks(dr, peers) : [],
-    readinessChecks(dr, readiness, membership.active),
+    readinessChecks({ dr, host, readiness }, membership.active),
   ]).finally(end);
   return {
     ...self,
@@ -195,8 +195,7 @@ function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly
 }
 
 async function readinessChecks(
-  { deps }: Dr,
-  readiness: ReadinessChecker,
+  { dr: { deps }, host, readiness }: Parts,
   active: boolean,
 ): Promise<readonly NodeCheck[]> {
   if (hasAutoSeal(deps.seal)) await deps.seal?.checkNow();
@@ -216,6 +215,7 @@ async function readinessChecks(
         }),
       );
   if (active) {
+    await host.autopilot?.refresh();
     const { checks, summary, can_take_over } = await readiness.refreshed();
     const refusal = stop('readiness', '', summary, 'Run "holdfast operator dr status" there.');
     return [

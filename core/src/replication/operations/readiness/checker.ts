@@ -36,7 +36,7 @@ export class ReadinessChecker {
   readonly host: HostProbe;
   readonly #dr: Dr;
   readonly #backupChecks: OperationsDeps['backupChecks'];
-  readonly #raftChecks: OperationsDeps['raftChecks'];
+  readonly #autopilot: OperationsDeps['autopilot'];
   readonly #plugins: OperationsDeps['pluginBinaries'];
   readonly #jobs: Jobs;
   readonly #census: FormatCensus;
@@ -44,7 +44,7 @@ export class ReadinessChecker {
 
   constructor(dr: Dr, deps: OperationsDeps) {
     this.#backupChecks = deps.backupChecks;
-    this.#raftChecks = deps.raftChecks;
+    this.#autopilot = deps.autopilot;
     this.#plugins = deps.pluginBinaries;
     this.#jobs = new Jobs(dr.deps.env, 'replication');
     this.host = new HostProbe(dr, deps, this.#jobs);
@@ -139,7 +139,7 @@ export class ReadinessChecker {
       snapshot: drSnapshotOf(dr),
       stored,
       probe: this.host.results(),
-      otherChecks: [...checks, ...(this.#backupChecks?.() ?? []), ...(this.#raftChecks?.() ?? [])],
+      otherChecks: [...checks, ...(this.#backupChecks?.() ?? []), ...(this.#autopilot?.checks() ?? [])],
       quorumTime: stored?.seal && deps.keyProofs?.timeOf(stored.seal.nonce),
       autoSeal,
       promotionWaitMs: promotionWaitMs(dr) ?? 0,
