@@ -177,6 +177,27 @@ export function needJars(pom: string): string {
   return join(folder, '*');
 }
 
+/** Writes the files of a commit of this repository into `folder`. */
+export function unpackCommit(commit: string, folder: string): void {
+  needPrograms('git', 'tar', 'sh');
+  must('sh', ['-c', 'git -C "$1" archive "$2" | tar -x -C "$3"', 'sh', ROOT, commit, folder]);
+}
+
+/** The `node_modules` of a commit's lock file, which include its Node.js. */
+export function needPackagesOf(commit: string): string {
+  const folder = join(tmpdir(), `holdfast-packages-${commit}`);
+  if (!existsSync(folder)) {
+    const beside = mkdtempSync(`${folder}-`);
+    unpackCommit(commit, beside);
+    runInstaller('npm', ['ci', '--prefix', beside, '--ignore-scripts', '--no-audit']);
+    // The first release gets its Node.js from the install script of this package.
+    if (existsSync(join(beside, 'node_modules', 'node')))
+      runInstaller('npm', ['rebuild', '--prefix', beside, 'node']);
+    publish(beside, folder);
+  }
+  return join(folder, 'node_modules');
+}
+
 const LIBFAKETIME = [
   '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1',
   '/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1',

@@ -1,8 +1,7 @@
 /** Releases built from this clone's history, and storage folders that the first one wrote. The data folder keeps both between runs. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../../tools/layers.ts';
-import { must } from '../../tools/need.ts';
+import { must, unpackCommit } from '../../tools/need.ts';
 import type { Run } from '../measurement.ts';
 import { copyStorage } from './data-set.ts';
 import { SECRET_BODY, secretPath } from './secrets.ts';
@@ -58,10 +57,8 @@ export function builtRelease(run: Run, commit: string): string {
   if (existsSync(root)) return root;
   run.say(`installing the release ${commit}`);
   const draft = join(run.scratch, 'new-release');
-  const archive = `${draft}.tar`;
   mkdirSync(draft);
-  must('git', ['-C', ROOT, 'archive', '--output', archive, commit]);
-  must('tar', ['-xf', archive, '-C', draft]);
+  unpackCommit(commit, draft);
   must('npm', ['ci', '--prefix', draft, '--no-audit', '--no-fund']);
   renameSync(draft, root);
   return root;
