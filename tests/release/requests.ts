@@ -44,7 +44,7 @@ const TAKES_A_NAME = /\/(?:destroy|revoke|lookup|renew|delete|undelete)[\w-]*(?:
 
 export async function compareRequests(comparison: Comparison<Side>, release: Program): Promise<void> {
   const stage = (name: string) => new Client(comparison, 'd', name);
-  const ca = await certify('ca', { authority: {} });
+  const ca = await certify('CN=ca', { authority: {} });
   const crl = await revocationList(ca, [ca]);
   const publicKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({
     type: 'spki',

@@ -36,7 +36,7 @@ export async function stepRunner(sites: Sites) {
     close: async () => {},
   });
   const a = await sites.add('a');
-  const ca = await certify('ca', { authority: {} });
+  const ca = await certify('CN=ca', { authority: {} });
   const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const kept = new Map([
     ['awsKey', awsRoot?.accessKeyId ?? ''],
