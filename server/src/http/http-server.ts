@@ -23,7 +23,7 @@ import { trackConnections } from './connections.ts';
 import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
 import type { Ingress } from './forward-protocol.ts';
 import type { Front } from './front.ts';
-import { canParseAgain, parseWithoutUpgrade } from './ignored-upgrade.ts';
+import { canParseAgain, parseWithoutUpgrade, stopAtUpgrade } from './ignored-upgrade.ts';
 import { destroyAfter, LINGER_SILENCE_MS_MAX, lingerAfterEarlyResponse } from './linger.ts';
 import { continueWithList, type HttpSocket, restoreMethod, socketOf } from './list-method.ts';
 import { unwrapProxied } from './proxied-connections.ts';
@@ -131,6 +131,8 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     if (!detachesParser) lastOfParser.add(request);
     return detachesParser;
   });
+  // Before `unwrapProxied`, which delays this listener together with the one that attaches the parser.
+  server.on(secure ? 'secureConnection' : 'connection', stopAtUpgrade);
   const proxied = unwrapProxied(server, () => current.proxyProtocol, deps);
   const connections = trackConnections(server, secure, deps.pool);
   server.maxHeadersCount = HTTP_HEADERS_MAX;

@@ -13,6 +13,25 @@ declare module 'node:http' {
   export function _connectionListener(this: Server, socket: Socket): void;
 }
 
+/** Node's parser calls `onIncoming` after the headers of each request, and the result tells it how to go on. */
+type Parser = { onIncoming(request: { readonly upgrade: boolean }, keepAlive: boolean): number };
+
+/** The result with which llhttp reads no body, and leaves the remaining bytes to the `upgrade` event. */
+const STOP_AFTER_HEADERS = 2;
+
+/**
+ * Makes the socket's new parser stop after the headers of an upgrade. It would otherwise consume the body, which
+ * `parseWithoutUpgrade` must put back as it was sent.
+ */
+export function stopAtUpgrade(socket: Socket): void {
+  const { parser } = socket as Socket & { readonly parser: Parser };
+  const { onIncoming } = parser;
+  parser.onIncoming = (request, keepAlive) => {
+    const result = onIncoming(request, keepAlive);
+    return request.upgrade ? STOP_AFTER_HEADERS : result;
+  };
+}
+
 /** Whether the request can be rebuilt. Node drops the headers beyond its limit, and one of them may give the length of the body. */
 export function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
   return rawHeaders.length < 2 * HTTP_HEADERS_MAX;
@@ -34,6 +53,7 @@ export function parseWithoutUpgrade(server: Server, request: IncomingMessage, ea
     if (socket.destroyed) return;
     releaseParser(socket.off('error', cut).off('timeout', cut));
     attachParser.call(server, socket);
+    stopAtUpgrade(socket);
     socket.resume();
   });
 }
