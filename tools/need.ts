@@ -1,7 +1,16 @@
 /** The prerequisites of tests. A missing one fails the test, with a message that says what to install or allow. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildEtcd, pinned } from '../packaging/bundled-etcd.ts';
@@ -196,6 +205,15 @@ export function needPackagesOf(commit: string): string {
     publish(beside, folder);
   }
   return join(folder, 'node_modules');
+}
+
+/** Path of the Node.js that a checkout pins. Only that one accepts the V8 flags of its build. */
+export function needNodeOf(checkout: string): string {
+  const modules = join(checkout, 'node_modules');
+  const programs = readdirSync(modules).map((name) => join(modules, name, 'bin', 'node'));
+  const found = programs.find((program) => existsSync(program));
+  if (found === undefined) throw new Needs(`needs the packages of ${checkout}: npm ci`);
+  return found;
 }
 
 const LIBFAKETIME = [

@@ -6,6 +6,7 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '@holdfast/api';
 import type { Command } from '../../cli/src/command.ts';
+import { needNodeOf } from '../../tools/need.ts';
 import type { Build } from '../chaos/other-build.ts';
 
 export type Program = Build & {
@@ -33,7 +34,7 @@ listener "tcp" {
 export function bundle({ root }: Build): void {
   const script =
     "(await import('./packaging/program.ts')).buildProgram((await import('./packaging/origin.ts')).origin())";
-  execFileSync(process.execPath, ['--input-type=module', '--eval', `await ${script}`], { cwd: root });
+  execFileSync(needNodeOf(root), ['--input-type=module', '--eval', `await ${script}`], { cwd: root });
 }
 
 export async function loadProgram(build: Build): Promise<Program> {

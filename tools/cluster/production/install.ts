@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../../layers.ts';
-import { must } from '../../need.ts';
+import { must, needNodeOf } from '../../need.ts';
 
 const programs = new Map<string, string>();
 
@@ -14,7 +14,13 @@ export function install(checkout: string = ROOT): string {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-installed-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   // Test files take turns, because the first may have to build the checkout.
-  must('flock', [checkout, process.execPath, join(import.meta.dirname, 'install-main.ts'), checkout, folder]);
+  must('flock', [
+    checkout,
+    needNodeOf(checkout),
+    join(import.meta.dirname, 'install-main.ts'),
+    checkout,
+    folder,
+  ]);
   const program = join(folder, 'bin', 'holdfast');
   programs.set(checkout, program);
   return program;
