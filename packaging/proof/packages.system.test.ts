@@ -108,7 +108,7 @@ test('npm installs the package for a user, and it runs where nothing can be writ
   await failOver({ command: [program], root: '', folder: `${home}/data`, user: NOBODY, as: NOBODY });
 });
 
-test('the archive runs where it is unpacked, without anything else', async () => {
+test('the archive runs where it is unpacked, without Node.js or etcd', async () => {
   const home = folderOf('archive');
   runProgram('tar', ['--extract', `--file=${archive()}`, `--directory=${home}`]);
   checkManual(`${home}/holdfast-${version}`, AS_IN_REPOSITORY);
@@ -139,6 +139,9 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   const { root, inside } = bareSystem('dpkg');
   const file = basename(globSync(`${RELEASE}/holdfast_*.deb`)[0] ?? '');
   runProgram('cp', [join(RELEASE, file), `${root}/tmp/`]);
+  // The one dependency that a minimal Debian lacks.
+  runProgram('apt-get', ['download', 'libatomic1'], { cwd: `${root}/tmp` });
+  inside('sh', '-c', 'dpkg --install /tmp/libatomic1_*.deb');
   inside('dpkg', '--install', `/tmp/${file}`);
   const unit = readFileSync(`${root}/lib/systemd/system/holdfast.service`, 'utf8');
   for (const [, program = ''] of unit.matchAll(/^Exec\w+=(\S+)/gm)) inside('test', '-x', program);
