@@ -47,6 +47,7 @@ const DEFAULTS = new Map([
   ['--heap-growing-percent=50', '--heap-growing-percent=0'],
   ['--external-memory-accounted-in-global-limit', '--no-external-memory-accounted-in-global-limit'],
   ['--no-allocation-site-pretenuring', '--allocation-site-pretenuring'],
+  ['--no-memory-reducer', '--memory-reducer'],
   ['--retain-maps-for-n-gc=1000', '--retain-maps-for-n-gc=2'],
   ['--no-regexp-peephole-optimization', '--regexp-peephole-optimization'],
 ]);
@@ -55,7 +56,7 @@ const given = process.execArgv.filter((flag) => DEFAULTS.has(flag));
 /** Node.js brings these along. */
 const required = new Set(['node:fs', 'node:path', 'node:url']);
 
-/** The collector's flags must not change during a full collection. V8 begins the first at 64 MB, or after 8 s. */
+/** The collector's flags must not change during a full collection. None runs early in a start, below 64 MB. */
 function precedesCollections() {
   const heap = require('node:v8').getHeapStatistics();
   return process.uptime() < 4 && heap.total_heap_size + heap.external_memory < 56 * 1024 * 1024;

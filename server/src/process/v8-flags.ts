@@ -27,6 +27,7 @@ export const V8_FLAGS: readonly string[] = [
   // later requests in the old generation.
   '--no-allocation-site-pretenuring',
   // A collection in idle time would drop the hidden classes of request objects, and with them nearly all optimized code.
+  '--no-memory-reducer',
   '--retain-maps-for-n-gc=1000',
   // On a small machine, four helpers of the collector take the processor from the main thread for 100 ms.
   '--v8-pool-size=1',
