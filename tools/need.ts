@@ -194,7 +194,8 @@ export function unpackCommit(commit: string, folder: string): void {
 
 /** The `node_modules` of a commit's lock file, which include its Node.js. */
 export function needPackagesOf(commit: string): string {
-  const folder = join(tmpdir(), `holdfast-packages-${commit}`);
+  const lock = must('git', ['-C', ROOT, 'rev-parse', `${commit}:package-lock.json`]).trim();
+  const folder = join(tmpdir(), `holdfast-packages-${lock}`);
   if (!existsSync(folder)) {
     const beside = mkdtempSync(`${folder}-`);
     unpackCommit(commit, beside);
