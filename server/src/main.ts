@@ -31,6 +31,7 @@ import { homeFolder } from './process/home-folder.ts';
 import { streamSink } from './process/log.ts';
 import { watchMemoryPressure } from './process/memory-pressure.ts';
 import { nodeStatus } from './process/node-status.ts';
+import { collectPeriodically } from './process/periodic-collection.ts';
 import { writePidFile } from './process/pid-file.ts';
 import { showProcessAs } from './process/process-name.ts';
 import { openSupervisor, type Supervisor } from './process/supervisor.ts';
@@ -99,6 +100,7 @@ async function serve(args: ServerArguments, environment: Environment): Promise<n
   restrictFileMode();
   disableReports();
   watchMemoryPressure();
+  collectPeriodically();
   const certificates = await devCertificates(args.dev);
   const read = (occasion: 'start' | 'reload') => readConfig(args, certificates, environment, occasion);
   const config = read('start');
