@@ -6,11 +6,18 @@ import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './layers.ts';
 
-for (const major of [18, 24]) {
-  test(`bin/holdfast of a fresh clone says what to run, with Node ${major}`, (t) => {
+const CASES = [
+  { what: 'a fresh clone', major: 18, isPackage: false },
+  { what: 'a fresh clone', major: 24, isPackage: false },
+  { what: 'a package without its Node.js', major: 24, isPackage: true },
+];
+
+for (const { what, major, isPackage } of CASES) {
+  test(`bin/holdfast of ${what} says what to run, with Node ${major}`, (t) => {
     const clone = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-clone-')));
     t.after(() => rmSync(clone, { recursive: true, force: true }));
     cpSync(join(ROOT, 'bin'), join(clone, 'bin'), { recursive: true });
+    if (isPackage) mkdirSync(join(clone, 'dist', 'program'), { recursive: true });
     // All that the launcher asks of it is its version.
     const path = join(clone, 'path');
     mkdirSync(path);
@@ -24,7 +31,9 @@ for (const major of [18, 24]) {
     assert.equal(status, 1);
     assert.equal(
       stderr,
-      `holdfast: the dependencies are not installed yet. Run this once:\n  (cd '${clone}' && npm ci)\n`,
+      isPackage
+        ? 'holdfast: Node.js 26 is missing. Put it on the PATH, or install the npm package again without --omit=optional.\n'
+        : `holdfast: the dependencies are not installed yet. Run this once:\n  (cd '${clone}' && npm ci)\n`,
     );
   });
 }
