@@ -17,19 +17,19 @@ const PROGRESS_MS = 60_000;
 
 const USAGE = `npm run sim -- [--seed N | --seeds A..B | --minutes M | --kept] [--profile NAME]
 
-Runs the real core in pretended worlds and checks every promise in them. Ends with 1 when one is broken.
+Runs the real core in simulated worlds, and checks every guarantee in them. Exits with 1 if one is violated.
 
   --seed N           one world, a line per event
   --seeds A..B       worlds A to B, a line per failure and per minute; ${DEFAULT_SEEDS} by default
   --minutes M        new worlds until the time is over
-  --kept             the kept worlds of sim/seeds instead of drawn ones
+  --kept             the saved worlds of sim/seeds instead of random ones
   --profile NAME     what happens in them; "--profile list" shows all
-  --setup NAME       rows, folders (the embedded store) or workers (the same with request workers); drawn by default
+  --setup NAME       rows, folders (the embedded store) or workers (the same with request workers); random by default
   --real-crypto      SHA-256 and AES-256-GCM instead of their stand-ins
-  --keep             a failing world is made smaller and kept in sim/seeds
-  --fail-fast        ends with the first failing world
+  --keep             minimizes a failing world, and saves it in sim/seeds
+  --fail-fast        stops at the first failing world
   --jobs N           processes at once; as many as there are processors by default
-  --mutants [NAME…]  every seeded mutant of core, or those named, must be noticed
+  --mutants [NAME…]  every seeded mutant of core, or those named, must be detected
   --anywhere         mutants are looked for in all profiles, not only in their own
   --hash A..B        the hash of the trace of each of these worlds, to compare two releases of Node
   --help             this text`;
@@ -170,7 +170,7 @@ async function main(): Promise<void> {
   console.log(
     `${total.worlds} worlds, ${total.failed} failed, ${total.events} events, ` +
       `${(total.virtualMs / 3_600_000).toFixed(2)} virtual hours, ${total.acknowledged} acknowledged calls, ` +
-      `${total.commands} orders of operators, ${seconds.toFixed(1)} s (${(total.worlds / seconds).toFixed(1)} worlds/s)`,
+      `${total.commands} operator commands, ${seconds.toFixed(1)} s (${(total.worlds / seconds).toFixed(1)} worlds/s)`,
   );
   if (outages.all > 0)
     console.log(`${outages.all} outages; nobody was allowed to serve in ${outages.unserved}`);

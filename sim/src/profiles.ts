@@ -360,7 +360,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'long-cut': {
-    about: 'a successor changes its role and finds a new secondary before its old primary can hear of it',
+    about: 'a successor changes its role and finds a new secondary before its old primary learns of it',
     scenario: { ...QUIET, clusters: 3 },
     async story(world, random) {
       const [a, b, c] = three(world);
@@ -386,7 +386,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'caught-in-the-act': {
-    about: 'the news of a promotion comes while calls are in the middle of their transactions',
+    about: 'the primary learns of a promotion while requests are in their transactions',
     scenario: {
       ...QUIET,
       clusters: 2,
@@ -409,7 +409,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'zombie-primary': {
-    about: 'the primary sleeps through its own succession and wakes up',
+    about: 'the primary is paused during a failover, and resumes',
     scenario: { ...QUIET, thinkMs: 50, latencyMs: 20 },
     async story(world, random) {
       const [a, b] = two(world);
@@ -454,7 +454,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'second-reign': {
-    about: 'a former primary is promoted again by mistake, while its successor reigns',
+    about: 'a former primary is promoted again by mistake, while its successor serves',
     scenario: { ...QUIET, clusters: 2, thinkMs: 50, clients: 3, latencyMs: 20 },
     async story(world, random) {
       const [a, b] = two(world);
@@ -533,7 +533,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   hearsay: {
     about:
-      'an old primary starts again; the secondary that knows of nothing answers before its successor does',
+      'an old primary restarts; a secondary that missed the failover responds before the new primary does',
     scenario: { ...QUIET, clusters: 3, thinkMs: 50, clients: 3, latencyMs: 20 },
     async story(world, random) {
       const [a, b, c] = three(world);
@@ -575,7 +575,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'flapping-link': {
-    about: 'the link comes and goes all the time',
+    about: 'the link flaps',
     scenario: QUIET,
     async story(world, random) {
       const [a, b] = two(world);
@@ -617,7 +617,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'slow-secondary': {
-    about: 'a secondary far away with a slow disk; the primary must not feel it',
+    about: 'a secondary far away with a slow disk; the primary must not slow down',
     scenario: { ...QUIET, thinkMs: 50 },
     async story(world, random) {
       const [a, b] = two(world);
@@ -802,7 +802,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'short-lives': {
-    about: 'tokens of seconds, and clocks that are set forth and back',
+    about: 'tokens of seconds, and clocks that jump in both directions',
     scenario: { ...QUIET, faults: { 'clock-jump': 1500 }, clients: 3, tenants: 1, thinkMs: 100, clusters: 2 },
     story: (world) => world.scheduler.sleep(20_000),
   },
@@ -844,7 +844,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   strangers: {
-    about: 'clients who may not',
+    about: 'unauthorized clients',
     scenario: { ...QUIET, thinkMs: 30, clients: 3 },
     story: (world) => world.scheduler.sleep(5000),
   },
@@ -854,7 +854,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     story: (world) => world.scheduler.sleep(20_000),
   },
   'far-away': {
-    about: 'sites half a second apart, links that come and go',
+    about: 'sites half a second apart, with flapping links',
     scenario: { ...QUIET, latencyMs: 200, faults: { 'one-way': 3000, 'slow-link': 5000 }, thinkMs: 150 },
     story: (world) => world.scheduler.sleep(20_000),
   },
@@ -923,7 +923,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'from-the-future': {
-    about: 'records and stores of a later release',
+    about: 'WAL entries and storage of a later release',
     scenario: { ...QUIET, clusters: 2, thinkMs: 100 },
     async story(world, random) {
       const [a, b] = two(world);
@@ -946,7 +946,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   'interrupted-enable': {
-    about: 'the link breaks again and again while a secondary fetches its first copy',
+    about: 'the link breaks again and again during the initial sync of a secondary',
     scenario: { ...QUIET, clusters: 2, thinkMs: 200, latencyMs: 60 },
     async story(world, random) {
       const [a, b] = two(world);
@@ -1030,7 +1030,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   borrowed: {
     about:
-      'an engine makes accounts on a server outside, which refuses, hangs, and obeys in silence, while nodes die',
+      'an engine creates accounts in an external system, which refuses, hangs, and loses responses, while nodes crash',
     scenario: {
       ...QUIET,
       faults: { crash: 9000, 'power-loss': 20_000, pause: 20_000 },
@@ -1044,7 +1044,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   rotating: {
     about:
-      'a plugin rotates passwords outside, on requests and periodically, through crashes, full disks and failovers',
+      'a plugin rotates external passwords, on requests and periodically, through crashes, full disks and failovers',
     scenario: {
       ...ROTATING,
       faults: { crash: 200_000, partition: 60_000, 'disk-full': 150_000 },
@@ -1101,7 +1101,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     worlds: 4,
   },
   'failing-revocations': {
-    about: 'many leases end while the server outside refuses some of the revocations',
+    about: 'many leases end while the external system refuses some of the revocations',
     scenario: {
       ...QUIET,
       clusters: 1,
@@ -1114,7 +1114,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     worlds: 2,
   },
   'lost-lender': {
-    about: 'the site that made accounts outside is lost, and the promoted one drops them',
+    about: 'the site that created external accounts is lost, and the promoted one drops them',
     scenario: { ...QUIET, clusters: 2, thinkMs: 100, clients: 1, tenants: 0, borrows: true },
     async story(world, random) {
       const [a, b] = two(world);
@@ -1126,7 +1126,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     },
   },
   nodes: {
-    about: 'one cluster of three nodes over a database: nodes die, stand still and are cut off from it',
+    about: 'one cluster of three nodes over a database: nodes crash, are paused and are cut off from it',
     scenario: NODES,
     async story(world, random) {
       for (let i = 0; i < 3; i++) void runRegister(world, i);
@@ -1190,7 +1190,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   'standby-reads': {
     about:
-      'the standby nodes of a cluster serve reads, while nodes die, stand still and are cut off from the database',
+      'the standby nodes of a cluster serve reads, while nodes crash, are paused and are cut off from the database',
     scenario: { ...NODES, standbyReads: true, clients: 3, thinkMs: 60 },
     worlds: FEW_WORLDS,
     story: (world, random) => troubleNodes(world, random, { ...NODE_TROUBLES, 'fail-over': 1 }, 10_000),
@@ -1425,7 +1425,7 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     worlds: FEW_WORLDS,
   },
   'failover-storm': {
-    about: 'one failover after the other, crashed primaries coming back as they like',
+    about: 'one failover after the other, while crashed primaries return at random',
     scenario: {
       ...QUIET,
       faults: { crash: 6000, 'power-loss': 9000, partition: 8000 },

@@ -14,9 +14,9 @@ const COMMAND: Command = {
 Faults on real processes: servers are killed, paused, cut off, starved and corrupted while clients write. Every
 acknowledgement is kept, and compared afterwards with what both clusters and the stranded sets hold.
 
-  --scenario NAME  may be given more than once; without it every scenario of a landing runs
+  --scenario NAME  may be given more than once; without it the default scenarios run
   --case NAME      only this case of the scenario; may be given more than once
-  --rounds N       how often the heart of a scenario is repeated; as in a landing by default
+  --rounds N       how often a scenario repeats its fault; --list shows the defaults
   --seed S         the same seed makes the same decisions; 1 by default
   --workers N      request workers of each server; 0 leaves that to it. By default 2, with every fourth seed
   --history FILE   writes every request and what its client was told, one JSON object a line
@@ -31,7 +31,7 @@ const LIST_COLUMN = 20;
 
 function list(): string {
   const rows = SCENARIOS.map(({ name, covers, about, rounds, onRequest, cases }) => {
-    const when = onRequest === undefined ? `${rounds} a landing` : `on request: ${onRequest}`;
+    const when = onRequest === undefined ? `${rounds} by default` : `on request: ${onRequest}`;
     const lines = [covers, `${about} (${when})`, ...(cases ? [`cases: ${cases.join(', ')}`] : [])];
     return `${name.padEnd(LIST_COLUMN)} ${lines.join(`\n${' '.repeat(LIST_COLUMN)} `)}`;
   });

@@ -28,12 +28,12 @@ const COMMAND: Command = {
   name: 'soak',
   usage: `npm run soak -- [--minutes M] [--gate NAME] [--folder FOLDER]
 
-Runs what a release needs, in chunks, for M minutes. The next call goes on where this one ended. Ends with 1 when a
-chunk did not hold.
+Runs what a release needs, in chunks, for M minutes. The next run resumes where this one stopped. Exits with 1 if a
+chunk fails.
 
-  --minutes M      no chunk is begun later than this; one that runs then is cut off and not counted; 60 by default
+  --minutes M      the time limit; a chunk that it interrupts is not counted; 60 by default
   --gate NAME      only this gate
-  --folder FOLDER  keeps the progress, the report, and what failing chunks said; .holdfast/soak by default
+  --folder FOLDER  keeps the progress, the report, and the output of failed chunks; .holdfast/soak by default
   --list           names the gates
   --report         prints the report and runs nothing
   --help           this text`,

@@ -58,7 +58,7 @@ A write is "ready" when this cluster has not changed its path since the failover
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
 "cas" that the list shows for it. So is a write that is "done": put back, and changed since. Values are never shown. "left" has
 the paths that cannot be put back, why, and what to do instead. A deletion that a restore undid is a conflict that naming its
-path overwrites. "complete" is false when the set may lack writes, and "reason" then says what to do.
+path overwrites. "complete" is false when the stranded set may lack writes, and "reason" then says what to do.
 
 A write returns only at the path where it was written, and only after the lost restrictions that governed it. Until then it is a
 conflict with "waits", which no "cas" overrides. A token that may read and update the path in both places can override that with "to".`,
@@ -79,7 +79,7 @@ conflict with "waits", which no "cas" overrides. A token that may read and updat
     },
   },
   operations: {
-    read: { summary: 'Compare the writes of a set.', ...SUDO_CONTROL },
+    read: { summary: 'Compare the writes of a stranded set.', ...SUDO_CONTROL },
     update: { summary: 'Put writes back.', ...SUDO_CONTROL },
   },
 });

@@ -134,7 +134,7 @@ export const sysReplicationDrPrimaryEnable = declare({
   backend: 'sys',
   path: 'replication/dr/primary/enable',
   synopsis: 'Makes this cluster the primary of a new DR replication set.',
-  description: `The set gets its own ID and CA. Nothing else changes for clients. Create a
+  description: `The replication set gets its own ID and CA. Nothing else changes for clients. Create a
 token for each secondary afterwards.`,
   fields: CLUSTER_ADDR,
   operations: { update: { summary: 'Enable DR replication as a primary.', ...CONTROL } },
@@ -163,7 +163,7 @@ export const sysReplicationDrPrimaryDisable = declare({
   backend: 'sys',
   path: 'replication/dr/primary/disable',
   synopsis: 'Ends DR replication on this primary.',
-  description: `The id of the set, its CA and the list of secondaries are erased; the data stays and this cluster
+  description: `The ID of the replication set, its CA and the list of secondaries are erased; the data stays and this cluster
 runs standalone. Secondaries can no longer connect. Enabling it again creates a new set. Refused on a primary that was
 replaced by another cluster, unless force is given: rejoin it with replication/dr/follow instead. A fenced primary also
 accepts a DR operation token.`,
@@ -223,7 +223,7 @@ export const sysReplicationDrStranded = declare({
   path: 'replication/dr/stranded',
   synopsis: 'Lists writes that were kept when this cluster rejoined its set.',
   description: `A former primary may hold writes that its successor never got. Before they are replaced they are kept
-as a set, sealed like all data. This lists the sets: when, how many, which WAL range.`,
+as a stranded set, encrypted like all data. This lists each set with its time, its number of writes and its WAL range.`,
   fields: {},
   operations: { read: { summary: 'List stranded sets.', ...SUDO_CONTROL } },
 });
@@ -245,8 +245,8 @@ export const sysReplicationDrStrandedSet = declare({
   description: STRANDED_SET_HELP,
   fields: STRANDED_SET,
   operations: {
-    read: { summary: 'Show the changes of a set.', ...SUDO_CONTROL },
-    delete: { summary: 'Drop a set.', status: 204, ...SUDO_CONTROL },
+    read: { summary: 'Show the changes of a stranded set.', ...SUDO_CONTROL },
+    delete: { summary: 'Drop a stranded set.', status: 204, ...SUDO_CONTROL },
   },
 });
 
@@ -266,7 +266,7 @@ export const sysReplicationDrStrandedRecords = declare({
   synopsis: 'Exports the writes in a stranded set, with their values.',
   description: STRANDED_RECORDS_HELP,
   fields: STRANDED_RECORDS,
-  operations: { read: { summary: 'Export the writes of a set.', ...SUDO_CONTROL } },
+  operations: { read: { summary: 'Export the writes of a stranded set.', ...SUDO_CONTROL } },
 });
 
 export const sysReplicationDrSecondaryEnable = declare({
@@ -433,8 +433,8 @@ export const sysReplicationDrSecondaryStrandedSet = declare({
   description: STRANDED_SET_HELP,
   fields: { ...DR_OPERATION_TOKEN, ...STRANDED_SET },
   operations: {
-    read: { summary: 'Show the changes of a set.', ...DR_OPERATION, sudo: true },
-    delete: { summary: 'Drop a set.', status: 204, ...DR_OPERATION, sudo: true },
+    read: { summary: 'Show the changes of a stranded set.', ...DR_OPERATION, sudo: true },
+    delete: { summary: 'Drop a stranded set.', status: 204, ...DR_OPERATION, sudo: true },
   },
 });
 
@@ -444,5 +444,5 @@ export const sysReplicationDrSecondaryStrandedRecords = declare({
   synopsis: 'Exports the writes in a stranded set, with their values.',
   description: STRANDED_RECORDS_HELP,
   fields: { ...DR_OPERATION_TOKEN, ...STRANDED_RECORDS },
-  operations: { read: { summary: 'Export the writes of a set.', ...DR_OPERATION, sudo: true } },
+  operations: { read: { summary: 'Export the writes of a stranded set.', ...DR_OPERATION, sudo: true } },
 });

@@ -11,8 +11,8 @@ const COMMAND: Command = {
   name: 'crash',
   usage: `npm run crash -- [--run NAME] [--images N] [--writes W] [--seed S]
 
-Records what a server does to its disk (strace, as root on Linux), builds the disk as it would be after a cut of the power, and
-boots a server from each such image. Ends with 1 when one of them shows a problem.
+Records what a server does to its disk (strace, as root on Linux), builds the disk as it would be after a power cut, and
+boots a server from each such image. Exits with 1 if one of them shows a problem.
 
   --run NAME  one of ${RECORDER_NAMES.join(', ')}; all of them when absent
   --images N  images of each run; 1000 by default

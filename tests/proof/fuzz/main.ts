@@ -11,8 +11,8 @@ const COMMAND: Command = {
   name: 'fuzz',
   usage: `npm run fuzz -- [--target NAME] [--execs N] [--seed S]
 
-Feeds parsers with inputs that grow towards code not yet reached. None may crash, block, or keep much more than its
-input; one line for each parser, and every finding with its input. Ends with 1 when there is one.
+Runs coverage-guided fuzzing of the parsers. None may crash, block, or retain much more memory than its input takes.
+Prints one line for each parser, and every finding with its input. Exits with 1 if there is a finding.
 
   --target NAME  one of ${NAMES}; all of them when absent
   --execs N      inputs for each; 1000000 by default

@@ -1,5 +1,5 @@
 /**
- * The standby node's loop: it follows the WAL of the active node and polls for the leader lease until it wins it. Two more rules
+ * The standby node's loop: it follows the WAL of the active node and polls for the leader lease until it wins it. Two rules
  * can make it leave a free lease to another node: `Candidacy` prefers a node with fewer failed self-tests, and `Succession` one
  * that has not been active since this one stepped down. After a database outage, `Precedence` prefers the node that wrote last.
  * An init is a `sys/init` request, which needs the lease in order to write.
@@ -75,13 +75,13 @@ export class Election {
     let wasSealed = isSealed(node);
     // Send a heartbeat promptly: autopilot counts a node as failed until its heartbeat reports the unseal, and the node would not
     // get a new root key without the public key (ticket) in its heartbeat.
-    const hasNews = () =>
+    const hasHeartbeatChanged = () =>
       isSealed(node) !== wasSealed || (!wasSealed && handover.lacksTicket()) || candidacy.hasReportChanged();
-    const pause = () => timer.sleep(pollPauseMs(env, hasNews() ? 0 : this.#quietMs()), signal);
+    const pause = () => timer.sleep(pollPauseMs(env, hasHeartbeatChanged() ? 0 : this.#quietMs()), signal);
     for (let refreshed = Number.NEGATIVE_INFINITY; ; await pause()) {
       try {
         const now = env.clock.monotonic();
-        const isDue = now - refreshed >= NODE_ECHO_MS || hasNews();
+        const isDue = now - refreshed >= NODE_ECHO_MS || hasHeartbeatChanged();
         if (isDue) {
           [refreshed, wasSealed] = [now, isSealed(node)];
           // Without a quorum these calls wait long, and a shutdown must not.

@@ -50,7 +50,7 @@ type Cursor = {
    * Set for the scan of recently expired leases. It skips the tokens that exceed one step's batches, so that no secret waits for
    * their throttled deletion. The main scan ends those tokens later.
    */
-  readonly passesTokens?: true;
+  readonly skipsTokens?: true;
 };
 
 export type ExpiryStep = {
@@ -108,9 +108,9 @@ export function createExpiry(
 
   /**
    * Scans the leases that expire within the next interval, from the cursor on. It stops at the first page with tokens, unless it
-   * `passesTokens`.
+   * `skipsTokens`.
    */
-  async function scanDue(tx: ReadTx, { after: from, passesTokens }: Cursor, limit: number) {
+  async function scanDue(tx: ReadTx, { after: from, skipsTokens }: Cursor, limit: number) {
     const leases: DueLease[] = [];
     let after = from;
     do {
@@ -118,7 +118,7 @@ export function createExpiry(
       leases.push(...due);
       const last = due[limit - 1];
       after = last !== undefined && last.expireTime <= clock.now() ? last.key : undefined;
-      if (!passesTokens && due.some(({ id }) => TOKEN_LEASE_ID_PATTERN.test(id))) break;
+      if (!skipsTokens && due.some(({ id }) => TOKEN_LEASE_ID_PATTERN.test(id))) break;
     } while (after !== undefined && leases.length < LEASES_PER_SCAN_MAX);
     return { leases, after };
   }
@@ -132,7 +132,7 @@ export function createExpiry(
     const now = clock.now();
     const horizon = leaseExpiryKey(now - RECENT_MS, '');
     if (oldest.after === undefined || oldest.after >= horizon) return { done, isThrottled, pauseMs };
-    const cursor: Cursor = { after: recent > horizon ? recent : horizon, passesTokens: true };
+    const cursor: Cursor = { after: recent > horizon ? recent : horizon, skipsTokens: true };
     const second = await endDue(cursor, batches);
     // A revocation is due at a time just before its commit.
     recent = cursor.after ?? leaseExpiryKey(now - EXPIRY_INTERVAL_MS, '');

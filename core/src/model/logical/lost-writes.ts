@@ -25,7 +25,7 @@ export type PutBackContext = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly isNew: boolean;
   /** An operator has put this write back before. */
   readonly wasPutBack: boolean;
-  /** The small rows of the write, as their first lost change left them. Counters need that. */
+  /** The first lost version of each small row, from which a counter's change is computed. */
   readonly firstVersions: LostRows;
   /** The lost rows of the mount that its rules name in `needs`. */
   readonly related: RelatedRows;

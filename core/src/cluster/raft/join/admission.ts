@@ -112,7 +112,7 @@ export class JoinAdmission {
     if (state.kind !== 'member')
       throw new Refusal(503, 'the active node is converting its storage to a Raft cluster');
     const grant = await state.member.cluster.admit(candidate);
-    env.log.named('raft').write('info', 'a node has proved the seal and joins the cluster', {
+    env.log.named('raft').write('info', 'a node answered the seal challenge and joins the cluster', {
       node_id: candidate.id,
       address: candidate.address,
       non_voter: candidate.nonVoter,

@@ -139,7 +139,7 @@ describe('under an auto seal', () => {
       return send(request);
     };
     const b = await raft.start('b');
-    await raft.until('it has proved the seal', () => isHeld);
+    await raft.until('it has answered the seal challenge', () => isHeld);
     assert.deepEqual((await raft.join(b, a)).json, { joined: true });
     assert.deepEqual(raft.machine('a').member?.raft.ids(), ['a', 'b']);
     await raft.close();

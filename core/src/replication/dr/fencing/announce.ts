@@ -102,7 +102,8 @@ async function checkResponse(
     threatOf(historyOf(barrier.ledger), identity.clusterId, { ...welcome, announces: true });
   if (threat === undefined) return undefined;
   if (!hasLineageProof(barrier, welcome)) {
-    const text = 'the old primary speaks of another one without proof that it is of this lineage';
+    const text =
+      'the former primary reports another primary, but has not proved that it shares the keys of this cluster';
     env.log.named('replication').write('warn', text);
     return undefined;
   }

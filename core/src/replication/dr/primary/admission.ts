@@ -84,7 +84,10 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
   if (threat !== undefined && !yields && hello.purpose !== 'bootstrap') {
     if (facts.outdated) return refuse('unproven', ENROLL_TEXT.outdatedNews);
     if (facts.proven) return { kind: 'threat', threat };
-    return refuse('unproven', 'news of another primary without proof that the sender is of this lineage');
+    return refuse(
+      'unproven',
+      'a peer reports another primary, but has not proved that it shares the keys of this cluster',
+    );
   }
   if (facts.former && hello.purpose !== 'announce') return refuse('revoked', TEXT.ofEarlierEpoch);
   if (facts.strict && abilitiesOf(hello).format < AUTO_UNSEAL_FORMAT)

@@ -102,5 +102,7 @@ function identityOf({ setId, pin }: ClusterCheckInput, shown: Handshake): Findin
       'Generate an activation token on the current primary.',
     );
   }
-  return go(`The certificate names the primary of the set ${shown.subject.slice('primary-'.length)}.`);
+  return go(
+    `The certificate names the primary of the replication set ${shown.subject.slice('primary-'.length)}.`,
+  );
 }

@@ -107,7 +107,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     let isKnown = true;
     const leaveOut = (error: unknown): undefined => {
       if (!(error instanceof Refusal)) throw error;
-      const gap = `A set was left out, or a part of it: ${error.message}.`;
+      const gap = `All or part of a stranded set was left out: ${error.message}.`;
       if (!gaps.includes(gap)) gaps.push(gap);
       isKnown = false;
     };
@@ -122,7 +122,7 @@ export async function findRevived(core: Core): Promise<Findings> {
     await addFindings(core, stranded, setFindings, admission, findings);
     const start = stranded.set.cause === 'restore' ? 'the restore point' : 'the failover';
     if (!stranded.set.complete && stranded.set.cause !== 'damage')
-      gaps.push(`The log of the set ${stranded.set.id} does not go back to ${start}.`);
+      gaps.push(`The log of the stranded set ${stranded.set.id} does not go back to ${start}.`);
   }
   return findings;
 }
@@ -355,7 +355,7 @@ async function findPluginWrites(
   }
   if (paths.size > 0)
     gaps.push(
-      `The set ${stranded.set.id} has writes of the plugins at ${[...paths].join(', ')}, which may have revoked or restricted access: find them in the audit log, repeat them, and drop the set.`,
+      `The stranded set ${stranded.set.id} has writes of the plugins at ${[...paths].join(', ')}, which may have revoked or restricted access: find them in the audit log, repeat them, and drop the set.`,
     );
 }
 

@@ -12,7 +12,7 @@ import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-serve
 import { openPostgresqlEngine } from '../open.ts';
 
 const WRITERS = 3;
-const REIGNS = 15;
+const TAKEOVERS = 15;
 const WRITES = 12;
 
 test('writers that depose each other in the middle of their commits leave a whole index, and every write', async (t) => {
@@ -40,12 +40,12 @@ test('writers that depose each other in the middle of their commits leave a whol
     stored.set(`shared/${name}`, name);
   };
 
-  const reign = async (id: number): Promise<void> => {
+  const runWriter = async (id: number): Promise<void> => {
     const engine = await openPostgresqlEngine(config);
     // After a failure an open engine would keep the process alive.
     t.after(() => engine.close());
     let ledger = await followLedger(engine, systemEnv(`writer ${id}`));
-    for (let round = 0; round < REIGNS; round++) {
+    for (let round = 0; round < TAKEOVERS; round++) {
       try {
         await ledger.write(await engine.acquire());
         await Promise.all(Array.from({ length: WRITES }, (_, at) => write(ledger, `${id}-${round}-${at}`)));
@@ -60,7 +60,7 @@ test('writers that depose each other in the middle of their commits leave a whol
     }
     await ledger.close();
   };
-  await Promise.all(Array.from({ length: WRITERS }, (_, id) => reign(id)));
+  await Promise.all(Array.from({ length: WRITERS }, (_, id) => runWriter(id)));
   assert.ok(deposed > 0 && stored.size > 0, `${deposed} times deposed, ${stored.size} writes`);
 
   const engine = await openPostgresqlEngine(config);

@@ -14,7 +14,7 @@ export const redis: Dialect = {
     return users.filter(({ name }) => name.toLowerCase().includes(wanted));
   },
   async create(session, statements, { name, password }) {
-    // The server joins the words of a selector again.
+    // Splitting at spaces is safe, because Redis joins the words of a selector again.
     const rules = unpacked(statements)
       .flatMap((rule) => rule.split(/\s+/))
       .map((rule) => filledRule(rule, name));
@@ -27,7 +27,7 @@ export const redis: Dialect = {
     ]);
   },
   async setPassword(session, _statements, { name, password }) {
-    // SETUSER would create it.
+    // Checks that the user exists, because SETUSER would create it.
     if ((await session.query('ACL', ['GETUSER', name])).length === 0) {
       throw new DatabaseFailure('refused', `user "${name}" does not exist`);
     }
