@@ -1,13 +1,13 @@
 import { RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
+import { HASH_BYTES } from '@holdfast/core/storage/ledger/merkle/trie';
 import type { SimDisk } from '../world/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 const PURGE_KEY = 'local/core/wal-purge';
-/** The product estimates the size from an average, every few seconds. */
-const SLACK_FACTOR = 3;
+/** The newest entry stays, however large. */
 const SLACK_BYTES = 30_000;
 /** Twice the interval between the product's size checks, plus a margin, in ms. */
 const HOUSEKEEPING_MS = 12_000;
@@ -34,13 +34,13 @@ export const R19: Invariant = {
       if (budget === undefined || standing === undefined || standing.repairing || !settled) return;
       const prefix = new RowKeys(standing.generation).log;
       let bytes = 0;
-      for (const [, value] of disk.rows.entries(prefix, `${prefix}~`)) bytes += value.length;
+      for (const [, value] of disk.rows.entries(prefix, `${prefix}~`)) bytes += value.length - HASH_BYTES;
       // Entries written since the last size check do not count yet.
       const { facts } = world.history;
       for (let at = facts.length - 1; at >= 0 && (facts[at]?.time ?? 0) > world.now - HOUSEKEEPING_MS; at--) {
         bytes -= facts[at]?.bytes.length ?? 0;
       }
-      if (bytes > SLACK_FACTOR * budget + SLACK_BYTES) {
+      if (bytes > budget + SLACK_BYTES) {
         world.violate('R19', `${name} keeps ${bytes} bytes of old log, and its budget is ${budget}`);
       }
     };

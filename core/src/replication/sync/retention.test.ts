@@ -4,17 +4,17 @@ import { LOG_RETAINED_RECORDS_MIN, SECONDARY_ABSENT_MS_MAX } from '../../base/li
 import { followerOf, retainFrom } from './retention.ts';
 
 const MIN = LOG_RETAINED_RECORDS_MIN;
-const log = { oldest: 1, head: 10 * MIN, recordBytes: 1000 };
-const plenty = 100 * MIN * 1000;
+const log = { oldest: 1, head: 10 * MIN, fitsFrom: 1 };
+const overLimit = { ...log, fitsFrom: log.head + 1 - 4 * MIN };
 
 test('without followers only the last WAL entries are retained', () => {
-  assert.equal(retainFrom(log, [], plenty), log.head + 1 - MIN);
-  assert.equal(retainFrom({ ...log, head: 5 }, [], plenty), 1);
+  assert.equal(retainFrom(log, []), log.head + 1 - MIN);
+  assert.equal(retainFrom({ ...log, head: 5 }, []), 1);
 });
 
 test('a live follower retains the WAL from the entry it needs next', () => {
-  assert.equal(retainFrom(log, [{ needs: 3 * MIN, silentMs: 0 }], plenty), 3 * MIN);
-  assert.equal(retainFrom(log, [{ needs: log.head + 1, silentMs: 0 }], plenty), log.head + 1 - MIN);
+  assert.equal(retainFrom(log, [{ needs: 3 * MIN, silentMs: 0 }]), 3 * MIN);
+  assert.equal(retainFrom(log, [{ needs: log.head + 1, silentMs: 0 }]), log.head + 1 - MIN);
 });
 
 test('the slowest of several followers counts', () => {
@@ -22,31 +22,30 @@ test('the slowest of several followers counts', () => {
     { needs: 5 * MIN, silentMs: 0 },
     { needs: 2 * MIN, silentMs: 1000 },
   ];
-  assert.equal(retainFrom(log, followers, plenty), 2 * MIN);
+  assert.equal(retainFrom(log, followers), 2 * MIN);
 });
 
 test('no follower retains more than the bound, so a dead one cannot fill the disk', () => {
-  const bytes = 4 * MIN * 1000;
-  assert.equal(retainFrom(log, [{ needs: 1, silentMs: 0 }], bytes), log.head + 1 - 4 * MIN);
+  assert.equal(retainFrom(overLimit, [{ needs: 1, silentMs: 0 }]), log.head + 1 - 4 * MIN);
 });
 
 test('a follower that was away too long retains nothing', () => {
   const away = { needs: 1, silentMs: SECONDARY_ABSENT_MS_MAX + 1 };
-  assert.equal(retainFrom(log, [away], plenty), log.head + 1 - MIN);
+  assert.equal(retainFrom(log, [away]), log.head + 1 - MIN);
 });
 
 test('a follower with an unknown position retains everything within the bound', () => {
-  const bytes = 4 * MIN * 1000;
-  assert.equal(retainFrom(log, [{ needs: undefined, silentMs: 0 }], bytes), log.head + 1 - 4 * MIN);
+  assert.equal(retainFrom(overLimit, [{ needs: undefined, silentMs: 0 }]), log.head + 1 - 4 * MIN);
 });
 
 test('fewer WAL entries are retained when they are large', () => {
-  assert.equal(retainFrom({ ...log, recordBytes: 1_000_000 }, [], 10_000_000), log.head + 1 - 10);
+  assert.equal(retainFrom({ ...log, fitsFrom: log.head - 9 }, []), log.head - 9);
+  assert.equal(retainFrom({ ...log, fitsFrom: log.head + 1 }, []), log.head, 'the newest stays');
 });
 
 test('entries that are already trimmed are not retained again', () => {
   const from = 9 * MIN;
-  assert.ok(retainFrom({ ...log, oldest: from + 5 }, [{ needs: from, silentMs: 0 }], plenty) >= from + 5);
+  assert.ok(retainFrom({ ...log, oldest: from + 5 }, [{ needs: from, silentMs: 0 }]) >= from + 5);
 });
 
 test('a follower needs the entries it lacks, and during a Merkle sync those written since it began', () => {

@@ -38,20 +38,18 @@ export function followerOf(
   return { needs, silentMs: seen.connected ? 0 : now - seen.lastHeardMonotonic };
 }
 
-export type LogSize = {
+export type RetainedLog = {
   readonly oldest: number;
   readonly head: number;
-  /** The average size of a WAL entry in bytes; 0 when unknown. */
-  readonly recordBytes: number;
+  /** The lowest index from which the WAL is within its limit in bytes. */
+  readonly fitsFrom: number;
 };
 
-/** The index before which WAL entries may be truncated, never below `log.oldest`. */
-export function retainFrom(log: LogSize, followers: readonly WalFollower[], bytesMax: number): number {
-  const byBytes = log.recordBytes > 0 ? Math.floor(bytesMax / log.recordBytes) : LOG_RETAINED_RECORDS_MAX;
-  const recordsMax = Math.max(1, Math.min(LOG_RETAINED_RECORDS_MAX, byBytes));
-  const recordsMin = Math.min(LOG_RETAINED_RECORDS_MIN, recordsMax);
+/** The index before which WAL entries may be truncated, never below `log.oldest`. The newest entry stays, however large. */
+export function retainFrom(log: RetainedLog, followers: readonly WalFollower[]): number {
+  const recordsMax = Math.max(1, Math.min(LOG_RETAINED_RECORDS_MAX, log.head + 1 - log.fitsFrom));
   const floor = log.head + 1 - recordsMax;
-  let wanted = log.head + 1 - recordsMin;
+  let wanted = log.head + 1 - LOG_RETAINED_RECORDS_MIN;
   for (const follower of followers) {
     if (follower.silentMs > SECONDARY_ABSENT_MS_MAX) continue;
     wanted = Math.min(wanted, follower.needs ?? floor);

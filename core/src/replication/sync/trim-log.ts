@@ -1,12 +1,9 @@
 /** Applies the retention rule to the WAL of this cluster, whatever its role. */
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
-import { LOG_RETAINED_RECORDS_MAX, SHIP_BYTES_MAX } from '../../base/limits.ts';
+import { LOG_RETAINED_RECORDS_MAX } from '../../base/limits.ts';
 import type { Committing, Reading } from '../../storage/ledger/ledger.ts';
 import { retainFrom, type WalFollower } from './retention.ts';
-
-/** The number of WAL entries at the end from which the average entry size is estimated. */
-const SAMPLE_RECORDS = 100;
 
 export async function trimLog(
   env: Env,
@@ -14,13 +11,12 @@ export async function trimLog(
   followers: readonly WalFollower[],
   bytesMax: number,
 ): Promise<void> {
+  const size = await ledger.logSize(bytesMax);
   if (ledger.repairing()) return;
   const head = ledger.head().index;
   const oldest = ledger.oldest();
-  const sampled = await ledger.read(Math.max(ledger.unbrokenFrom(), head - SAMPLE_RECORDS), SHIP_BYTES_MAX);
-  const bytes = sampled.reduce((sum, record) => sum + record.bytes.length, 0);
-  const recordBytes = sampled.length === 0 ? 0 : bytes / sampled.length;
-  const from = retainFrom({ oldest, head, recordBytes }, followers, bytesMax);
+  // Until the WAL is counted, nothing is truncated for its size.
+  const from = retainFrom({ oldest, head, fitsFrom: size?.fitsFrom ?? oldest }, followers);
   assert(
     from >= oldest && from <= head + 1,
     'the log is truncated only from the front, and not past its head',
@@ -35,5 +31,6 @@ export async function trimLog(
   env.metrics.gauge('vault.logshipper.buffer.length', head + 1 - from);
   env.metrics.gauge('vault.logshipper.buffer.max_length', LOG_RETAINED_RECORDS_MAX);
   env.metrics.gauge('vault.logshipper.buffer.max_size', bytesMax);
-  env.metrics.gauge('vault.logshipper.buffer.size', Math.round((head + 1 - from) * recordBytes));
+  const kept = size && (await ledger.logSize(bytesMax));
+  if (kept !== undefined) env.metrics.gauge('vault.logshipper.buffer.size', kept.bytes);
 }

@@ -79,6 +79,13 @@ export type LogRecord = {
 /** An encoded WAL entry. The same bytes are stored and replicated, so replication never encodes it again. */
 export type EncodedRecord = { readonly index: number; readonly hash: string; readonly bytes: Bytes };
 
+/** The size of the retained WAL, as the sum of its encoded entries. */
+export type LogSize = {
+  readonly bytes: number;
+  /** The lowest index from which the entries fit the limit that was asked for; the head index + 1 if not even the last does. */
+  readonly fitsFrom: number;
+};
+
 /** `records` are the WAL entries that changed the replicated `keys`. A repair has none. */
 export type ChangeListener = (keys: readonly Key[], head: Head, records: readonly EncodedRecord[]) => void;
 
@@ -215,6 +222,8 @@ export interface Reading {
   oldest(): number;
   /** `oldest`, or the index after the last damaged WAL entry that `read` has found. A secondary can stream only from here on. */
   unbrokenFrom(): number;
+  /** Counts the retained WAL against `bytesMax`. Undefined while a large WAL is first read, which each call continues. */
+  logSize(bytesMax: number): Promise<LogSize | undefined>;
   /** Snapshots in progress, each with the first WAL entry that it still needs. Retention treats them like secondaries. */
   readonly logReaders: Set<{ readonly needs: number }>;
   /** Resolves when the head index is above `index`, or rejects when the signal is aborted. */

@@ -45,6 +45,7 @@ export function reading({ machine, log, indexRepair, follow }: ReadingDeps): Rea
     read: (index, bytesMax) => log.read(index, bytesMax),
     oldest: () => machine.content.oldest,
     unbrokenFrom: () => log.unbrokenFrom(),
+    logSize: (bytesMax) => log.sizes.count(bytesMax),
     logReaders: new Set(),
     advanced: (index, signal) => machine.advanced(index, signal),
     onChange: (listener) => machine.onChange(listener),

@@ -6,11 +6,13 @@
 import { decodeLogRow } from '../layout/rows.ts';
 import type { EncodedRecord } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
+import { LogSizes } from './log-sizes.ts';
 
 /** Maximum log rows per read from the engine. */
 const READ_ROWS_MAX = 1024;
 
 export class StoredLog {
+  readonly sizes: LogSizes;
   readonly #machine: StateMachine;
   /**
    * The last damaged entry that a read has found. `beginAnew` replaces the object, so a read that began earlier cannot mark the
@@ -20,12 +22,14 @@ export class StoredLog {
 
   constructor(machine: StateMachine) {
     this.#machine = machine;
+    this.sizes = new LogSizes(machine);
     machine.onReplace(() => this.beginAnew());
   }
 
-  /** Forgets the known hole. Call it when the WAL restarts, after a repair or a replacement of the data. */
+  /** Forgets the known hole and sizes. Call it when the WAL restarts, after a repair or a replacement of the data. */
   beginAnew(): void {
     this.#hole = { index: 0 };
+    this.sizes.beginAnew();
   }
 
   /** Returns the index from which the retained WAL has no known damage. */
