@@ -68,7 +68,7 @@ export async function checkRaft(
     const problem = state && self && versionProblem({ id: self.id, etcdVersion: version }, state.registry);
     if (problem !== undefined) check.fail(problem);
     const warning = unsafePatchWarning(version);
-    if (warning !== undefined) check.warn(warning);
+    if (warning !== undefined) check[state === undefined ? 'fail' : 'warn'](warning);
     await rm(await createSocketFolder(state === undefined ? storage.path : folder), {
       recursive: true,
       force: true,

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, text } from '@holdfast/core/base/bytes';
-import { Fault } from '@holdfast/core/base/refusal';
+import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { makeFolder } from '../../process/make-folder.ts';
 import { Dialler } from './dialler.ts';
 import {
@@ -38,6 +38,8 @@ export type { MemberOptions, RaftMember };
 /** Starts a new cluster with this node as its only voter, in place of any member in the folder. Resolves when it accepts writes. */
 export async function foundCluster(options: MemberOptions): Promise<RaftMember> {
   const { env, folder, self, etcd } = options;
+  const unsafe = unsafePatchWarning(etcd.version);
+  if (unsafe !== undefined) throw badRequest(unsafe);
   await takeFolder(folder);
   await discardMember(folder);
   const credentials = await newCredentials(env.crypto, await newCa(env.crypto));

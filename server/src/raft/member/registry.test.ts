@@ -92,3 +92,12 @@ test('the cluster moves to the next etcd when its last old node is upgraded or r
 test('a registry of a newer format is refused', () => {
   assert.throws(() => asRegistry({ ...three, format: 2 }), /newer version of Holdfast/);
 });
+
+test('a node whose etcd can lose writes is not admitted, even beside members that have the same', () => {
+  const old = votersOf('abc', '3.5.5');
+  assert.throws(
+    () => withAdmitted(old, candidate('d', '3.5.5'), 'pin', all),
+    /node "d": etcd 3.5.5 can lose acknowledged writes.* 3.5.6 or a later 3.5/,
+  );
+  assert.equal(withAdmitted(old, candidate('d', '3.5.6'), 'pin', all).nodes.length, 4);
+});

@@ -12,7 +12,7 @@ import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { isStoreMajorityPending, whyNoStoreMajority } from '@holdfast/core/cluster/membership/store-quorum';
 import type { RaftCandidate } from '@holdfast/core/model/ha/raft';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
-import { minorOf, versionProblem } from './versions.ts';
+import { minorOf, unsafePatchWarning, versionProblem } from './versions.ts';
 
 const FORMAT = 1;
 /** How many removed nodes are remembered. An older one is still refused, but is no longer told why. */
@@ -179,6 +179,8 @@ export function withAdmitted(
   const rest = withoutNodes(registry, replaced);
   const problem = versionProblem(candidate, rest);
   if (problem !== undefined) throw badRequest(problem);
+  const unsafe = unsafePatchWarning(candidate.etcdVersion);
+  if (unsafe !== undefined) throw badRequest(`node "${candidate.id}": ${unsafe}`);
   return {
     ...rest,
     nodes: [...rest.nodes, { ...candidate, pin, wantsVote: false, leaving: false, serial: 1 }],

@@ -24,14 +24,14 @@ export function isSupported(version: string): boolean {
 }
 
 /**
- * A warning for a patch version with known bugs. It is not refused, because an existing cluster has to start in order to be
- * upgraded.
+ * Describes a patch version that can lose writes. No node becomes a member with it. An existing member only warns, because its
+ * cluster has to start in order to be upgraded.
  */
 export function unsafePatchWarning(version: string): string | undefined {
   const minor = minorOf(version);
   const oldest = OLDEST_SAFE_PATCHES[minor] ?? 0;
   if (patchOf(version) >= oldest) return undefined;
-  return `etcd ${version} can lose acknowledged writes in a crash: set HOLDFAST_ETCD to etcd 3.${minor}.${oldest} or a later 3.${minor}, and restart one node at a time`;
+  return `etcd ${version} can lose acknowledged writes in a crash: set HOLDFAST_ETCD to etcd 3.${minor}.${oldest} or a later 3.${minor}, and restart the node`;
 }
 
 /**
