@@ -2,6 +2,7 @@
  * Opens the storage engine, the ledger (the WAL and data on top of it) and core's `Vault` instance, in that order, and closes
  * them in reverse.
  */
+import { join } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { RaftNode } from '@holdfast/core/cluster/raft/raft-node';
@@ -21,8 +22,10 @@ import { metricsSummary } from './process/metrics-json.ts';
 import { PROMETHEUS_CONTENT_TYPE, prometheusText } from './process/prometheus-text.ts';
 import { standbyFacts } from './process/standby-facts.ts';
 import type { HostOptions } from './raft/host.ts';
+import { isolatedDeps, warnOfIsolation } from './raft/isolation.ts';
+import { isIsolated } from './raft/member/directory.ts';
 import type { Release } from './release.ts';
-import { openSharedStorage, openStorage } from './storage/open-storage.ts';
+import { MEMBER_FOLDER, openSharedStorage, openStorage } from './storage/open-storage.ts';
 import { watchEngine } from './watch-engine.ts';
 
 /** The dependencies through which core performs I/O. The server implements them. */
@@ -43,7 +46,7 @@ export type VaultEdges = Pick<
 
 export type OpenVault = {
   readonly vault: Vault & Partial<Pick<RaftNode, 'quorumLost'>>;
-  /** Whether this is an isolated copy of a Raft node's data, which clients must not be sent to. */
+  /** Whether this is an isolated copy of a node's directory, which clients must not be sent to. */
   isIsolated?(): boolean;
   /** Seals, then closes ledger and engine. */
   close(): Promise<void>;
@@ -120,15 +123,20 @@ export async function openVault(options: {
     );
     return node;
   }
+  const marked = storage.kind === 'embedded' ? join(storage.path, MEMBER_FOLDER) : undefined;
+  const isCopy = marked !== undefined && (await isIsolated(marked));
+  if (isCopy) warnOfIsolation(env, marked);
   const engine = watchEngine(
     await openStorage(storage, { log: storageLog, ...(options.waiting && { waiting: options.waiting }) }),
     options.storageFailed,
   );
   try {
     const ledger = await openLedger(engine, await engine.acquire(), env);
-    const vault = await createVault({ ...deps, env, ledger, handlers: loadHandlers });
+    const local = { ...deps, handlers: loadHandlers };
+    const vault = await createVault({ ...(isCopy ? isolatedDeps(env, local) : local), env, ledger });
     return {
       vault,
+      isIsolated: () => isCopy,
       async close() {
         try {
           await vault.close();

@@ -82,3 +82,22 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
       await isUnharmed('second');
     });
 });
+
+test('a marked copy with storage "file" is isolated until the mark is deleted', async (t) => {
+  const site = await startSite(t, 'file', { seal, storage: 'file' });
+  const { dataFolder, folder } = site.node;
+  const restart = async () => {
+    await site.node.stop();
+    await site.node.start();
+    await becomesUnsealed(site);
+    return site.call('POST', 'sys/replication/dr/backup/config/daily', {
+      path_prefix: join(folder, 'backups'),
+    });
+  };
+  mkdirSync(join(dataFolder, 'raft'));
+  writeFileSync(join(dataFolder, 'raft/isolated'), '');
+  assert.match((await restart()).text, /isolated copy/);
+  assert.equal((await site.call('GET', 'sys/seal-status')).json.isolated_copy, true);
+  rmSync(join(dataFolder, 'raft/isolated'));
+  assert.ok((await restart()).status < 300);
+});
