@@ -297,3 +297,25 @@ test('a role warns of a country that is not an ISO code', async () => {
   const answer = await ask('update', 'roles/abroad', { body: { country: 'DE,Germany' } });
   assert.deepEqual(JSON.stringify(answer).match(/have: \w+/g), ['have: Germany']);
 });
+
+test("a certificate from a drill's copy expires within five minutes, because the primary cannot revoke it", async () => {
+  const { node, clock, issue, write, csr, root, refuses } = await pkiWorld();
+  const ca = { common_name: 'Other CA', ttl: '24h' };
+  const signAll = async () => [
+    await issue(),
+    await write('sign-verbatim', {
+      csr: await csr(),
+      not_after: new Date(clock.now() + HOUR_MS).toISOString(),
+    }),
+    await write('root/sign-intermediate', { ...ca, csr: await csr() }),
+    await write('root/sign-self-issued', { certificate: root.certificate }),
+  ];
+  const minutesOf = (made: { certificate: string }) =>
+    Math.ceil((parsed(made).validToDate.getTime() - clock.now()) / 60_000);
+  assert.deepEqual((await signAll()).map(minutesOf), [1440, 60, 1440, 525_600]);
+  Object.assign(node.env, { copiedAt: clock.now() });
+  assert.deepEqual((await signAll()).map(minutesOf), [5, 5, 5, 5]);
+  assert.equal(minutesOf(await issue({ ttl: '1m' })), 1);
+  const late = new Date(clock.now() + 9000 * HOUR_MS).toISOString();
+  await refuses('issue/web', { common_name: 'a.example.com', not_after: late }, /beyond the expiration/);
+});

@@ -11,7 +11,7 @@ import type { PkiStorage } from './catalog.ts';
 import { checkNameKinds, verbatimLeaf } from './csr.ts';
 import { serialHex } from './encoding.ts';
 import { checkIssued, limitsLeaves, usageWarning } from './issuer-limits.ts';
-import { endWithin, lifetimeOf, type MountTimes } from './lifetime.ts';
+import { endInCopy, endWithin, lifetimeOf, type MountTimes } from './lifetime.ts';
 import { type CertificateFields, namingOf, unusedNames } from './naming.ts';
 import { type Role, roleProfile } from './role.ts';
 import { warningsOf } from './settings.ts';
@@ -47,7 +47,10 @@ export async function planLeaf(
   const naming = await namingOf(env, role, requested, csr);
   if (csr && !leafRequest.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
   const { notBefore, ...lifetime } = lifetimeOf(storage, role, requested);
-  const notAfter = endWithin(env, authority, lifetime.notAfter, leafRequest.isLenient === true);
+  const notAfter = endInCopy(
+    env,
+    endWithin(env, authority, lifetime.notAfter, leafRequest.isLenient === true),
+  );
   const profile = { ...roleProfile(role, leafRequest.key), ...(await urlProfile(view, authority.issuer)) };
   const verbatim = csr && leafRequest.isVerbatim ? verbatimLeaf(csr) : undefined;
   const holder = verbatim ?? naming;

@@ -21,6 +21,9 @@ export type MountTimes = Pick<Context, 'env' | 'defaultLeaseTtlMs' | 'maxLeaseTt
 /** Vault uses this for a not_before_duration of 0. */
 const BACKDATING_MS = 30_000;
 
+/** How long a certificate from the copy of a drill is valid at most: enough for a check to use it. */
+const IN_COPY_MS_MAX: number = 5 * 60_000;
+
 /** The values of not_after_bound that are not timestamps. */
 const NAMED_BOUNDS = ['permit', 'forbid', 'ttl-limited'];
 
@@ -101,4 +104,13 @@ export function endWithin(
   throw badRequest(
     `cannot satisfy request, as TTL would result in notAfter of ${rfc3339(notAfter)} that is beyond the expiration of the CA certificate at ${rfc3339(certificate.notAfter)}`,
   );
+}
+
+/**
+ * Shortens the life of a certificate that the copy of a drill signs. The copy has the real keys, and the real cluster never learns
+ * of the certificate, so it could neither list it nor revoke it by its serial number.
+ */
+export function endInCopy({ copiedAt, clock }: Env, notAfter: number): number {
+  if (copiedAt === undefined) return notAfter;
+  return Math.min(notAfter, 1000 * wholeSeconds(clock.now() + IN_COPY_MS_MAX));
 }

@@ -26,7 +26,7 @@ import { chainDers } from './catalog.ts';
 import { checkedRequest, requestIn, verbatimParts } from './csr.ts';
 import { certificateIn, inBundle, inFormat, pemOf, serialHex, withColons } from './encoding.ts';
 import { checkIssued } from './issuer-limits.ts';
-import { endWithin, lifetimeOf } from './lifetime.ts';
+import { endInCopy, endWithin, lifetimeOf } from './lifetime.ts';
 import { namingOf, unusedNames } from './naming.ts';
 import { type Call, warningsOf, wholeSeconds } from './settings.ts';
 import { putCertificate } from './stored.ts';
@@ -53,12 +53,13 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
   const naming = await namingOf(env, role, fields, csr);
   const lifetime = lifetimeOf(call, role, fields);
   const holder = fields.use_csr_values ? verbatimParts(csr) : { ...naming, extensions: [] };
+  const end = endWithin(env, authority, lifetime.notAfter, !fields.enforce_leaf_not_after_behavior);
   const draft: CertificateTemplate = {
     ...holder,
     serial: newSerial(env.entropy),
     publicKey: csr.publicKey,
     notBefore: lifetime.notBefore,
-    notAfter: endWithin(env, authority, lifetime.notAfter, !fields.enforce_leaf_not_after_behavior),
+    notAfter: endInCopy(env, end),
     profile: await authorityProfile(call, authority, fields.use_csr_values ? csr.pathLengthMax : undefined),
   };
   // A CSR cannot lift the name constraints that the signer sets.
@@ -95,7 +96,7 @@ async function signIntermediate(call: Call<typeof pkiSignIntermediate>): Promise
         fields.alt_names?.[0] &&
         'the alt_names field was provided but "use_csr_values" is set to true',
       ...lifetime.warnings,
-      draft.notAfter < lifetime.notAfter &&
+      end < lifetime.notAfter &&
         "the signed intermediary CA certificate's notAfter was truncated to the issuer's notAfter",
     ),
   };
@@ -121,6 +122,7 @@ async function signSelfIssued(call: Call<typeof pkiSignSelfIssued>): Promise<Res
     await requirePathLength(call, authority);
   const der = await signCertificate(env, authority, {
     ...given,
+    notAfter: endInCopy(env, given.notAfter),
     profile: await urlProfile(view, authority.issuer),
     extensions: [...given.extensions].filter(([id]) => !OF_THE_ISSUER.includes(id)),
   });
