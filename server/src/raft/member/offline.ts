@@ -6,7 +6,9 @@ import { constants, cp, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { decodeClaim } from '@holdfast/core/cluster/lease/quorum/claim';
 import { EtcdClient } from '../../storage/etcd/client.ts';
+import { leaseRecord } from '../lease/record.ts';
 import { dataFolder, readState } from './directory.ts';
 import { etcdFlags } from './etcd-flags.ts';
 import { EtcdRunner, endLeftover, type Run, untilLeading } from './etcd-process.ts';
@@ -19,7 +21,7 @@ const COPY_FOLDER = 'etcd.offline';
 
 export type StoppedMember = { readonly client: EtcdClient; close(): Promise<void> };
 
-/** Opens the data of a stopped member. Rejects with Fault while a server uses the folder. */
+/** Opens the data of a stopped member. Rejects with Fault while a server uses the folder, or if another node has more writes. */
 export async function openStoppedMember(
   folder: string,
   env: Pick<Env, 'log' | 'clock' | 'timers'>,
@@ -35,14 +37,25 @@ export async function openStoppedMember(
       `${folder} does not belong to a voter, and its data may be incomplete: use the directory of a voter, or rebuild the quorum on this node with peers.json first`,
     );
   }
+  await using opening = new AsyncDisposableStack();
+  const stopped = opening.adopt(await startOnCopy(folder, data.memberId, env, etcd), ({ close }) => close());
   if (voters.length > 1) {
+    // Only the holder of the last leader lease is sure to have every write that was acknowledged under it.
+    const holder = decodeClaim((await leaseRecord(stopped.client).read()) ?? '')?.node;
+    const active = voters.find(({ pin, member }) => pin === holder && member?.id !== data.memberId);
+    if (active !== undefined) {
+      throw new Fault(
+        `${folder} may lack writes, because node "${active.id}" was active after it: use the directory of that node. If that is lost, rebuild the quorum with peers.json first`,
+      );
+    }
     env.log.write(
       'warn',
       'the source is one node of a Raft cluster; it lacks any writes that the cluster accepted after this node stopped',
       { path: folder },
     );
   }
-  return startOnCopy(folder, data.memberId, env, etcd);
+  opening.move();
+  return stopped;
 }
 
 /** Like `openStoppedMember`, for a folder that has lost `member.json`. Undefined if it has lost the log too. */
