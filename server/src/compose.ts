@@ -196,7 +196,6 @@ function coreConfig(
     performanceStandby: start.performanceStandby,
     forwardsViaHeader: start.replication.forwardsViaHeader === true,
     strictParsing: start.strictParsing,
-    passesEmptySegments: start.passesEmptySegments,
     sharesCredentials: start.sharesCredentials,
     requestMsMax: start.defaultMaxRequestMs,
     ...capacitiesFor(start),

@@ -176,7 +176,7 @@ test('no call to a plugin has a path with an empty segment', async (t) => {
 });
 
 test('with strict_parsing = false, what a plugin has stored under an empty segment can be read and deleted', async (t) => {
-  const { sent, raw } = await world(t, undefined, { passesEmptySegments: true });
+  const { sent, raw } = await world(t, undefined, { strictParsing: false });
   for (const operation of ['read', 'delete'] as const) {
     await raw({ operation, path: 'p/a//b' });
     assert.equal(sent(operation)[0]?.path, 'a//b');

@@ -124,8 +124,7 @@ export function assemble(
     performanceStandby:
       settings.disablePerformanceStandby?.value === false && !settings.disableStandbyReads?.value,
     sharesCredentials: settings.sharesCredentials?.value ?? false,
-    strictParsing: settings.strictParsing?.value ?? false,
-    passesEmptySegments: settings.strictParsing?.value === false,
+    strictParsing: settings.strictParsing?.value,
     rawStorageEndpoint: settings.rawStorageEndpoint?.value ?? false,
     responseHeaderHostname: settings.responseHeaderHostname?.value ?? false,
     responseHeaderRaftNodeId: settings.responseHeaderRaftNodeId?.value ?? false,

@@ -68,9 +68,8 @@ export type ServerConfig = {
   readonly rawStorageEndpoint: boolean;
   /** Standby nodes serve reads. */
   readonly performanceStandby: boolean;
-  readonly strictParsing: boolean;
-  /** Whether `strict_parsing = false` is set explicitly, which lets a path with an empty segment reach a plugin. */
-  readonly passesEmptySegments: boolean;
+  /** Undefined if `strict_parsing` is not set, which differs from both values. */
+  readonly strictParsing: boolean | undefined;
   /** Whether mounts in namespaces may use the server's own credentials (`allow_server_credentials_in_namespaces`). */
   readonly sharesCredentials: boolean;
   readonly responseHeaderHostname: boolean;

@@ -78,7 +78,7 @@ function ofDeployment(config: ServerConfig): Values {
     default_max_request_duration: goDuration(config.defaultMaxRequestMs),
     vault_api_level: config.apiLevel ?? VAULT_API_LEVEL,
     ui: config.ui,
-    strict_parsing: config.strictParsing,
+    strict_parsing: config.strictParsing === true,
     raw_storage_endpoint: config.rawStorageEndpoint,
     enable_unauthenticated_access: config.unauthenticatedAccess,
     allow_server_credentials_in_namespaces: config.sharesCredentials,

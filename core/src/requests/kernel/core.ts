@@ -73,10 +73,8 @@ export type CoreConfig = {
   /** Names of endpoint groups that need no token: generate-operation-token, generate-root, rekey. */
   readonly unauthenticatedAccess: readonly string[];
   readonly rawStorageEndpoint: boolean;
-  /** `strict_parsing`: ambiguous paths, JSON and policies are refused, as in Vault 2.0. */
-  readonly strictParsing?: boolean;
-  /** `strict_parsing = false` is set explicitly. Only then does a plugin get a path with an empty segment. */
-  readonly passesEmptySegments?: boolean;
+  /** `strict_parsing`, which has three states: unset is between the two values (`validation/strict-parsing.ts`). */
+  readonly strictParsing?: boolean | undefined;
   /** The handlers are run by the conversion of a Vault or OpenBao snapshot, not for a client. */
   readonly isConversion?: boolean;
   /** `allow_server_credentials_in_namespaces`. */

@@ -4,18 +4,40 @@ import { systemNode } from './testing/system-node.ts';
 
 const TWICE = 'path "a" {\ncapabilities = ["read"]\ncapabilities = ["list"]\n}';
 
-for (const strictParsing of [false, true]) {
-  test(`with strict_parsing = ${strictParsing}, a repeated key and an empty segment are ${strictParsing ? 'refused' : 'taken'}`, async () => {
+for (const [strictParsing, refused] of [
+  [false, []],
+  [undefined, ['new', 'legacy']],
+  [true, ['new', 'legacy', 'imported', 'empty segment']],
+] as const) {
+  test(`with strict_parsing ${strictParsing ?? 'unset'}, these policies are refused: ${refused.join(', ') || 'none'}`, async () => {
     const node = await systemNode({ strictParsing });
     const token = (await node.open()).rootToken;
-    for (const [path, policy] of [
-      ['sys/policies/acl/a', TWICE],
-      ['sys/policy/b', TWICE],
-      ['sys/policies/acl/c//d', '# nothing'],
+    const found: string[] = [];
+    for (const [name, path, body] of [
+      ['new', 'sys/policies/acl/a', { policy: TWICE }],
+      ['legacy', 'sys/policy/b', { policy: TWICE }],
+      ['imported', 'sys/policies/acl/c', { policy: TWICE, semantics: 'holdfast' }],
+      ['empty segment', 'sys/policies/acl/c//d', { policy: '# nothing' }],
     ] as const) {
-      const { status } = await node.ask('update', path, { token, body: { policy } });
-      assert.equal(status === 400, strictParsing, path);
-      assert.equal((await node.ask('read', path, { token })).status === 200, !strictParsing, path);
+      const { status } = await node.ask('update', path, { token, body });
+      if (status === 400) found.push(name);
+      assert.equal((await node.ask('read', path, { token })).status === 200, status !== 400, path);
     }
+    assert.deepEqual(found, refused);
   });
 }
+
+test('a stored policy with a repeated key can be written again and patched, but not edited', async () => {
+  const node = await systemNode();
+  const token = (await node.open()).rootToken;
+  const ask = (operation: 'update' | 'patch', body: Record<string, string>) =>
+    node.ask(operation, 'sys/policies/acl/a', { token, body });
+  await ask('update', { policy: TWICE, semantics: 'holdfast' });
+  assert.equal((await ask('update', { policy: TWICE })).status, 200);
+  assert.equal((await ask('patch', {})).status, 200);
+  for (const operation of ['update', 'patch'] as const) {
+    assert.deepEqual((await ask(operation, { policy: `${TWICE}\n` })).body, {
+      errors: ['strict_parsing refuses this input: The policy sets "capabilities" twice (line 3).'],
+    });
+  }
+});

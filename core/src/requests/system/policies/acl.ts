@@ -119,6 +119,7 @@ async function storeVersion(
     settings: { ...settings, version: versionOf(before) + 1, modified: rfc3339(env.clock.now()) },
     useFeature,
   });
-  refuseAmbiguous(core.config, warnings);
+  // An import names the semantics of the server that has accepted the text.
+  refuseAmbiguous(core.config, warnings, text === before?.text || Boolean(fields.semantics));
   return warnings;
 }
