@@ -7,7 +7,7 @@
  * nothing was sent, 'rejected' if the login or its settings cannot work, and 'lost' if the outcome of a statement is unknown.
  */
 import { readFileSync } from 'node:fs';
-import { isIP, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
@@ -16,7 +16,7 @@ import pg from 'pg';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { dial, type TlsOptions, withName } from '../../outside/dial.ts';
 import { type Trust, tlsOptions } from '../../outside/trust.ts';
-import { type HostSession, Hosts, mostInformative } from './hosts.ts';
+import { type History, type HostSession, Hosts, hostPortText, mostInformative } from './hosts.ts';
 import { logIn } from './login.ts';
 import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
@@ -35,6 +35,10 @@ const BYTEA = 17;
 
 const SESSION_INFO =
   "SELECT pg_is_in_recovery(), current_setting('transaction_read_only') = 'on', pg_backend_pid()";
+
+/** The name of a WAL file begins with its timeline. The control file has that only after the next checkpoint. */
+const HISTORY =
+  'SELECT system_identifier::text, left(pg_walfile_name(pg_current_wal_lsn()), 8) FROM pg_control_system()';
 
 /** A host, and whether to use TLS with it. */
 type Target = DatabaseHost & { readonly tls: boolean };
@@ -165,8 +169,8 @@ export class Connection {
     for (const attempt of targetsFor(host, this.#address.tls.mode)) {
       signal.throwIfAborted();
       try {
-        const { client, readOnly } = await this.#connectAndLogIn(attempt, signal);
-        return { host, client, readOnly, end: () => this.#drop(client) };
+        const opened = await this.#connectAndLogIn(attempt, signal);
+        return { host, ...opened, end: () => this.#drop(opened.client) };
       } catch (error) {
         problems.push(connectProblem(error));
       }
@@ -179,7 +183,7 @@ export class Connection {
   async #connectAndLogIn(
     attempt: Target,
     signal: AbortSignal,
-  ): Promise<Pick<Session, 'client' | 'readOnly'>> {
+  ): Promise<Pick<Session, 'client' | 'readOnly' | 'history'>> {
     const ssl = attempt.tls && withName(attempt.host, await sslOptions(this.#address.tls));
     const database = hostPortText(attempt);
     const unreached = (error: unknown): never => {
@@ -206,7 +210,9 @@ export class Connection {
         this.#warned = true;
         this.#log?.write('warn', 'the connection to the database is not encrypted', { database });
       }
-      return { client, readOnly: readOnly === true };
+      const history =
+        this.#address.hosts.length > 1 ? await historyOf(client, this.#address).catch(unreached) : undefined;
+      return { client, readOnly: readOnly === true, history };
     } catch (error) {
       void closeClient(client);
       throw error;
@@ -251,6 +257,17 @@ async function runQuery(
   const query = { text, values: [...values], rowMode: 'array' as const, query_timeout: msMax };
   const { rows } = await client.query<unknown[]>(query);
   return rows;
+}
+
+/** Undefined if the server refuses the query, as some managed services do. */
+async function historyOf(client: pg.Client, { connectMsMax }: DatabaseAddress): Promise<History | undefined> {
+  try {
+    const [[system, timeline] = []] = await runQuery(client, HISTORY, [], connectMsMax);
+    return { system: String(system), timeline: Number.parseInt(String(timeline), 16) };
+  } catch (error) {
+    if (statementProblem(error).kind === 'refused') return undefined;
+    throw error;
+  }
 }
 
 /**
@@ -342,10 +359,6 @@ function readTlsFile(setting: string, path = ''): string {
 
 function isLocal(host: string): boolean {
   return host.startsWith('/') || host === 'localhost' || host === '::1' || /^127\./.test(host);
-}
-
-function hostPortText({ host, port }: DatabaseHost): string {
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**

@@ -47,3 +47,32 @@ test('connections leave a silent host together, for a replica that is promoted l
   await cut;
   for (const connection of [busy, idle]) assert.equal(await portOf(connection), replica.port);
 });
+
+test('a former primary that returns unfenced is never used', { timeout: 180_000 }, async (t) => {
+  await using old = await PostgresqlServer.start();
+  await using promoted = await old.replica();
+  /** Each connection is that of another node. */
+  const start = (second = promoted.port) => {
+    const url = old.url().replace(/\/vault$/, `,127.0.0.1:${second}/vault`);
+    const connection = new Connection(databaseConfig(url).address);
+    t.after(() => connection.close());
+    return async () => (await connection.run('SELECT inet_server_port()', [], HOUR_S * 1000))[0]?.[0];
+  };
+  assert.equal(await start(old.port)(), old.port, 'two addresses of one server do not conflict');
+  await old.stop('immediate');
+  await promoted.promote();
+  const running = start();
+  assert.equal(await running(), promoted.port);
+
+  await old.start();
+  const restarted = start();
+  await assert.rejects(restarted(), { kind: 'unreached', message: /are both writable/ });
+  assert.equal(await running(), promoted.port);
+
+  await promoted.stop('fast');
+  await running().catch(() => undefined);
+  await assert.rejects(running(), { kind: 'unreached' });
+
+  await Promise.all([old.stop('fast'), promoted.start()]);
+  assert.deepEqual([await running(), await restarted()], [promoted.port, promoted.port]);
+});
