@@ -33,7 +33,7 @@ const KEEP = '\uE000';
 const SPACE = /[\s,]*/y;
 const TOKEN =
   /(?<comment>(?:#|\/\/)[^\n]*|\/\*[\s\S]*?\*\/)|(?<value>"(?:[^"\\\n]|\\.)*"|[^\s,"#={}[\]]+)|(?<mark>[={}[\]])/y;
-const HERE_DOCUMENT = /<<-?([A-Za-z_]\w*)\r?\n/y;
+const HERE_DOCUMENT = /<<-?([A-Za-z_]\w*)[^\S\n]*\n/y;
 
 /** Returns the formatted source. Throws HclSyntaxError. */
 export function formatHcl(source: string): string {
@@ -64,7 +64,7 @@ function tokensOf(source: string): readonly Token[] {
     if (at === source.length) break;
     const marker = match(HERE_DOCUMENT);
     if (marker !== null) {
-      const end = new RegExp(`^[ \\t]*${marker[1]}[ \\t\\r]*$`, 'm').exec(
+      const end = new RegExp(`^[^\\S\\n]*${marker[1]}[^\\S\\n]*$`, 'm').exec(
         source.slice(at + marker[0].length),
       );
       if (end === null) throw new HclSyntaxError('heredoc not terminated');

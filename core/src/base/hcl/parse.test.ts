@@ -81,6 +81,15 @@ test('heredocs keep their lines; the indented form loses the indentation of its 
   assert.deepEqual({ ...(value('a = <<-E1\n  one\n    two\n    E1') as object) }, { a: '  one\n    two\n' });
 });
 
+test('white space after the markers of a heredoc is ignored, and other text is named', () => {
+  for (const blank of [' ', '\t', ' \r', '\u00a0']) {
+    const source = `a = <<-EOT${blank}\n  one \n  EOT${blank}\nb = <<EOT\ntwo\nEOT\n`;
+    assert.deepEqual({ ...(value(source) as object) }, { a: 'one \n', b: 'two\n' });
+  }
+  assert.deepEqual({ ...(value('a = <<EOT\r\none\r\nEOT\r\n') as object) }, { a: 'one\n' });
+  assert.throws(() => parseHcl('a = <<EOT # text\nEOT'), /nothing after it on its line/);
+});
+
 test('positions point at the token', () => {
   const tree = parseHcl('a = 1\n  path "x" {\n    b = "y"\n  }');
   const item = tree.items[1];

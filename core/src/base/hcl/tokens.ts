@@ -15,7 +15,7 @@ export type Token =
 const IDENTIFIER = /[\p{L}_][\p{L}\p{Nd}_.-]*/uy;
 const NUMBER = /-?(?:0[xX][0-9a-fA-F]+|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)/y;
 const WORD_CHARACTER = /[\p{L}\p{Nd}_.]/uy;
-const HEREDOC = /<<(-?)([\p{L}\p{Nd}_]+)\r?\n/uy;
+const HEREDOC = /<<(-?)([\p{L}\p{Nd}_]+)[^\S\n]*\n/uy;
 
 export class Tokens {
   readonly #source: string;
@@ -136,13 +136,14 @@ export class Tokens {
   }
 
   /**
-   * Reads a heredoc: `<<EOF` up to a line that holds only the marker. With `<<-` the indentation of the closing marker is removed
-   * from every line, if every line has it.
+   * Reads a heredoc: `<<EOF` up to a line that holds only the marker. White space after either marker is ignored. With `<<-` the
+   * indentation of the closing marker is removed from every line, if every line has it.
    */
   #heredoc(position: HclPosition): string {
     HEREDOC.lastIndex = this.#at;
     const opening = HEREDOC.exec(this.#source);
-    if (opening === null) throw new HclError('expected a heredoc such as <<EOF', position);
+    if (opening === null)
+      throw new HclError('expected a heredoc such as <<EOF, with nothing after it on its line', position);
     const [whole, indented, marker] = opening;
     this.#at += whole.length;
     this.#newline();
@@ -150,12 +151,12 @@ export class Tokens {
     while (this.#at < this.#source.length) {
       const end = this.#source.indexOf('\n', this.#at);
       const line = this.#source.slice(this.#at, end < 0 ? undefined : end);
-      const bare = line.replace(/\r$/, '');
+      const bare = line.trimEnd();
       if (bare.trimStart() === marker) {
         this.#at += line.length;
         return joinHeredoc(lines, indented === '-' ? bare.slice(0, bare.length - marker.length) : '');
       }
-      lines.push(line);
+      lines.push(line.replace(/\r$/, ''));
       if (end < 0) break;
       this.#at = end + 1;
       this.#newline();
