@@ -36,8 +36,6 @@ export type Request = {
   readonly namespace?: Namespace | undefined;
   /** The kernel took `namespace` from a token, a lease ID or a mount that the request is about. */
   readonly isRedirected?: true;
-  /** What X-Vault-Namespace named on a cluster that has never had a namespace. */
-  readonly ignoredNamespace?: string;
   /** Parsed JSON body, an empty object when there was none. */
   readonly body: Json;
   /** The size of the body as it was sent. */

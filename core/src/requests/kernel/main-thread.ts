@@ -5,11 +5,10 @@
 import type { Request } from '../../model/logical/request.ts';
 import type { HttpResult } from './answer.ts';
 import { indexHeader } from './consistency/headers.ts';
-import { createNamespaceLog } from './namespaces/ignored.ts';
 import { awaitConfirmedRole, type PipelineDeps, runPipeline, type Thread } from './pipeline.ts';
 import type { Gate } from './routing/gate.ts';
 
-type Deps = Omit<PipelineDeps, 'thread' | 'logNamespace'> & { readonly gate: Gate };
+type Deps = Omit<PipelineDeps, 'thread'> & { readonly gate: Gate };
 
 /** Returns the function that serves one request, and counts it as in flight meanwhile. */
 export function createPipeline({ gate, ...parts }: Deps): (request: Request) => Promise<HttpResult> {
@@ -20,7 +19,7 @@ export function createPipeline({ gate, ...parts }: Deps): (request: Request) => 
     indexHeader: (atPrimary) => indexHeader(core, atPrimary),
     confirmServing: () => awaitConfirmedRole(core),
   };
-  const deps = { ...parts, thread, logNamespace: createNamespaceLog(core.env) };
+  const deps = { ...parts, thread };
   return async (request) => {
     // A metrics scrape is itself a request and sets the gauge here, so it never sees a stale value.
     const work = core.inFlight.enter(request);

@@ -12,7 +12,7 @@
  * - A node counts a request once and writes one audit request line for it, whichever of its threads ran it.
  */
 import { NeedsWriter, NotActive, needsWriter, notActive } from '../../base/refusal.ts';
-import { isRead, isScan, type Request } from '../../model/logical/request.ts';
+import { isRead, isScan } from '../../model/logical/request.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import { NoFreeSpace } from '../../storage/engine/engine.ts';
@@ -75,7 +75,6 @@ export type PipelineDeps = HelpDeps & {
   readonly thread: Thread;
   /** Absent for the requests of other clusters and of restore tests. */
   readonly serving?: Serving;
-  logNamespace(request: Request): void;
 };
 
 /** Serves one request. Never rejects. */
@@ -248,7 +247,7 @@ class Call {
   }
 
   async #serve(pass: Pass): Promise<HttpResult> {
-    const { core, thread, logNamespace } = this.#deps;
+    const { core, thread } = this.#deps;
     const { request } = pass;
     this.#pass = pass;
     this.#work.clientId = () => auditRecord(pass).clientId?.() ?? '';
@@ -271,7 +270,6 @@ class Call {
       releaseShares(pass);
     }
     sampleRoute(pass, begun);
-    logNamespace(request);
     const answer = await httpResultOf(pass);
     return hasConsistencyHeaders(core) ? withIndexHeader(pass, answer, thread.indexHeader) : answer;
   }

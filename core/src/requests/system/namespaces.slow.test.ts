@@ -16,13 +16,12 @@ async function cluster() {
 const tokenOf = async (team: Team, body = {}) =>
   (await team.write('auth/token/create', body)).text('auth.client_token');
 
-test('a header is ignored until the first namespace exists, and from then on an unknown name is 404', async () => {
+test('an unknown name is 404, before and after the first namespace exists', async () => {
   const site = await new Sites().add('a');
   const stranger = new Team(site, 'admin');
-  assert.match((await stranger.read('sys/mounts')).text('warnings'), /"admin" was ignored/);
+  assert.equal((await stranger.read('sys/mounts')).status, 404);
   assert.ok(![...(await entriesOf(site)).keys()].some((key) => key.includes('namespaces')));
-  assert.match((await site.write('sys/namespaces/red')).text('warnings'), /first namespace/);
-  assert.equal((await site.write('sys/namespaces/blue')).at('warnings'), null);
+  for (const name of ['red', 'blue']) await site.write(`sys/namespaces/${name}`);
   for (const name of ['admin', 'red/nowhere', 'red/sys', 'Red']) {
     const answer = await stranger.in(name).read('sys/mounts');
     assert.deepEqual(
@@ -32,6 +31,7 @@ test('a header is ignored until the first namespace exists, and from then on an 
         [
           `no handler for route "${name}/sys/mounts". route entry not found.`,
           `namespace not found: "${name}/"`,
+          'the header X-Vault-Namespace names it: create the namespace, or correct or unset VAULT_NAMESPACE in the client',
         ],
       ],
     );

@@ -1,7 +1,7 @@
 /** sys/namespaces and sys/namespaces/<name>. */
 
 import { sysNamespace, sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
-import { relativeTo } from '../../base/namespace.ts';
+import { namespacePath, relativeTo } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import type { SecretLease } from '../../model/leases/lease.ts';
@@ -11,6 +11,7 @@ import { type ExternalContext, withExternalCall } from '../../model/logical/exte
 import { EMPTY_SCAN, SCAN_NAMES_MAX } from '../../model/logical/page.ts';
 import { isReset } from '../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
+import { scanAccess } from '../../model/logical/scan-access.ts';
 import { holdsNamespace } from '../../model/mounts/builtin.ts';
 import { quoted } from '../../model/mounts/mount-path.ts';
 import { deletedInside, recordDeletion } from '../../model/mounts/recently-deleted.ts';
@@ -27,7 +28,6 @@ import {
 } from '../../model/namespaces/registry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { featureKey } from '../../storage/ledger/features.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps } from '../kernel/mounts/deps.ts';
@@ -38,8 +38,6 @@ import { namespaceAt, subjectOfNamespace } from './namespaces/given.ts';
 
 type Call = SystemContext<typeof sysNamespace>;
 
-const FIRST_USE =
-  'This is the first namespace. From now on a request that names an unknown namespace gets status 404; until now it was served from the root namespace';
 const UNKNOWN = 'The namespace does not exist, so nothing was deleted';
 const STILL_DELETING = 'The namespace no longer serves requests. Its deletion continues in the background';
 /** A caller waits for the secrets of at most this many mounts, and for AWAITED_STEPS_MAX steps of the deletion. */
@@ -56,12 +54,17 @@ function nameIn({ fields }: Call): string {
   return name;
 }
 
-async function list({ tx, env, request }: SystemContext): Promise<Response> {
+async function list(call: SystemContext): Promise<Response> {
+  const { tx, env, request } = call;
+  const access = isScan(request) ? scanAccess(call) : undefined;
   const pace = paceOf(env);
   const info = new Map<string, Json>();
   const parents = [tx.namespace];
   for (const parent of parents) {
+    const folder = `${relativeTo(tx.namespace, namespacePath(parent))}sys/namespaces/`;
+    if (access?.showsFolder(folder) === false) continue;
     for (const name of await childNames(tx, parent)) {
+      if (access?.showsItem(folder + name) === false) continue;
       const child = await childNamespace(tx, parent, name);
       if (child && !child.isDeleting && (await holdsNamespace(tx, child))) {
         info.set(relativeTo(tx.namespace, child.path), shown(child));
@@ -93,10 +96,9 @@ async function update(call: Call): Promise<Response> {
     storeNamespace(tx, entry);
     return { data: shown(entry) };
   }
-  const isFirst = (await tx.get(featureKey('namespaces'))) === undefined;
   const entry = { ...(await newNamespace(tx, core.env, name)), customMetadata };
   await createNamespace(tx, core, entry);
-  return { data: shown(entry), warnings: isFirst ? [FIRST_USE] : [] };
+  return { data: shown(entry) };
 }
 
 async function patch(call: Call): Promise<Response> {

@@ -138,21 +138,6 @@ test('an internal error reveals nothing to the client', async () => {
   assert.ok(env.log.lines.some((line) => line.message === 'request failed'));
 });
 
-test('a client that names a namespace is served as if it named none', async () => {
-  const { ask } = await node();
-  for (const namespace of ['', '/', 'root', 'admin', 'admin/team']) {
-    const headers = { 'x-vault-namespace': namespace };
-    assert.equal(
-      (await ask('update', 'secret/data/a', { headers, body: { data: { namespace } } })).status,
-      200,
-    );
-    for (const path of ['sys/mounts', 'sys/health', 'auth/token/lookup-self']) {
-      assert.equal((await ask('read', path, { headers })).status, 200, `${namespace} ${path}`);
-    }
-    assert.deepEqual((await ask('read', 'secret/data/a')).body.data['data'], { namespace });
-  }
-});
-
 test('a write to a folder path is refused', async () => {
   const { ask } = await node();
   for (const operation of ['update', 'patch'] as const) {

@@ -16,25 +16,20 @@ async function node() {
     made.ask(operation, path, { token: rootToken, ...asked });
   const write = (path: string, body: object) => ask('update', path, { body: { ...body } });
   await write('sys/mounts/kv', { type: 'kv' });
-  return { env: made.env, ask, write };
+  return { ask, write };
 }
 
-test('a namespace is named in responses that have a body, and once in the log', async () => {
-  const { env, ask } = await node();
+test('a cluster without namespaces refuses a request that names one, and changes nothing', async () => {
+  const { ask, write } = await node();
   const from = (name: string) => ({ headers: { 'x-vault-namespace': name } });
-  for (const name of ['team-a', 'team-b/', 'team-a/'])
-    assert.equal((await ask('update', 'kv/a', { ...from(name), body: { name } })).status, 204);
-  for (const wrapping of [{}, { wrapTtlMs: 60_000 }]) {
-    const { body } = await ask('read', 'kv/a', { ...from('team-b'), ...wrapping });
-    assert.match(body.warnings.join(), /^Namespace "team-b" was ignored/);
+  await write('kv/a', { of: 'root' });
+  for (const operation of ['update', 'delete', 'read'] as const) {
+    const { status, body } = await ask(operation, 'kv/a', { ...from('shop'), body: { of: 'shop' } });
+    assert.equal(status, 404);
+    assert.match(body.errors.join(), /namespace not found: "shop\/".*X-Vault-Namespace/);
   }
   for (const root of ['', '/', 'root', 'root/'])
-    assert.equal((await ask('read', 'kv/a', from(root))).body.warnings, null);
-  const logged = () => env.log.lines.filter(({ message }) => message.startsWith('X-Vault-Namespace'));
-  assert.equal(logged().length, 2);
-  await env.clock.advance(3_600_000);
-  await ask('read', 'kv/a', from('team-a'));
-  assert.equal(logged().length, 3);
+    assert.deepEqual((await ask('read', 'kv/a', from(root))).body.data, { of: 'root' });
 });
 
 test('an auth method is enabled with its lockout, and a misspelt one is refused', async () => {

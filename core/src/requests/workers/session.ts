@@ -11,7 +11,6 @@ import type { Outside } from '../../base/outside.ts';
 import { NeedsWriter, needsWriter } from '../../base/refusal.ts';
 import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
-import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
 import type { HttpResult } from '../kernel/answer.ts';
 import type { InFlightRequest } from '../kernel/bulkheads/in-flight.ts';
@@ -34,7 +33,6 @@ export type SessionDeps = SharedMemory & {
   readonly fileOf?: FileReader | undefined;
   readonly router: Router;
   readonly writer: ToWriter;
-  logNamespace(request: Request): void;
 };
 
 type Open = PipelineDeps & {

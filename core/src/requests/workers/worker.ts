@@ -12,7 +12,6 @@ import type { Request } from '../../model/logical/request.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
 import type { HttpResult } from '../kernel/answer.ts';
 import { createInFlight, type InFlight } from '../kernel/bulkheads/in-flight.ts';
-import { createNamespaceLog } from '../kernel/namespaces/ignored.ts';
 import { createRouter } from '../kernel/routing/path-router.ts';
 import { handOver } from '../kernel/routing/reroute.ts';
 import type { WorkerCalls, WriterCalls } from './calls.ts';
@@ -111,7 +110,6 @@ class Worker implements RequestWorker {
       writer: this.#channel,
       state: new SharedState(state),
       ring: new ChangeRing(ring),
-      logNamespace: createNamespaceLog(env),
     };
     this.#attached = { deps, inFlightCount: new Int32Array(inFlight) };
   }

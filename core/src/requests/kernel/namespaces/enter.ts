@@ -16,7 +16,6 @@ import { isJwt } from '../../../model/tokens/token-text.ts';
 import { parseJwt } from '../../../model/wrapping/jwt.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { featureKey } from '../../../storage/ledger/features.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
 
 /** A request in its namespace, and the mount there. `unknown` is a namespace in the header that does not exist here. */
@@ -64,10 +63,6 @@ async function enterBy(tx: ReadTx, given: Request, redirect: typeof redirected):
   const inRoot = mayLeaveRoot(given) ? undefined : await mountOf(tx, given);
   if (inRoot !== undefined) return { request: given, found: inRoot };
   const named = headerPath(given);
-  if (given.listener.chroot === undefined && (await tx.get(featureKey('namespaces'))) === undefined) {
-    const request = named === '' ? given : { ...given, ignoredNamespace: named.slice(0, -1) };
-    return { request, found: await mountOf(tx, request) };
-  }
   const { chain, rest } = await descendShown(tx, undefined, named + given.path);
   const last = chain.at(-1);
   const isServedHere = last !== undefined && (await isServed(tx, last));

@@ -14,7 +14,6 @@ import type { Core } from '../core.ts';
 import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedResponseBody } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
-import { withNamespaceWarning } from '../namespaces/ignored.ts';
 import { ForSuccessor } from '../routing/admission.ts';
 import { withHeaderWarnings } from './header-warnings.ts';
 
@@ -55,7 +54,7 @@ export async function httpResultOf(pass: Pass): Promise<HttpResult> {
     return { status: response.status ?? 200, headers, body: jsonBody(bare) };
   }
   if (envelope === undefined) return { status: response?.status ?? 204, headers, body: EMPTY };
-  const body = await runPaced(jsonBytes(withNamespaceWarning(envelope, pass.request)), paceOf(core.env));
+  const body = await runPaced(jsonBytes(envelope), paceOf(core.env));
   return { status: response?.status ?? 200, headers, body };
 }
 

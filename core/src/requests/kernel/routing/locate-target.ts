@@ -33,6 +33,9 @@ import { hasValidIdentifiers, NO_IDENTIFIER, type Router } from './path-router.t
 import type { RoutingFacts } from './route-request.ts';
 import { SYSTEM_MOUNT } from './system-mount.ts';
 
+const NAMED_BY_HEADER =
+  'the header X-Vault-Namespace names it: create the namespace, or correct or unset VAULT_NAMESPACE in the client';
+
 const ROOT_ONLY = 'unsupported path; it is only available in root namespace';
 
 /**
@@ -81,6 +84,7 @@ export async function locate(
       // Clients recognize the first of these errors by its text.
       noHandler(unknown + path),
       `namespace not found: ${JSON.stringify(unknown)}`,
+      ...(given.headers['x-vault-namespace'] ? [NAMED_BY_HEADER] : []),
       ...chrootHint(given),
     ]);
     return { request, target: { ...target, kind: 'open' } };
