@@ -57,6 +57,49 @@ test('the capabilities list and scan do not imply each other', async () => {
   assert.equal((await ask('list', 'kv/s/', { token })).status, 403);
 });
 
+test('a scan leaves out what a rule further down closes, and its pages stay full', async () => {
+  const { world, a, ask, scan } = await start({ v1: 'kv', v2: 'kv-v2' });
+  const names = ['a', 'drop/x', 'hr/1', 'hr/2', 'hr/3/x', 'hr/open/x', 'one', 'y/x', 'z'];
+  for (const name of names) {
+    await a.write(`v1/${name}`, { v: 1 });
+    await a.write(`v2/data/${name}`, { data: { v: 1 } });
+  }
+  const rules = (base: string) => ({
+    [`${base}hr/*`]: 'deny',
+    [`${base}hr/open/*`]: 'list',
+    [`${base}one`]: 'deny',
+  });
+  const token = await world.token(a, {
+    ...{ 'v1/*': 'list scan', 'v2/*': 'list scan', 'v1/drop/*': 'create', 'v2/+/drop/*': 'create' },
+    ...{ 'v2/metadata/drop/*': 'create', 'v2/detailed-metadata/drop/*': 'create' },
+    ...rules('v1/'),
+    ...rules('v2/metadata/'),
+  });
+  for (const path of ['v1/', 'v2/metadata/', 'v2/detailed-metadata/']) {
+    const keys = async (query: Request['query']) => (await scan(path, query, token)).data.keys;
+    assert.deepEqual(await keys({}), ['a', 'hr/open/x', 'y/x', 'z'], path);
+    assert.deepEqual(await keys({ limit: ['2'] }), ['a', 'hr/open/x']);
+    assert.deepEqual(await keys({ limit: ['1'], after: ['hr/open/x'] }), ['y/x']);
+  }
+  assert.equal((await ask('list', 'v2/detailed-metadata/hr/', { token })).status, 403);
+  const { key_info } = (await ask('list', 'v2/detailed-metadata/', { token })).data;
+  assert.deepEqual([key_info.a.current_version, key_info.one], [1, {}]);
+  const ofTop = await world.token(a, { 'v1/': 'scan' });
+  assert.deepEqual((await scan('v1/', {}, ofTop)).data.keys, names);
+});
+
+test('a scan of namespaces leaves out those that a policy denies', async () => {
+  const { world, a, scan } = await start({});
+  for (const path of ['a', 'b', 'c', 'a/x', 'b/x', 'c/x'])
+    await a.write(path.replace(/(?=\w$)/, 'sys/namespaces/'), {});
+  const token = await world.token(a, {
+    'sys/namespaces/*': 'scan',
+    'b/*': 'deny',
+    'sys/namespaces/c': 'deny',
+  });
+  assert.deepEqual((await scan('sys/namespaces/', {}, token)).data.keys, ['a/', 'a/x/', 'b/']);
+});
+
 test('a scan of namespaces names the descendants from its own namespace', async () => {
   const { a, ask, scan } = await start({});
   for (const parent of ['', 'n/', 'n/n/']) await a.write(`${parent}sys/namespaces/n`, {});

@@ -1,9 +1,12 @@
 /** Converts a plugin's successful reply to the server's own response type. The envelope is Vault's standard JSON response body. */
+
 import { EMPTY, fromBase64, utf8 } from '../../base/bytes.ts';
+import { foldersAbove } from '../../base/folders.ts';
 import type { PluginResponse } from '../../base/plugins.ts';
 import { notFound } from '../../base/refusal.ts';
 import type { Context } from '../../model/logical/context.ts';
-import { isRead, type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import { isRead, isScan, type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import { scanAccess } from '../../model/logical/scan-access.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { rawEnvelope } from '../../model/wrapping/raw.ts';
 import { invalidResponse, isStatus } from './errors.ts';
@@ -35,7 +38,9 @@ export function responseOf(context: Context, { access, response, role }: PluginR
     if (isRead(request)) throw notFound();
     return NO_CONTENT;
   }
-  const { auth, secret, data, warnings = [], wrapInfo } = response;
+  const { auth, secret, warnings = [], wrapInfo } = response;
+  const data =
+    response.data && isScan(request) && context.caller ? shownOfScan(context, response.data) : response.data;
   if (auth !== undefined && access !== 'login')
     throw invalidResponse(mount, 'only an unauthenticated path of an auth method can grant a token');
   if (needsLease(secret) && (mount.table === 'auth' || access === 'unauthenticated'))
@@ -56,6 +61,24 @@ export function responseOf(context: Context, { access, response, role }: PluginR
       wrap: { ttlMs: wrapTtlMs, format: wrapInfo?.format === 'jwt' ? 'jwt' : request.wrapFormat },
     }),
     ...(hasFields(headers) && { headers }),
+  };
+}
+
+/** The result of a scan without the names that the caller's policies hide. */
+function shownOfScan(context: Context, data: Json): Json {
+  const { keys, key_info: details } = data;
+  if (!Array.isArray(keys)) return data;
+  const { showsFolder, showsItem } = scanAccess(context);
+  const base = context.request.path.replace(/\/?$/, '/');
+  const isShown = (name: string) =>
+    showsItem(base + name) && foldersAbove(name).every((folder) => showsFolder(base + folder));
+  return {
+    ...data,
+    keys: keys.filter((name) => isShown(String(name))),
+    ...(typeof details === 'object' &&
+      details !== null && {
+        key_info: Object.fromEntries(Object.entries(details).filter(([name]) => isShown(name))),
+      }),
   };
 }
 

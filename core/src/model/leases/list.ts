@@ -40,12 +40,16 @@ export async function listLeases(
   return own;
 }
 
-/** Leases of the namespace whose engine could not revoke them, at most `limit`. Its own come before those of descendants. */
+/**
+ * Leases of the namespace whose engine could not revoke them, at most `limit`. Its own come before those of descendants, of which
+ * `isShown` selects some.
+ */
 export async function irrevocableLeases(
   tx: ReadTx,
   limit: number,
   withDescendants = false,
   pace: Pace = UNPACED,
+  isShown: (lease: SecretLease) => boolean = () => true,
 ): Promise<readonly SecretLease[]> {
   const found: SecretLease[] = [];
   let seen = 0;
@@ -54,7 +58,7 @@ export async function irrevocableLeases(
     if (lease?.kind === 'secret' && lease.irrevocable) {
       if (
         withDescendants
-          ? await isAccessibleNamespace(tx, lease.namespace)
+          ? isShown(lease) && (await isAccessibleNamespace(tx, lease.namespace))
           : sameNamespace(lease.namespace, tx.namespace)
       )
         found.push(lease);

@@ -1,11 +1,12 @@
 /** sys/leases: leases whose engines could not revoke them. */
 
 import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
-import { relativeTo } from '../../base/namespace.ts';
+import { namespacePath, relativeTo } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
-import { mountOfLease } from '../../model/leases/lease.ts';
+import { mountOfLease, type SecretLease } from '../../model/leases/lease.ts';
 import { irrevocableLeases } from '../../model/leases/list.ts';
+import { scanAccess } from '../../model/logical/scan-access.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 
 /** A lease as sys/leases lists it. */
@@ -22,8 +23,13 @@ export async function leasesOfType(
   withDescendants: boolean,
 ): Promise<readonly ListedLease[]> {
   if (type?.toLowerCase() !== 'irrevocable') throw notFound();
+  const { tx, request, env } = context;
+  const { showsItem } = scanAccess(context);
+  // A descendant namespace in which the same request is denied is left out.
+  const isShown = (lease: SecretLease) =>
+    showsItem(relativeTo(tx.namespace, namespacePath(lease.namespace)) + request.path);
   const leases: ListedLease[] = [];
-  for (const lease of await irrevocableLeases(context.tx, limit, withDescendants, paceOf(context.env))) {
+  for (const lease of await irrevocableLeases(tx, limit, withDescendants, paceOf(env), isShown)) {
     const mount = await mountOfLease(context.tx, lease);
     const error = lease.revokeError ?? '';
     leases.push({ lease_id: relativeTo(lease.namespace, lease.id), mount_id: mount?.accessor ?? '', error });

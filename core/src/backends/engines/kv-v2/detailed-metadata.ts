@@ -1,10 +1,11 @@
-/** <mount>/detailed-metadata/<path>: LIST with the metadata of each secret. */
+/** <mount>/detailed-metadata/<path>: LIST with the metadata of each secret. A denial of `metadata/` applies here too. */
 
 import { kvV2DetailedMetadata } from '@holdfast/api/endpoints/kv-v2';
-import { notFound } from '../../../base/refusal.ts';
+import { notFound, permissionDenied } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { isScan } from '../../../model/logical/request.ts';
+import { scanAccess } from '../../../model/logical/scan-access.ts';
 import { listPrefix, pageOf } from '../document.ts';
 import { scanSecrets } from '../scan.ts';
 import { historyJson } from './metadata.ts';
@@ -22,13 +23,15 @@ async function list(call: Context<typeof kvV2DetailedMetadata>): Promise<Respons
       },
     });
   }
+  const folder = listPrefix(call.fields.path);
+  const { showsItem } = scanAccess(call);
+  const isShown = (name: string) => showsItem(`${mount.path}metadata/${folder}${name}`);
+  if (!isShown('')) throw permissionDenied();
   const keys = await listSecrets(call, call.fields.path, pageOf(call.fields));
   if (keys.length === 0) throw notFound();
   const details: Record<string, Json> = Object.create(null);
   for (const key of keys) {
-    const history = key.endsWith('/')
-      ? undefined
-      : await loadHistory(call, listPrefix(call.fields.path) + key);
+    const history = key.endsWith('/') || !isShown(key) ? undefined : await loadHistory(call, folder + key);
     details[key] = history === undefined ? {} : await historyJson(call, history);
   }
   return { data: { keys, key_info: details } };

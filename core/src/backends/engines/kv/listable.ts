@@ -1,6 +1,6 @@
 /**
- * Determines the folders of a KV mount whose contents a caller could learn with LIST alone, so that a search reveals no more. To
- * list a folder, a caller needs the list capability and must know the folder's name: from listing its parent, from its own
+ * Determines the folders of a KV mount whose contents a caller could learn with LIST alone, so that a search or scan reveals no
+ * more. To list a folder, a caller needs the list capability and must know the folder's name: from listing its parent, from its own
  * policies, or because it typed the name.
  */
 import { foldersAbove } from '../../../base/folders.ts';
@@ -14,6 +14,9 @@ import type { Acl } from '../../../model/policy/acl.ts';
  */
 export type FolderAccess = 'listable' | 'passage' | 'closed';
 
+/** Sorts after every name in a folder. */
+export const LAST_CHARACTER = '\u{10FFFF}';
+
 /** Returns the paths that the caller's policies name literally, and all folders above them. */
 export function namedBy(acl: Acl): ReadonlySet<string> {
   const { exact_paths, glob_paths } = acl.resultant();
@@ -22,10 +25,10 @@ export function namedBy(acl: Acl): ReadonlySet<string> {
 
 /**
  * Returns a function that gives, for the path of a secret, the access to its folder, or else the topmost folder that is closed.
- * `named` comes from `namedBy`, and `typed` is the path that the caller typed.
+ * `named` comes from `namedBy`, and `typed` is the path that the caller typed. `mayList` gets the full path of a folder.
  */
 export function folderAccess(
-  acl: Acl,
+  mayList: (path: string) => boolean,
   mount: MountEntry,
   known: { readonly named: ReadonlySet<string>; readonly typed: string },
 ): (path: string) => { readonly folder: string; readonly access: FolderAccess } {
@@ -38,9 +41,7 @@ export function folderAccess(
   const decide = (folder: string, above: FolderAccess): FolderAccess => {
     const path = base + folder;
     if (above !== 'listable' && !known.typed.startsWith(folder) && !isNamed(folder)) return 'closed';
-    return acl.decide({ operation: 'list', path, body: {}, wrapTtlMs: undefined }).allowed
-      ? 'listable'
-      : 'passage';
+    return mayList(path) ? 'listable' : 'passage';
   };
   return (path) => {
     let access: FolderAccess = 'passage';

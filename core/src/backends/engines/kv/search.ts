@@ -11,7 +11,7 @@ import type { Acl } from '../../../model/policy/acl.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { compareKeys } from '../../../storage/engine/key-order.ts';
 import { areasOf } from '../kv-v2/secrets.ts';
-import { folderAccess, namedBy } from './listable.ts';
+import { folderAccess, LAST_CHARACTER, namedBy } from './listable.ts';
 
 /** The last storage key that was examined. The caller may not be allowed to know it. */
 export type SearchPosition = { readonly mount: string; readonly key: string };
@@ -31,8 +31,6 @@ export type Found = { readonly matches: readonly Match[]; readonly next: SearchP
 const PAGE_KEYS = 256;
 /** The maximum number of pages and mounts in one call. */
 const STEPS_MAX = 200;
-/** Sorts after every name in a folder. */
-const LAST_CHARACTER = '\u{10FFFF}';
 
 /**
  * Returns up to `limit` secrets whose names match the query, from the folders that the caller may list. `next` is the position at
@@ -78,9 +76,11 @@ type Page = {
 async function* pagesOf(search: Search, external: ExternalContext, pace: Pace): AsyncGenerator<Page> {
   const { acl, below, after } = search;
   const named = namedBy(acl);
+  const mayList = (path: string) =>
+    acl.decide({ operation: 'list', path, body: {}, wrapTtlMs: undefined }).allowed;
   for await (const mount of mountsOf(search, external)) {
     const typed = below.slice(mount.path.length);
-    const accessTo = folderAccess(acl, mount, { named, typed });
+    const accessTo = folderAccess(mayList, mount, { named, typed });
     let last = after?.mount === mount.path ? after.key : '';
     for (const area of acl.reaches(mount.path) ? areasOf(mount) : []) {
       const prefix = area + typed;
