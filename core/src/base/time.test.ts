@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DURATION_MS_MAX } from './limits.ts';
-import { parseDuration, rfc3339 } from './time.ts';
+import { parseDuration, rfc3339, seconds, secondsLeft } from './time.ts';
 
 test('durations are read as Vault reads them', () => {
   const rows: [unknown, number | undefined][] = [
@@ -52,4 +52,10 @@ test('a time is formatted like toISOString without trailing zeros, in every mill
     const ms = i * 98_765_431_001;
     assert.equal(rfc3339(ms), new Date(ms).toISOString().replace(/\.?0*Z$/, 'Z'));
   }
+});
+
+test('a positive duration is at least one second', () => {
+  const durations = [0, 1, 499, 999, 1000, 1499, 1500, -1500];
+  assert.deepEqual(durations.map(seconds), [0, 1, 1, 1, 1, 1, 1, -1]);
+  assert.deepEqual(durations.map(secondsLeft), [0, 1, 1, 1, 1, 1, 2, -1]);
 });

@@ -22,9 +22,17 @@ function fraction(ms: number): string {
   return `.${twoDigits(Math.floor(ms / 10))}${ms % 10 || ''}`;
 }
 
-/** Converts a duration to whole seconds, truncated towards zero as in Go. */
+/**
+ * Converts a duration to whole seconds, truncated towards zero as in Go. A positive one is at least 1, because 0 means "never" or
+ * "no limit".
+ */
 export function seconds(ms: number): number {
-  return Math.trunc(ms / 1000);
+  return ms > 0 && ms < 1000 ? 1 : Math.trunc(ms / 1000);
+}
+
+/** Like `seconds`, but rounds to the nearest second, as Vault does with a remaining time. */
+export function secondsLeft(ms: number): number {
+  return ms > 0 && ms < 1000 ? 1 : Math.round(ms / 1000);
 }
 
 /** Go's zero time, which means "never". */

@@ -2,10 +2,12 @@
  * Issues, renews and revokes the leases of a plugin's secrets. The data that revokes a secret arrives only with the secret, so
  * the lease cannot be stored before the call.
  */
+
 import type { Signal } from '../../base/env.ts';
 import type { PluginLease, PluginResponse, PluginSecret } from '../../base/plugins.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { orAborted } from '../../base/scope.ts';
+import { seconds } from '../../base/time.ts';
 import { registerOrphanLease } from '../../model/leases/register.ts';
 import { loggedCause } from '../../model/leases/revoke.ts';
 import type { Backend } from '../../model/logical/backend.ts';
@@ -62,8 +64,7 @@ export function leaseOf(context: Context, secret: PluginSecret, data: Json | und
   const { env, request, defaultLeaseTtlMs, maxLeaseTtlMs } = context;
   const { lease } = secret;
   const [backendTtlMs, maxTtlMs] = [boundedMs(lease?.ttlMs), boundedMs(lease?.maxTtlMs)];
-  if (!needsLease(secret))
-    return { leaseDurationSeconds: Math.floor((backendTtlMs || defaultLeaseTtlMs) / 1000) };
+  if (!needsLease(secret)) return { leaseDurationSeconds: seconds(backendTtlMs || defaultLeaseTtlMs) };
   const now = env.clock.now();
   const { ttlMs, warnings } = calculateTtl(
     { defaultTtlMs: defaultLeaseTtlMs, maxTtlMs: maxLeaseTtlMs },

@@ -253,7 +253,7 @@ function externalPolicies({ memberships }: Caller): string {
 
 /** The token's remaining TTL in seconds. */
 function ttlOf({ token }: Caller, now: number): number {
-  return token.expireTime === undefined ? 0 : Math.max(0, Math.trunc((token.expireTime - now) / 1000));
+  return token.expireTime === undefined ? 0 : Math.max(1, Math.trunc((token.expireTime - now) / 1000));
 }
 
 /** Returns the request URI without the query, whose values are hashed as part of the data. */

@@ -1,6 +1,7 @@
 /** Builds the `auth` block of a response from a token. */
 
 import { assert } from '../../base/assert.ts';
+import { secondsLeft } from '../../base/time.ts';
 import { unionOfPolicies } from '../tokens/policies.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { AuthBlock } from './request.ts';
@@ -52,7 +53,7 @@ export function authBlock(
     token_policies: entry.policies,
     ...(identity.length > 0 && { identity_policies: identity }),
     metadata: Object.keys(entry.metadata).length > 0 ? entry.metadata : null,
-    lease_duration: entry.expireTime === undefined ? 0 : Math.round(ttlMs / 1000),
+    lease_duration: entry.expireTime === undefined ? 0 : Math.max(1, secondsLeft(ttlMs)),
     renewable: entry.renewable,
     entity_id: entry.entityId,
     token_type: entry.type,

@@ -261,3 +261,15 @@ test('tidy starts once and says so', async () => {
   assert.match(first.warnings[0] ?? '', /Tidy operation successfully started/);
   assert.deepEqual((await world.call('tidy')).warnings, ['Tidy operation already in progress.']);
 });
+
+test('a token never shows the 0 that means "never expires", also in its last second', async () => {
+  const world = await tokenEndpoints();
+  const brief = await world.create({ policies: ['a'], ttl: '400ms' });
+  assert.equal(brief.lease_duration, 1);
+  await world.env.clock.advance(900);
+  const { client_token: token } = await world.create({ policies: ['a'], ttl: '2s', explicit_max_ttl: '2s' });
+  await world.env.clock.advance(1050);
+  assert.equal((await world.call('renew-self', {}, token)).auth?.lease_duration, 1);
+  await world.env.clock.advance(900);
+  assert.equal((await world.call('lookup', { token })).data?.['ttl'], 1);
+});

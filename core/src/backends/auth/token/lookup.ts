@@ -5,6 +5,7 @@ import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, relativeTo, sameNamespace } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { secondsLeft } from '../../../base/time.ts';
 import { entityOfToken, identityOf } from '../../../model/identity/entity.ts';
 import { surveyMemberships } from '../../../model/identity/group-survey.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
@@ -68,14 +69,14 @@ async function tokenJson(call: Context, stored: TokenEntry, text: string): Promi
     num_uses: entry.numUses,
     orphan: entry.parent === '',
     creation_time: Math.floor(entry.creationTime / 1000),
-    creation_ttl: seconds(entry.creationTtlMs),
+    creation_ttl: secondsLeft(entry.creationTtlMs),
     expire_time: displayTime(entry, 'expireTime') ?? null,
-    ttl: end === undefined ? 0 : seconds(end - now),
-    explicit_max_ttl: seconds(explicitMaxTtlMs),
+    ttl: end === undefined ? 0 : Math.max(1, secondsLeft(end - now)),
+    explicit_max_ttl: secondsLeft(explicitMaxTtlMs),
     entity_id: entry.entityId,
     type: entry.type,
     ...(entry.role !== '' && { role: entry.role }),
-    ...(periodMs > 0 && { period: seconds(periodMs) }),
+    ...(periodMs > 0 && { period: secondsLeft(periodMs) }),
     ...(entry.boundCidrs.length > 0 && { bound_cidrs: entry.boundCidrs }),
     ...(lastRenewal !== undefined && {
       last_renewal_time: Math.floor(Date.parse(lastRenewal) / 1000),
@@ -108,11 +109,6 @@ async function identityPolicies(
   const own = policies.length > 0 ? policies : null;
   if (own === null && Object.keys(external).length === 0) return {};
   return { identity_policies: own, external_namespace_policies: external };
-}
-
-/** Rounded, so that a token looked up in the second it was created still shows its whole TTL. */
-function seconds(ms: number): number {
-  return Math.max(0, Math.round(ms / 1000));
 }
 
 export const lookupRoutes: readonly Route[] = [

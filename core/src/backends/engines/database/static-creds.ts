@@ -8,7 +8,7 @@ import { displayTime } from '../../../base/as-migrated.ts';
 import { assert } from '../../../base/assert.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
-import { ZERO_TIME } from '../../../base/time.ts';
+import { secondsLeft, ZERO_TIME } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -52,7 +52,7 @@ function shown({ role, password, leftMs }: Found, warnings: readonly string[]): 
       last_vault_rotation: password.isRotated ? displayTime(password, 'time') : ZERO_TIME,
       [isPrivateKey(password.current) ? 'rsa_private_key' : 'password']: password.current,
       ...shownSchedule(role),
-      ttl: Math.max(0, Math.round(leftMs / 1000)),
+      ttl: Math.max(0, secondsLeft(leftMs)),
       username: role.username,
     },
     warnings,

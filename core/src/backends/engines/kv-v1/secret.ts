@@ -2,7 +2,7 @@
 
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { badRequest, notFound } from '../../../base/refusal.ts';
-import { parseDuration } from '../../../base/time.ts';
+import { parseDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import { isScan, type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -18,7 +18,7 @@ async function read({ env, view, fields, defaultLeaseTtlMs }: Call): Promise<Res
   const document = await getDocument(env, view, V1_PREFIX + fields.path);
   if (document === undefined || document === null) throw notFound();
   const ttlMs = hintedTtlMs(document) ?? defaultLeaseTtlMs;
-  return { data: document, leaseDurationSeconds: Math.trunc(ttlMs / 1000) };
+  return { data: document, leaseDurationSeconds: seconds(ttlMs) };
 }
 
 /** Returns the document's own refresh interval hint, if it has one. */

@@ -1,6 +1,6 @@
 /** <mount>/config: settings for every secret of the mount. */
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
-import { goDuration } from '../../../base/time.ts';
+import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { checkMaxVersions } from './numbers.ts';
@@ -36,7 +36,7 @@ async function update({ view, fields }: Call): Promise<Response> {
     maxVersions: max_versions === undefined ? settings.maxVersions : checkMaxVersions(max_versions),
     casRequired: cas_required ?? settings.casRequired,
     metadataCasRequired: metadata_cas_required ?? settings.metadataCasRequired,
-    deleteVersionAfterMs: age < 0 ? TURNED_OFF_MS : Math.trunc(age / 1000) * 1000,
+    deleteVersionAfterMs: age < 0 ? TURNED_OFF_MS : seconds(age) * 1000,
   });
   return NO_CONTENT;
 }

@@ -4,7 +4,7 @@ import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { asMigrated, displayTime } from '../../../base/as-migrated.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
-import { goDuration } from '../../../base/time.ts';
+import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
@@ -129,7 +129,7 @@ async function namesNotDeleted(call: Call): Promise<readonly string[]> {
 
 function wholeSeconds(age: number): number {
   checkDuration('delete_version_after', age);
-  return Math.trunc(age / 1000) * 1000;
+  return seconds(age) * 1000;
 }
 
 /** Returns the fields that the request sets; the others are absent. */

@@ -8,6 +8,7 @@ import type { Fields } from '@holdfast/api';
 import type { sshRole } from '@holdfast/api/endpoints/ssh';
 import { isCidr } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
@@ -67,7 +68,7 @@ export function optionsOf(field: string, given: Json = {}): Options {
 
 export function secondsOf(field: string, ms = 0): number {
   checkDuration(field, ms);
-  return Math.floor(ms / 1000);
+  return seconds(ms);
 }
 
 function otpRole(given: Given) {

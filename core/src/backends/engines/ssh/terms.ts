@@ -7,6 +7,7 @@ import type { Fields } from '@holdfast/api';
 import type { sshSign } from '@holdfast/api/endpoints/ssh';
 import { parseBool } from '@holdfast/api/values';
 import { badRequest } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import {
   parseTemplate,
   type Rendered,
@@ -144,9 +145,9 @@ function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string)
 
 function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: SigningInput): number {
   const requested = secondsOf('ttl', fields.ttl);
-  const max = role.max_ttl || Math.floor(maxLeaseTtlMs / 1000);
+  const max = role.max_ttl || seconds(maxLeaseTtlMs);
   if (requested > max) throw badRequest(`ttl is larger than maximum allowed ${max}`);
-  return Math.min(max, requested || role.ttl || Math.floor(defaultLeaseTtlMs / 1000));
+  return Math.min(max, requested || role.ttl || seconds(defaultLeaseTtlMs));
 }
 
 function criticalOptionsOf(role: CaRole, requested: Options): Options {

@@ -1,4 +1,5 @@
 /** Creates a key: validates its settings against its type, and generates the first version. */
+import { seconds } from '../../../base/time.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
 import { generateVersion, type KeygenContext } from './generate-version.ts';
@@ -22,7 +23,7 @@ const HOUR_MS = 3_600_000;
 
 /** Validates an auto_rotate_period, and returns it in ms, truncated to whole seconds. Fails unless it is 0 or at least an hour. */
 export function autoRotatePeriod(ms: number | undefined): number {
-  const period = Math.trunc((ms ?? 0) / 1000) * 1000;
+  const period = seconds(ms ?? 0) * 1000;
   if (period === 0 || period >= HOUR_MS) return period;
   throw userError('auto rotate period must be 0 to disable or at least an hour');
 }

@@ -16,6 +16,7 @@ import {
   Refusal,
 } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
+import { seconds } from '../../../base/time.ts';
 import type { AuditRecord } from '../../../model/audit/broker.ts';
 import { countEntity, countLease } from '../../../model/leases/creation-metrics.ts';
 import { confirmLease, extendUnconfirmed, registerLease } from '../../../model/leases/register.ts';
@@ -432,9 +433,7 @@ function compose(pass: Pass): void {
     auth: pass.auth,
     leaseId: pass.leaseId || (response.leaseId ?? ''),
     leaseSeconds:
-      response.lease === undefined
-        ? (response.leaseDurationSeconds ?? 0)
-        : Math.floor(response.lease.ttlMs / 1000),
+      response.lease === undefined ? (response.leaseDurationSeconds ?? 0) : seconds(response.lease.ttlMs),
     renewable: response.lease?.renewable ?? response.renewable ?? false,
     warnings: pass.warnings,
     mountType: publicType(target.mount),

@@ -8,7 +8,7 @@ import { displayTime } from '../../../base/as-migrated.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { rfc3339 } from '../../../base/time.ts';
+import { rfc3339, secondsLeft } from '../../../base/time.ts';
 import { leaseAsAssumed } from '../../../model/leases/assumed-renewal.ts';
 import { graceEnd } from '../../../model/leases/grace.ts';
 import { getLease, isRetained, type Lease, renewalRefusal } from '../../../model/leases/lease.ts';
@@ -36,7 +36,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       id,
       ...shownTimes(lease),
       renewable: renewalRefusal(lease, now, grace) === undefined && !(await isRetained(context.tx, lease)),
-      ttl: Math.round((lease.expireTime - now) / 1000),
+      ttl: secondsLeft(lease.expireTime - now),
       path: relativeTo(context.tx.namespace, lease.path),
       ...(grace !== undefined && { grace_until: rfc3339(grace) }),
       ...(error !== undefined && { revoke_error: error }),

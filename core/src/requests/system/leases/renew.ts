@@ -9,6 +9,7 @@ import { sameJson } from '../../../base/json.ts';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { secondsLeft } from '../../../base/time.ts';
 import { getLease, isRetained, mountOfLease, putSecretLease } from '../../../model/leases/lease.ts';
 import {
   intendRenewal,
@@ -120,7 +121,7 @@ async function handle(call: Call, { told: notifiedRenewal, extension }: Outcome)
     data: extension?.data ?? null,
     leaseId: relativeTo(tx.namespace, id),
     renewable,
-    leaseDurationSeconds: Math.round(ttlMs / 1000),
+    leaseDurationSeconds: Math.max(1, secondsLeft(ttlMs)),
     warnings: [...(extension?.warnings ?? []), ...warnings],
   };
 }

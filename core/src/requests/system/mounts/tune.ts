@@ -2,6 +2,7 @@
 
 import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { badRequest } from '../../../base/refusal.ts';
+import { seconds } from '../../../base/time.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { effectiveDefaultTtlMs, effectiveMaxTtlMs } from '../../../model/mounts/config.ts';
@@ -28,10 +29,10 @@ export async function tuning(tx: ReadTx, core: Core, path: string): Promise<Resp
   const { defaultLeaseTtlMs, maxLeaseTtlMs } = core.config;
   return {
     data: {
-      default_lease_ttl: Math.trunc(effectiveDefaultTtlMs(mount, defaultLeaseTtlMs) / 1000),
+      default_lease_ttl: seconds(effectiveDefaultTtlMs(mount, defaultLeaseTtlMs)),
       description: mount.description,
       force_no_cache: mount.config.forceNoCache,
-      max_lease_ttl: Math.trunc(effectiveMaxTtlMs(mount, maxLeaseTtlMs) / 1000),
+      max_lease_ttl: seconds(effectiveMaxTtlMs(mount, maxLeaseTtlMs)),
       ...configLists(mount.config),
       ...(mount.externalEntropyAccess && { external_entropy_access: true }),
       ...(mount.options !== null && Object.keys(mount.options).length > 0 && { options: mount.options }),

@@ -3,6 +3,7 @@
 import { identityOidcToken } from '@holdfast/api/endpoints/identity-oidc';
 import { sameNamespace } from '../../../../base/namespace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import { seconds } from '../../../../base/time.ts';
 import { identityOfLogin } from '../../../../model/logical/caller.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
@@ -62,7 +63,7 @@ async function signToken(
   { claims, pair, clientId, ttlMs }: SigningInput,
   { env }: ExternalContext,
 ): Promise<Json> {
-  return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: Math.floor(ttlMs / 1000) };
+  return { client_id: clientId, token: await signedToken(env, pair, claims), ttl: seconds(ttlMs) };
 }
 
 export const oidcTokenRoute = route(identityOidcToken, {

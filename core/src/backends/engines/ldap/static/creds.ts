@@ -8,7 +8,7 @@ import { displayTime } from '../../../../base/as-migrated.ts';
 import { assert } from '../../../../base/assert.ts';
 import { DirectoryFailure } from '../../../../base/directories.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
-import { ZERO_TIME } from '../../../../base/time.ts';
+import { secondsLeft, ZERO_TIME } from '../../../../base/time.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
@@ -40,7 +40,7 @@ async function credentialOf(call: Call) {
     password: password.current,
     last_password: password.previous ?? '',
     last_vault_rotation: password.isRotated ? displayTime(password, 'time') : ZERO_TIME,
-    ttl: Math.max(0, Math.round(leftMs / 1000)),
+    ttl: Math.max(0, secondsLeft(leftMs)),
   };
   return { data, owner, password, leftMs };
 }

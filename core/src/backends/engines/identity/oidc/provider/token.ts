@@ -4,9 +4,11 @@
  * The ID token is signed in the transaction that spends the code, so no token exists for a code that is still valid. Only the
  * holder of a valid code gets that far, and a signature takes about a millisecond on another thread.
  */
+
 import { identityOidcProviderToken } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { toBase64Url, utf8 } from '../../../../../base/bytes.ts';
 import type { Env } from '../../../../../base/env.ts';
+import { seconds } from '../../../../../base/time.ts';
 import { type Context, route } from '../../../../../model/logical/context.ts';
 import type { Response } from '../../../../../model/logical/request.ts';
 import { ALGORITHMS, allowsClient, getNamedKey, type KeyPair } from '../named-key.ts';
@@ -78,9 +80,13 @@ async function exchange(call: Call): Promise<Response> {
     ...(nonce !== '' && { nonce }),
     ...(authTime !== undefined && { auth_time: authTime }),
   });
-  const seconds = Math.floor(client.accessTokenTtlMs / 1000);
   return {
-    bare: { access_token: accessToken, expires_in: seconds, id_token: idToken, token_type: 'Bearer' },
+    bare: {
+      access_token: accessToken,
+      expires_in: seconds(client.accessTokenTtlMs),
+      id_token: idToken,
+      token_type: 'Bearer',
+    },
     headers: HEADERS,
   };
 }
