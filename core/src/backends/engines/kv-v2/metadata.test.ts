@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Caller } from '../../../model/logical/context.ts';
+import { ROOT_ACL } from '../../../model/policy/compile.ts';
 import { type Mounted, mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
+
+const ROOT = { acl: ROOT_ACL } as Caller;
 
 function put(world: Mounted, path: string, data: object = {}) {
   return world.ask('update', `secret/data/${path}`, { body: { data } });
@@ -219,7 +223,7 @@ test('a detailed list has the metadata of each secret', async () => {
   const world = await mountedFixture();
   await put(world, 'a/x');
   await put(world, 'a/y/z');
-  const { data } = await world.ask('list', 'secret/detailed-metadata/a/');
+  const { data } = await world.ask('list', 'secret/detailed-metadata/a/', { caller: ROOT });
   const { keys, key_info } = data as { keys: string[]; key_info: Record<string, Record<string, unknown>> };
   assert.deepEqual(keys, ['x', 'y/']);
   assert.equal(key_info['x']?.['current_version'], 1);
@@ -259,10 +263,10 @@ test('a patch may not make custom metadata larger than a write may', async () =>
 
 test('a detailed list of an empty folder is a 404', async () => {
   const world = await mountedFixture();
-  assert.equal((await world.ask('list', 'secret/detailed-metadata/none/')).status, 404);
+  assert.equal((await world.ask('list', 'secret/detailed-metadata/none/', { caller: ROOT })).status, 404);
   await put(world, 'team/app');
   await put(world, 'team/sub/app');
-  const { data } = await world.ask('list', 'secret/detailed-metadata/team/');
+  const { data } = await world.ask('list', 'secret/detailed-metadata/team/', { caller: ROOT });
   const { keys, key_info: info } = data as {
     keys: string[];
     key_info: Record<string, { current_version: number }>;
