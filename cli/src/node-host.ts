@@ -1,7 +1,7 @@
 /** The real terminal, environment and home folder. */
 import { homeFolder } from '@holdfast/server/process/home-folder';
 import { type Host, NoInput, type Source } from './host.ts';
-import { LINE_MAX, rawLine } from './input/keyboard.ts';
+import { hasTypeAhead, LINE_MAX, rawLine } from './input/keyboard.ts';
 import { decoded } from './input/text-file.ts';
 
 export function nodeHost(): Host {
@@ -12,8 +12,7 @@ export function nodeHost(): Host {
     stderr: { write: (text) => void process.stderr.write(text), isTerminal: process.stderr.isTTY === true },
     stdin: nodeStdin(),
     homeDirectory: homeFolder(process.env),
-    caller: async () => (await import('./input/caller.ts')).currentCaller(),
-    hasScreen: async () => (await import('./input/caller.ts')).hasScreen(),
+    hasTypeAhead,
     openBrowser,
   };
 }
@@ -59,7 +58,7 @@ function nodeStdin(): Source {
       for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
       return decoded(Buffer.concat(chunks), 'the standard input');
     },
-    readLine: (echo, firstKeyMs) => (process.stdin.isTTY === true ? rawLine(echo, firstKeyMs) : piped()),
+    readLine: (echo) => (process.stdin.isTTY === true ? rawLine(echo) : piped()),
   };
 }
 

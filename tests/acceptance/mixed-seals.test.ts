@@ -90,7 +90,15 @@ test('a pair with a transit seal and a static seal', async (t) => {
     await succeeds(b, ['operator', 'dr', 'backup', 'configure', `-to=${backups}`, 'main']);
     await succeeds(b, ['operator', 'dr', 'backup', 'run']);
     await Promise.all([a.node.retire(), b.node.stop()]);
-    const said = await succeeds(fresh, ['operator', 'dr', 'backup', 'restore', '-force', `-from=${backups}`]);
+    const said = await succeeds(fresh, [
+      'operator',
+      'dr',
+      'backup',
+      'restore',
+      '-yes',
+      '-force',
+      `-from=${backups}`,
+    ]);
     assert.match(said, /The server is unsealed, and keeps its own seal/);
     fresh.rootToken = b.rootToken;
     assert.equal(await get(fresh, 'app'), 'kept');

@@ -114,7 +114,7 @@ test('two teams under load through a crash failover never see a name or a value 
     await rejoin(a, b, 'former');
     const lost = (await b.cli(['operator', 'dr', 'put-back'])).stdout;
     for (const { word } of teams) assert.ok(lost.includes(`${word}/secret/data/key-${word}-`), lost);
-    assert.equal((await b.cli(['operator', 'dr', 'put-back', '-all'])).status, 0);
+    assert.equal((await b.cli(['operator', 'dr', 'put-back', '-yes', '-all'])).status, 0);
     await moreWrites();
   } finally {
     state.goesOn = false;

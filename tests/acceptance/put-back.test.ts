@@ -93,7 +93,7 @@ test('the restrictions and backup schedules that a crash failover lost are named
   await assertTightensAgain(b, log);
 
   const files = new Set(readdirSync(folder));
-  await dr(b, 'put-back', '-all');
+  await dr(b, 'put-back', '-yes', '-all');
   await until('the schedule runs here', async () => readdirSync(folder).some((file) => !files.has(file)));
 });
 
@@ -130,15 +130,15 @@ test('a secret that followed a lost move returns after the move, or where an adm
   );
   const status = async (path: string) => (await b.call('GET', path)).status;
 
-  const waiting = await b.cli(['operator', 'dr', 'put-back', 'payroll/secret/bank']);
+  const waiting = await b.cli(['operator', 'dr', 'put-back', '-yes', 'payroll/secret/bank']);
   assert.deepEqual([waiting.status, await status('shop/secret/bank')], [2, 404]);
   assert.match(waiting.stdout, /pass -to=shop\/secret\//);
   assert.doesNotMatch(waiting.stdout, /-cas/);
-  await dr(b, 'put-back', '-to=shop/secret/', 'payroll/secret/bank');
+  await dr(b, 'put-back', '-yes', '-to=shop/secret/', 'payroll/secret/bank');
   assert.deepEqual([await status('shop/secret/bank'), await status('shop/secret/tax')], [200, 404]);
 
   const [, cas] = /^sys\/remount .* ([0-9a-f]{16}) /m.exec(await dr(b, 'put-back')) ?? [];
-  await dr(b, 'put-back', `-cas=${cas}`, 'sys/remount');
-  await dr(b, 'put-back', '-all');
+  await dr(b, 'put-back', '-yes', `-cas=${cas}`, 'sys/remount');
+  await dr(b, 'put-back', '-yes', '-all');
   assert.equal(await status('payroll/secret/tax'), 200);
 });

@@ -52,40 +52,48 @@ async function withSnapshot(t: TestContext) {
   };
 }
 
-test('a typed restore asks for the cluster name, and a script on the same terminal does not', async (t) => {
-  const { open, wasRestored } = await withSnapshot(t);
-  const type = open(`stty rows 24 cols 80; ${SHELL}`);
-  await type('', /exit=0/);
-  assert.match(await type(`${RESTORE}\n`, /Type "frankfurt" to continue/), /CONTINUES in 20s/);
-  await type('yes\n', /Nothing has changed.*exit=1/s);
-  assert.equal(await wasRestored(), false);
+const QUESTION = /Type "frankfurt" to continue/;
+const DECLINED = /Nothing has changed.*exit=1/s;
 
-  await type(`${RESTORE}\n`, /Type "frankfurt" to continue/);
-  await type('frankfurt\necho next=$?\n', /next=0/);
-  assert.equal(await wasRestored(), true);
-
-  await type(`echo '${RESTORE}' > restore.sh; sh restore.sh; echo next=$?\n`, /next=0/);
-  assert.equal(await wasRestored(), true);
-});
-
-test('input that is waiting means a script, and stays for its next reader', async (t) => {
-  const { open, wasRestored } = await withSnapshot(t);
-  // The shell stands for that of sshd, which only passes on the command.
-  const remote = `exec sh -c '${RESTORE} && head -c 9 | tr a-z A-Z'`;
-  for (const [command, input, end] of [
-    [SHELL, `${RESTORE}\necho next=$?\n`, /next=0/],
-    [remote, 'next-host\n', /NEXT-HOST/],
-    [remote, 'next-host', /NEXT-HOST/],
-  ] as const) {
-    assert.doesNotMatch(await open(command)(input, end), /to continue/);
-    assert.equal(await wasRestored(), true);
-  }
-});
-
-test('a program that types into a shell and waits for its prompt gets the restore', async (t) => {
+test('a restore at a terminal continues only with the right answer or -yes, however it is started', async (t) => {
   const { open, wasRestored } = await withSnapshot(t);
   const type = open(SHELL);
   await type('', /exit=0/);
-  assert.match(await type(`${RESTORE}\n`, /exit=\d/), /CONTINUES in 5s.*Nobody answered.*exit=0/s);
+  await type(`set -o pipefail; echo '${RESTORE}' > restore.sh\n`, /exit=0/);
+  for (const [command, reply, end] of [
+    [RESTORE, 'yes\n', DECLINED],
+    [RESTORE, '\x04', DECLINED],
+    [RESTORE, '\x03', /user canceled.*exit=1/s],
+    [`${RESTORE} 2>&1 | tee log`, '\n', DECLINED],
+    ['CI=true sh restore.sh', '\n', DECLINED],
+  ] as const) {
+    await type(`${command}\n`, QUESTION);
+    await type(reply, end);
+    assert.equal(await wasRestored(), false, command);
+  }
+  await type(`${RESTORE} < /dev/null\n`, DECLINED);
+  await type('echo t | holdfast write sys/replication/dr/secondary/enable token=-\n', DECLINED);
+  assert.equal(await wasRestored(), false);
+
+  await type('sh restore.sh\n', QUESTION);
+  await type('frankfurt\necho next=$?\n', /next=0/);
   assert.equal(await wasRestored(), true);
+
+  for (const command of [RESTORE.replace('restore', 'restore -yes'), RESTORE.replace('holdfast', 'vault')]) {
+    assert.doesNotMatch(await type(`${command}; echo next=$?\n`, /next=0/), QUESTION);
+    assert.equal(await wasRestored(), true, command);
+  }
+});
+
+test('input that arrives before the question declines, and stays for its next reader', async (t) => {
+  const { open, wasRestored } = await withSnapshot(t);
+  const remote = `${RESTORE}; echo exit=$?; head -n 1 | tr a-z A-Z`;
+  for (const [command, input, end] of [
+    [SHELL, `${RESTORE}\n\n`, DECLINED],
+    [remote, 'frankfurt\n', /exit=1.*FRANKFURT/s],
+    [remote, '\x04', DECLINED],
+  ] as const) {
+    await open(command)(input, end);
+    assert.equal(await wasRestored(), false);
+  }
 });

@@ -106,7 +106,7 @@ export class Side {
     return observeCommand(code, host.out(), host.err());
   }
 
-  /** As from a script file that somebody has started at a terminal. */
+  /** Every question gets an empty line. */
   async runAtTerminal(site: SiteName, line: string): Promise<Observation> {
     const { node, rootToken } = this.sites[site];
     const env = { ...node.clientEnv(rootToken), NO_COLOR: '1' };
@@ -115,7 +115,6 @@ export class Side {
       homeDirectory: node.folder,
       person: true,
       typed: '',
-      caller: 'script',
     });
     let questions = 0;
     const readLine: typeof host.stdin.readLine = (...args) => {

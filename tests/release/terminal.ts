@@ -28,14 +28,18 @@ export async function compareTerminal(comparison: Comparison<Side>, release: Pro
     comparison.step(`${name} on a terminal, holdfast ${command}`, (side) =>
       onTerminal(side, SESSIONS[name](`${side.program.program} ${command}`)),
     );
-  // No command may gain a question that a script file meets.
+  // No command may gain a question.
   for (const name of sweptCommands(release))
     for (const line of [name, `${name} absent`])
-      await comparison.step(`script file on a terminal, holdfast ${line}`, (side) =>
+      await comparison.step(`empty answers on a terminal, holdfast ${line}`, (side) =>
         side.runAtTerminal('t', line),
       );
   const names = ['here-document', 'loop over hosts', 'no input', 'script that answers'] as const;
-  await Promise.all(names.map((name) => step(name, 'lease revoke -force -prefix absent/')));
+  await Promise.all(
+    names.flatMap((name) =>
+      ['', '-yes '].map((flag) => step(name, `lease revoke ${flag}-force -prefix absent/`)),
+    ),
+  );
   await new Client(comparison, 't', 'terminal').mustRun('operator raft snapshot save $folder/terminal.snap');
   for (const name of ['loop over hosts', 'script that answers'] as const) await step(name, RESTORE);
 }

@@ -202,7 +202,7 @@ export async function backedUp(world: World): Promise<Site> {
 /** A primary that keeps stranded writes. */
 export async function restored(world: World): Promise<Site> {
   const site = await world.once(backedUp);
-  await prepareWith(world, site, 'operator dr backup restore -time=2026-03-01T03:12:00Z');
+  await prepareWith(world, site, 'operator dr backup restore -yes -time=2026-03-01T03:12:00Z');
   return site;
 }
 

@@ -13,7 +13,6 @@ export const VARIABLES: readonly (readonly [names: string, meaning: string])[] =
   ],
   ['HTTPS_PROXY HTTP_PROXY NO_PROXY', 'The standard proxy settings, also in lowercase.'],
   ['VAULT_CLI_NO_COLOR NO_COLOR', 'Any value disables colors.'],
-  ['CI', 'Any value but `false` or `0` marks a [script](../force.md#confirmations-in-scripts).'],
   ['VAULT_AUTH_GITHUB_TOKEN', 'Personal access token for a GitHub login.'],
   ['VAULT_LDAP_PASSWORD', 'Password for an LDAP login.'],
   ['LOGNAME USER', 'Default username for an LDAP login.'],

@@ -2,7 +2,7 @@
 import { sanitizePath } from '../client/address.ts';
 import { command } from '../command.ts';
 import { Failure } from '../failure.ts';
-import { confirm, yesFlag } from '../input/confirmation.ts';
+import { confirmAtTerminal, yesFlag } from '../input/confirmation.ts';
 import { queryValues } from '../input/key-values.ts';
 import { questionBeforeDelete } from './replacements.ts';
 import { printWritten } from './write.ts';
@@ -14,7 +14,8 @@ export const deletion = command({
 Usage: {program} delete [options] PATH [K=V...]
 
   Deletes the data at a path. The command succeeds even if the path does not
-  exist. At a terminal it asks first for a stranded set or retained data.
+  exist. At a terminal it asks first for a namespace, a stranded set or
+  retained data.
 
   Delete a secret:
 
@@ -32,8 +33,8 @@ Usage: {program} delete [options] PATH [K=V...]
     const path = sanitizePath(call.args[0] ?? '');
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const query = await queryValues(stdin, call.args.slice(1), 'Failed to parse string list data');
-    const question = questionBeforeDelete(path);
-    if (question !== undefined) await confirm(call, client, question);
+    const question = questionBeforeDelete(path, query);
+    if (question !== undefined) await confirmAtTerminal(call, client, question);
     return printWritten(
       call,
       path,

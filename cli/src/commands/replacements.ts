@@ -2,6 +2,7 @@
  * The requests that replace or discard data, so that `write` and `delete` ask for the same confirmation as the dedicated
  * commands. A `Question` describes the `effect` to confirm. With `byName`, the user confirms by typing the cluster's name.
  */
+import { posix } from 'node:path';
 import { parseBool } from '@holdfast/api/values';
 import type { Question } from '../input/confirmation.ts';
 import type { TreeMap } from '../output/tree.ts';
@@ -20,6 +21,12 @@ export const FORCED_REVOCATION: Question = {
 export const CHOSEN_REVOCATION: Question = {
   effect:
     'This repeats the selected revocations, restrictions or deletions, even where the item has changed since.',
+};
+
+export const SERVE_AGAIN: Question = {
+  effect:
+    'After a completed export, this cluster serves the data as of the export again. Stop the target first: otherwise both servers rotate and revoke. What was written or revoked there is unknown here.',
+  byName: true,
 };
 
 type Rule = Question & { readonly path: RegExp; applies?(data: TreeMap): boolean };
@@ -104,16 +111,31 @@ const WRITES: readonly Rule[] = [
   },
 ];
 
-export function questionBeforeWrite(path: string, data: TreeMap): Question | undefined {
+export function questionBeforeWrite(typed: string, data: TreeMap): Question | undefined {
+  const path = resolved(typed);
   return WRITES.find((rule) => rule.path.test(path) && (rule.applies?.(data) ?? true));
 }
 
-export function questionBeforeDelete(path: string): Question | undefined {
+export function questionBeforeDelete(
+  typed: string,
+  query: Readonly<Record<string, readonly string[]>>,
+): Question | undefined {
+  const path = resolved(typed);
+  if (path === 'sys/export' && query['force']?.some((value) => parseBool(value) !== false))
+    return SERVE_AGAIN;
+  const [, parent, child] = /^(.+\/)?sys\/namespaces\/(.+)/.exec(path) ?? [];
+  if (child !== undefined) return namespaceQuestion(`${parent ?? ''}${child}`);
   const [, kind, id = ''] =
     /^sys\/replication\/(?:dr|dr\/secondary|performance)\/(stranded|retained)\/(.+)/.exec(path) ?? [];
   if (kind === undefined) return undefined;
   if (kind === 'stranded') return dropQuestion(id);
   return { effect: `This permanently deletes the retained data ${id}, and revokes its leases and tokens.` };
+}
+
+export function namespaceQuestion(path: string): Question {
+  return {
+    effect: `This deletes the namespace ${path}/ with all its data, and revokes its tokens and leases.`,
+  };
 }
 
 export function dropQuestion(id: string): Question {
@@ -128,6 +150,11 @@ export function restoreQuestion(source: string, force: boolean): Question {
     effect: `This replaces all data of the cluster and its secondaries with ${source}. ${rest}`,
     byName: true,
   };
+}
+
+/** The path that the server gets: the client removes double slashes and dot segments. */
+function resolved(typed: string): string {
+  return posix.relative('/v1', posix.join('/v1', typed));
 }
 
 function mayBeTrue(data: TreeMap, field: string): boolean {

@@ -9,7 +9,7 @@ const ENABLE = `${DR}/secondary/enable token=t`;
 const ok = (body: object) => ({ status: 200, body: JSON.stringify(body) });
 
 /** `wrote`: the server got a request that changes something. `names` are its successive cluster names. */
-async function attempt(line: string, pretence: Pretence, names = ['frankfurt']) {
+async function attempt(line: string, pretence: Pretence, names = ['frankfurt'], program = 'holdfast') {
   await using server = await fakeServer();
   server.answer('GET /v1/sys/seal-status', ...names.map((cluster_name) => ok({ cluster_name })));
   server.answer(`GET /v1/${DR}/status`, ok({ data: { mode: 'secondary' } }));
@@ -28,62 +28,105 @@ async function attempt(line: string, pretence: Pretence, names = ['frankfurt']) 
   const args = words.map((word) =>
     word.replace('FILE', import.meta.filename).replace('ADDRESS', server.address),
   );
-  const code = await run(host, 'holdfast', args);
+  const code = await run(host, program, args);
   const asked = server.takeAsked();
   const wrote = asked.some(({ method, body }) => method !== 'GET' && !/^\{.*"dry_run":true/.test(body));
   return { code, wrote, asked, err: host.err() };
 }
 
-for (const [name, rest, answer] of [
+const NO_TERMINAL = { person: false, stdin: '' };
+
+/** The command, its arguments, and the right answer. */
+const OWN = [
   ['operator dr backup restore', 'nightly', 'frankfurt'],
-  ['operator raft snapshot restore', 'FILE', 'frankfurt'],
-  ['operator dr promote', '-dr-token=t', 'frankfurt'],
+  ['operator dr source enable', '-source-address=ADDRESS -source-token-file=FILE', 'yes'],
   ['operator dr put-back', '-id=1 -all', 'yes'],
   ['operator performance put-back', '-id=1 a/b', 'yes'],
   ['operator dr revived', '-revoke 1', 'yes'],
   ['operator dr stranded', '-drop 1', 'yes'],
   ['operator performance filter set', '-mode=deny us eu/', 'yes'],
+  ['operator export', '-cancel -force', 'frankfurt'],
+] as const;
+
+const VAULTS = [
+  ['operator raft snapshot restore', 'FILE', 'frankfurt'],
+  ['namespace delete', 'team', 'yes'],
   ['lease revoke', '-force -prefix aws/', 'yes'],
   ['recover', '-snapshot-id=s a/b', 'yes'],
   ['recover', '-snapshot-id=s -missing-only a/b', 'yes'],
   ['write', `/${ENABLE} dry_run=true`, 'frankfurt'],
   ['write', 'sys/replication/secondary/enable token=t', 'frankfurt'],
+  ['write', 'sys//replication/./performance/secondary/enable/. token=t', 'frankfurt'],
+  ['write', `kv/../../v1/${ENABLE}`, 'frankfurt'],
   ['write', `-f ${DR}/secondary/promote`, 'frankfurt'],
   ['write', `${DR}/secondary/update-primary force=1`, 'frankfurt'],
   ['write', 'sys/replication/reindex force=true', 'frankfurt'],
   ['write', 'keys/restore/a backup=b force=true', 'yes'],
-  ['delete', 'sys/replication/performance/retained/1', 'yes'],
-] as const)
-  test(`"${name} ${rest}" asks a person first, and no script`, async () => {
+  ['delete', 'sys/replication/performance//retained/1', 'yes'],
+  ['delete', 'team/sys/namespaces/eu', 'yes'],
+  ['delete', 'sys/export force=true', 'frankfurt'],
+] as const;
+
+for (const [name, rest, answer] of [...OWN, ...VAULTS, ['operator dr promote', '-dr-token=t', 'frankfurt']])
+  test(`at a terminal, "${name} ${rest}" continues only with the right answer or -yes`, async () => {
     const line = `${name} ${rest}`;
-    const declined = await attempt(line, { typed: answer === 'yes' ? '' : 'yes' });
-    assert.deepEqual([declined.code, declined.wrote], [1, false]);
-    assert.match(declined.err, new RegExp(`Cluster: frankfurt .*Type "${answer}"`, 's'));
+    for (const [flag, pretence] of [
+      ['', { typed: '' }],
+      ['', { typed: answer === 'yes' ? 'y' : 'yes' }],
+      ['', { typed: answer, isTypedAhead: true }],
+      ['', { typed: '', person: false }],
+      ['', { typed: '', env: { CI: 'true' } }],
+      ['-non-interactive', { typed: answer }],
+    ] as const) {
+      const { code, wrote, err } = await attempt(`${name} ${flag} ${rest}`, pretence);
+      assert.deepEqual([code, wrote], [1, false], JSON.stringify(pretence));
+      assert.match(err, /Cluster: frankfurt .*Nothing .*-yes/s);
+    }
     const agreed = await attempt(line, { typed: answer });
     assert.ok(agreed.wrote, agreed.err);
-    assert.ok((await attempt(`${name} -yes ${rest}`, { typed: 'no' })).wrote);
-    assert.ok((await attempt(line, { typed: 'no', caller: 'script' })).wrote);
+    assert.ok(agreed.err.includes(`Type "${answer}"`));
+    assert.ok((await attempt(`${name} -yes ${rest}`, { typed: 'no', isTypedAhead: true })).wrote);
+  });
+
+for (const [name, rest, answer] of OWN)
+  test(`"${name} ${rest}" needs the answer or -yes without a terminal too, and under any name`, async () => {
+    for (const program of ['holdfast', 'vault']) {
+      const { code, wrote } = await attempt(`${name} ${rest}`, NO_TERMINAL, undefined, program);
+      assert.deepEqual([code, wrote], [1, false]);
+    }
+    assert.ok((await attempt(`${name} ${rest}`, { ...NO_TERMINAL, stdin: answer })).wrote);
+    assert.ok((await attempt(`${name} -yes ${rest}`, NO_TERMINAL)).wrote);
+  });
+
+for (const [name, rest] of VAULTS)
+  test(`"${name} ${rest}" does not ask without a terminal, or under the name vault`, async () => {
+    const line = `${name} ${rest}`;
+    for (const { wrote, err } of [
+      await attempt(line, NO_TERMINAL),
+      await attempt(line, { typed: 'no' }, undefined, 'vault'),
+    ]) {
+      assert.ok(wrote, err);
+      assert.doesNotMatch(err, /Cluster: |Type "/);
+    }
+    assert.ok(!(await attempt(line, { stdin: '' })).wrote, 'only the input is redirected');
   });
 
 test('an import that overwrites and a migration that starts over ask too', async () => {
-  for (const line of ['import -overwrite -source-address=ADDRESS', 'migrate -reset -config=FILE'])
-    assert.match((await attempt(`operator ${line}`, { typed: 'no' })).err, /Nothing has changed/);
+  const overwrite = 'operator import -overwrite -source-address=ADDRESS';
+  for (const [line, pretence] of [
+    [overwrite, { typed: 'no' }],
+    [overwrite, NO_TERMINAL],
+    ['operator migrate -reset -config=FILE', { typed: 'no' }],
+  ] as const)
+    assert.match((await attempt(line, pretence)).err, /Nothing has changed/);
 });
 
-test('without an interactive user there is neither a prompt nor a further request', async () => {
-  for (const [flag, pretence] of [
-    ['', { stdin: 'no' }],
-    ['', { typed: 'no', person: false }],
-    ['', { typed: 'no', env: { CI: 'true' } }],
-    ['-non-interactive', { typed: 'no' }],
-    ['-format=json', { typed: 'no', caller: 'unknown' }],
-  ] as const) {
-    const { asked } = await attempt(`write ${flag} ${ENABLE}`, pretence);
-    assert.deepEqual(
-      asked.map(({ method }) => method),
-      ['PUT'],
-    );
-  }
+test("one of Vault's commands that does not ask sends no further request", async () => {
+  const { asked } = await attempt(`write ${ENABLE}`, NO_TERMINAL);
+  assert.deepEqual(
+    asked.map(({ method }) => method),
+    ['PUT'],
+  );
 });
 
 test('a command that replaces nothing does not prompt', async () => {
@@ -94,18 +137,10 @@ test('a command that replaces nothing does not prompt', async () => {
     `write -output-curl-string ${ENABLE}`,
     'operator dr backup restore -dry-run nightly',
     'operator dr revived -revoke',
+    'delete sys/export',
+    'delete kv/namespaces/team',
   ])
     assert.doesNotMatch((await attempt(line, { typed: 'no' })).err, /Type "/, line);
-});
-
-test('every caller that is asked may decline, and silence continues as in a script', async () => {
-  for (const caller of ['person', 'unknown'] as const)
-    for (const hasScreen of [true, false]) {
-      assert.ok(!(await attempt(`write ${ENABLE}`, { caller, hasScreen, typed: 'no' })).wrote);
-      const silent = await attempt(`write ${ENABLE}`, { caller, hasScreen, typed: '', isSilent: true });
-      assert.ok(silent.wrote);
-      assert.match(silent.err, hasScreen ? /CONTINUES in 20s/ : /CONTINUES in 5s/);
-    }
 });
 
 test('a cluster that hides its name is confirmed by its address', async () => {

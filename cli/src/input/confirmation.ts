@@ -1,16 +1,12 @@
-/**
- * The confirmation prompt before a command replaces data. Scripts are not prompted, so those that predate the prompt keep working
- * (docs/force.md).
- */
+/** The question before a command replaces data. Only the right answer or -yes continues (docs/decisions/0148-confirmations.md). */
 import { pastedText } from '@holdfast/api/text';
 import type { Client } from '../client/client.ts';
 import type { BaseCall } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
-import { type Host, Unanswered } from '../host.ts';
 import { textOf } from '../output/tree.ts';
 import { wrap } from '../output/wrap.ts';
-import { askShown } from './hidden.ts';
+import { askForAnswer } from './hidden.ts';
 
 export type ConfirmedCall = BaseCall & { readonly flags: { readonly yes: boolean } };
 
@@ -28,88 +24,44 @@ export type Question = {
 };
 
 export const yesFlag = flags({
-  yes: { kind: 'bool', usage: 'Do not ask for confirmation at a terminal. It overrides no check.' },
+  yes: { kind: 'bool', usage: 'Do not ask for confirmation. It overrides no check.' },
 });
 
-/** How long a question waits for the first key. By default, pexpect gives a command 30 seconds, and expect 10. */
-const FIRST_KEY_MS = { screen: 20_000, program: 5000 };
-
-/**
- * Asks for confirmation unless a script runs the command, and continues if nobody presses a key in time. `client` is undefined
- * for work without a server. Throws Failure 1 if the person declines.
- */
-export async function confirm(
+/** For the commands that Vault has too. Vault never asks, so these ask only at a terminal, and not under the name `vault`. */
+export async function confirmAtTerminal(
   call: ConfirmedCall,
   client: Client | undefined,
   question: Question,
 ): Promise<void> {
-  if (await isScript(call, client)) return;
-  const name = await clusterName(client);
-  const firstKeyMs = await firstKeyMsOf(call.host);
-  // Check again: input that arrived during that request cannot be the answer to a question that is not shown yet.
-  if (await isScript(call, client)) return;
-  try {
-    await promptForConfirmation(call, client, question, name, firstKeyMs);
-  } catch (error) {
-    if (!(error instanceof Unanswered)) throw error;
-    call.terminal.warn('Nobody answered. Continuing as in a script; add -yes to skip the wait.');
-  }
+  const { stdin, stdout, stderr } = call.host;
+  if (call.program !== 'vault' && [stdin, stdout, stderr].some(({ isTerminal }) => isTerminal))
+    await confirm(call, client, question);
 }
 
-/** Whether to skip the confirmation: with -yes, or when a script seems to run the command. */
-export async function isScript(call: ConfirmedCall, client: Client | undefined): Promise<boolean> {
-  const { host, nonInteractive, terminal } = call;
-  if (call.flags.yes || nonInteractive || client?.settings.generate !== undefined) return true;
-  if (!/^(?:|0|false)$/i.test(host.env['CI'] ?? '')) return true;
-  if (!host.stdout.isTerminal || !host.stderr.isTerminal || !host.stdin.isTerminal) return true;
-  const caller = await host.caller();
-  return caller === 'script' || (caller === 'unknown' && (terminal.format !== 'table' || call.field !== ''));
+/** Whether there is nothing to ask: with -yes, or when the request is only printed. */
+export function isConfirmed({ flags }: ConfirmedCall, client: Client | undefined): boolean {
+  return flags.yes || client?.settings.generate !== undefined;
 }
 
-/** Returns how long a prompt waits for the first key. The limit keeps scripts that do not expect the prompt from hanging. */
-export async function firstKeyMsOf(host: Host): Promise<number> {
-  return FIRST_KEY_MS[(await host.hasScreen()) ? 'screen' : 'program'];
-}
-
-/** Asks on standard input, even if that is a pipe. Throws Failure 1 unless the user agrees. */
-export async function requireConfirmationFromStdin(
-  call: BaseCall,
-  client: Client | undefined,
-  question: Question,
-): Promise<void> {
-  await promptForConfirmation(
-    call,
-    client,
-    question,
-    call.host.stdin.isTerminal ? await clusterName(client) : '',
-  );
-}
-
-/** Shows the question, and checks the answer. `name` is the cluster's. Throws Unanswered after `firstKeyMs`. */
-async function promptForConfirmation(
-  { host, terminal, nonInteractive }: BaseCall,
+/**
+ * Asks on standard input, even if that is a pipe. `client` is undefined for work without a server. Throws Failure 1 without the
+ * right answer.
+ */
+export async function confirm(
+  call: ConfirmedCall,
   client: Client | undefined,
   { effect, byName, preview, verb = 'continue', declined }: Question,
-  name: string,
-  firstKeyMs?: number,
 ): Promise<void> {
+  if (isConfirmed(call, client)) return;
+  const { host, terminal, nonInteractive } = call;
+  const name = await clusterName(client);
   const expected = (byName && name) || 'yes';
   if (preview !== undefined) host.stderr.write(`${preview}\n\n`);
   if (client !== undefined) terminal.warn(targetText(client, name));
   terminal.warn(wrap(effect));
-  if (firstKeyMs !== undefined)
-    terminal.warn(
-      `This may be a script: unless you press a key, the command CONTINUES in ${firstKeyMs / 1000}s.`,
-    );
-  const prompt = {
-    text: `Type "${expected}" to ${verb}: `,
-    to: 'stderr',
-    optional: true,
-    firstKeyMs,
-  } as const;
-  const answer = nonInteractive ? '' : pastedText(await askShown(host, prompt)).toLowerCase();
+  const answer = nonInteractive ? '' : await askForAnswer(host, `Type "${expected}" to ${verb}: `);
   // The typed text stays out of the message: it may be a key share or a token.
-  if (answer !== expected.toLowerCase() && !(expected === 'yes' && answer === 'y'))
+  if (pastedText(answer).toLowerCase() !== expected.toLowerCase())
     throw new Failure(1, declined ?? `Nothing has changed. Confirm with "${expected}", or add -yes.`);
   // A load balancer or an address list may have moved to another cluster while the question was open.
   if (name !== '' && (await clusterName(client)) !== name)

@@ -7,8 +7,6 @@ export type Prompt = {
   readonly text: string;
   /** The stream that the prompt is written to. Vault uses either, depending on the command. */
   readonly to: 'stdout' | 'stderr';
-  /** At a terminal, how long to wait for the first key before throwing Unanswered. */
-  readonly firstKeyMs?: number | undefined;
 } & (
   | {
       /** Names the value in an error message, such as "the unseal key". */
@@ -23,15 +21,21 @@ export type Prompt = {
 );
 
 const BLANK_LINES_MAX = 100;
+const TYPED_AHEAD =
+  'Nothing has changed, because input arrived before the question. Run the command again and wait for the prompt, or add -yes.';
 
 /** Prompts without echo, and returns the trimmed answer. Throws Failure 1 when there is none, or when the user pressed Ctrl-C. */
 export function askHidden(host: Host, prompt: Prompt): Promise<string> {
   return promptForLine(host, prompt, false);
 }
 
-/** Like `askHidden` with echo, for an answer that is not secret. */
-export function askShown(host: Host, prompt: Prompt): Promise<string> {
-  return promptForLine(host, prompt, true);
+/**
+ * Prompts with echo for the answer to a confirmation; '' at the end of the input. Throws Failure 1 if a line is already waiting at
+ * the terminal, because whoever sent it has not seen the question.
+ */
+export async function askForAnswer(host: Host, text: string): Promise<string> {
+  if (host.stdin.isTerminal && (await host.hasTypeAhead())) throw new Failure(1, TYPED_AHEAD);
+  return promptForLine(host, { text, to: 'stderr', optional: true }, true);
 }
 
 /**
@@ -59,7 +63,7 @@ async function promptForLine(host: Host, prompt: Prompt, isShown: boolean, blank
   sink.write(prompt.text);
   try {
     for (let blanks = 0; ; blanks++) {
-      const line = (await host.stdin.readLine(isShown ? sink : undefined, prompt.firstKeyMs)).trim();
+      const line = (await host.stdin.readLine(isShown ? sink : undefined)).trim();
       if (line !== '' || blanks === blanksMax) return line;
     }
   } catch (error) {

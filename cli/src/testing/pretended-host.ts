@@ -1,5 +1,5 @@
 /** A fake terminal, environment and home folder. */
-import { type Caller, type Host, NoInput, type Sink, Unanswered } from '../host.ts';
+import { type Host, NoInput, type Sink } from '../host.ts';
 
 export type PretendedHost = Host & {
   readonly out: () => string;
@@ -13,13 +13,10 @@ export type Pretence = {
   readonly stdin?: string;
   /** What a person types at hidden prompts, one line each; there is a terminal on stdin then. */
   readonly typed?: string;
-  /** No key is pressed within the time limit of a question. */
-  readonly isSilent?: true;
+  /** `typed` was entered before any prompt. */
+  readonly isTypedAhead?: true;
   /** stdout is a terminal. */
   readonly person?: boolean;
-  /** Who runs the command at a terminal; a person by default. */
-  readonly caller?: Caller;
-  readonly hasScreen?: boolean;
   /** Called when the command opens a URL. If absent, the host has no browser. */
   readonly browser?: (address: string) => void;
 };
@@ -36,16 +33,14 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
     stdin: {
       isTerminal: pretence.typed !== undefined,
       readAll: async () => pretence.stdin ?? '',
-      readLine: async (echo, firstKeyMs) => {
-        if (firstKeyMs !== undefined && pretence.isSilent) throw new Unanswered();
+      readLine: async (echo) => {
         const line = lines.shift();
         if (line === undefined) throw new NoInput('inappropriate ioctl for device');
         if (pretence.typed !== undefined) echo?.write(line);
         return line;
       },
     },
-    caller: async () => pretence.caller ?? 'person',
-    hasScreen: async () => pretence.hasScreen ?? true,
+    hasTypeAhead: async () => pretence.isTypedAhead ?? false,
     openBrowser: async (address) => {
       if (pretence.browser === undefined) throw new Error('no browser');
       pretence.browser(address);

@@ -71,10 +71,10 @@ test('writes stop without the secondary; writes during a suspension are put back
     403,
   );
   assert.match(await dr(b, 0, 'put-back'), /kept by a: 1 ready, 1 in conflict/);
-  await dr(b, 2, 'put-back', '-all');
+  await dr(b, 2, 'put-back', '-yes', '-all');
   assert.deepEqual([await get(b, 'app'), await get(b, 'db')], ['lost', 'newer']);
   const [{ cas }] = JSON.parse(await dr(b, 0, 'put-back', '-format=json', '-prefix=secret/data/db')).data
     .writes;
-  await dr(b, 0, 'put-back', `-cas=${cas}`, 'secret/data/db');
+  await dr(b, 0, 'put-back', '-yes', `-cas=${cas}`, 'secret/data/db');
   assert.equal(await get(b, 'db'), 'lost');
 });

@@ -54,15 +54,15 @@ export async function goBackInTime(call: OnCall): Promise<void> {
 
   await call.run(primary, `operator dr backup restore -dry-run -time=${time}`);
   assert.equal((await writers.read(later)).status, 200);
-  await call.run(primary, `operator dr backup restore -time=${time}`);
+  await call.run(primary, `operator dr backup restore -yes -time=${time}`);
   assert.equal((await writers.read(later)).status, 404);
   assert.equal((await writers.read(earlier, token)).status, 200);
 
   await call.run(primary, 'operator dr revived -revoke');
   assert.equal((await writers.read(earlier, token)).status, 403);
-  await call.run(primary, 'operator dr put-back -all');
+  await call.run(primary, 'operator dr put-back -yes -all');
   for (const { id } of (await call.json(primary, 'operator dr stranded')).sets)
-    await call.run(primary, `operator dr stranded -drop ${id}`);
+    await call.run(primary, `operator dr stranded -yes -drop ${id}`);
 }
 
 export async function backupsAreFailing(call: OnCall): Promise<void> {
@@ -112,7 +112,7 @@ export async function everyClusterIsLost(call: OnCall): Promise<void> {
   const token = await startEmpty(call, primary);
   const from = `-from=${deployment.backupDirectory}`;
   await call.run(primary, `operator dr backup list ${from}`, { token });
-  await call.run(primary, `operator dr backup restore -force ${from}`, { token });
+  await call.run(primary, `operator dr backup restore -yes -force ${from}`, { token });
   primary.use(secondary.keys, secondary.token, secondary.threshold);
   await call.run(primary, 'operator dr safety -suspend');
   await call.run(primary, 'operator dr auto-failover configure -mode=off');

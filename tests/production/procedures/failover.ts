@@ -106,7 +106,7 @@ async function recoverLostWrites(call: OnCall): Promise<void> {
   await call.watch(call.primary, 'operator dr revived -revoke', /^(?!.*may be incomplete)/s);
   for (const { id } of (await call.json(call.secondary, 'operator dr stranded')).sets) {
     await call.run(call.primary, 'operator dr put-back');
-    await call.run(call.primary, 'operator dr put-back -all');
-    await call.run(call.secondary, `operator dr stranded -drop ${id}`);
+    await call.run(call.primary, 'operator dr put-back -yes -all');
+    await call.run(call.secondary, `operator dr stranded -yes -drop ${id}`);
   }
 }

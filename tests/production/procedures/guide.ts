@@ -74,17 +74,17 @@ async function putBackAfterMove(call: OnCall, tenants: Tenants): Promise<void> {
     call.attempt(call.primary, `read -field=owner ${tenant}/secret/bank`, { token: tenants[tenant] });
   await call.watchJson(call.primary, 'operator dr revived', ({ complete }) => complete === true);
   await call.attempt(call.primary, 'operator dr revived -revoke');
-  const first = await call.attempt(call.primary, 'operator dr put-back -all');
+  const first = await call.attempt(call.primary, 'operator dr put-back -yes -all');
   assert.match(first.stdout, /^payroll\/secret\/bank +conflict +it was written at payroll\/secret\//m);
   assert.match((await read('shop')).stderr, /No value found/);
 
   const { id, writes } = await call.json(call.primary, 'operator dr put-back');
   const { cas } = writes.find(({ path }: AnyJson) => path === 'sys/remount');
-  await call.run(call.primary, `operator dr put-back -cas=${cas} sys/remount`);
-  await call.run(call.primary, 'operator dr put-back -all');
+  await call.run(call.primary, `operator dr put-back -yes -cas=${cas} sys/remount`);
+  await call.run(call.primary, 'operator dr put-back -yes -all');
   assert.equal((await read('payroll')).stdout.trim(), 'payroll');
   assert.notEqual((await read('shop')).status, 0);
-  await call.run(call.secondary, `operator dr stranded -drop ${id}`);
+  await call.run(call.secondary, `operator dr stranded -yes -drop ${id}`);
 }
 
 /** Empties the hosts of the secondary, and enrolls them under its ID, which must be free. */

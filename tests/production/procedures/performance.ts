@@ -36,7 +36,7 @@ export async function performancePrimaryIsLost(call: OnCall, t: Cleanup): Promis
   assert.equal((await writers.read(lost)).status, 404);
 
   await call.run(region, 'operator performance revived');
-  await call.run(region, 'operator performance put-back -all');
+  await call.run(region, 'operator performance put-back -yes -all');
   const { data } = JSON.parse(await call.run(primary, `read -format=json ${PERFORMANCE}/stranded`));
   await call.run(primary, `delete ${PERFORMANCE}/stranded/${data.sets[0].id}`);
   for (const cluster of [primary, region]) await call.run(cluster, `read ${PERFORMANCE}/retained`);

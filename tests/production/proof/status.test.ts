@@ -85,7 +85,7 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
   );
   await paste(await says(dub, /dr follow /));
   await paste(await says(fra, /dr revived \S+ -revoke/));
-  await paste(await says(dub, /dr put-back .* -all/));
+  await paste(await says(dub, /dr put-back .* -all/), '-yes');
   await says(dub, healthy);
   const later = await Visitor.open(browser, fra.node.address, '/');
   await later.fill('DR Operation Token', deployment.onCallToken);

@@ -175,7 +175,7 @@ test('an export of a DR pair', async (t) => {
       await until('it is a primary', async () => (await b.drStatus()).mode === 'primary');
       assert.match((await b.call('GET', 'secret/data/app')).text, /was exported/);
       assert.equal((await b.cli(['operator', 'export', '-cancel'])).status, 2);
-      assert.equal((await b.cli(['operator', 'export', '-cancel', '-force'])).status, 0);
+      assert.equal((await b.cli(['operator', 'export', '-cancel', '-force', '-yes'])).status, 0);
       await promoted;
       assert.equal(await get(b, 'app', kept), SECRET);
     },

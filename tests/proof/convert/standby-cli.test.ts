@@ -31,7 +31,7 @@ test('an operator sets up a warm standby, watches it and fails over', async (t) 
   await t.test('the key holders complete the initial sync', async () => {
     const access = `-source-address=${source.node.address} -source-ca-cert=${source.node.tls.caFile} ${fileFlag('token', source.rootToken)}`;
     assert.match(
-      await dr(0, `source enable ${access} -exclude=consul/ -interval=5m`, source.keys[0]),
+      await dr(0, `source enable -yes ${access} -exclude=consul/ -interval=5m`, source.keys[0]),
       /1 of 2 submitted/,
     );
     await prometheus.fires('SourceNeedsKeys standby');

@@ -171,7 +171,7 @@ test('a generated deployment keeps its operators, and lends their policies to no
   const failed = async (...flags: string[]) => (await importWith(token, ...flags)).failed;
   const roles = ['glob', 'named', 'on-call'].map((name) => `auth/token/roles/${name}`);
   const policies = ['sys/policies/acl/admin', 'sys/policies/acl/on-call'];
-  assert.deepEqual(await failed('-overwrite'), [...roles, 'sys/auth/userpass/', ...policies]);
+  assert.deepEqual(await failed('-overwrite', '-yes'), [...roles, 'sys/auth/userpass/', ...policies]);
   for (const path of ['config', 'provider/default'])
     assert.ok((await here.must('GET', `identity/oidc/${path}`)).data.issuer.startsWith(issuer), path);
 
@@ -209,7 +209,7 @@ test('a cluster with a plain initialization has no guards, even if it looks like
     [`${ACL}admin`]: rules(['read'], 'kv/*'),
     [ROLE]: { ...OPS, role_id: 'new' },
   });
-  assert.equal((await importWith((await logIn(here)).client_token, '-overwrite')).status, 0);
+  assert.equal((await importWith((await logIn(here)).client_token, '-overwrite', '-yes')).status, 0);
   await logIn(here, 'new');
   assert.deepEqual(
     here.asked.filter((path) => /lookup-self|policies.check/.test(path)),
@@ -297,7 +297,7 @@ test("a namespace inherits its parent's MFA method, or gets a copy if it is impo
     });
     if (home !== '') await here.must('POST', 'sys/namespaces/team');
     const flags = [`-namespace=${home}`, `-source-namespace=${home}`];
-    for (const more of [[], ['-overwrite']])
+    for (const more of [[], ['-overwrite', '-yes']])
       assert.equal((await importWith(here.rootToken, ...flags, ...more)).status, 0);
     assert.deepEqual((await here.must('GET', enforcement)).data.mfa_method_ids, [method_id]);
     assert.equal(

@@ -37,7 +37,7 @@ export async function importPair(t: Cleanup, setup?: Setup, sites = new Sites(sy
     return { status, failed, stderr: host.err() };
   }
   const failedWith = async (token: string, ...flags: string[]) =>
-    (await importWith(token, '-overwrite', ...flags)).failed;
+    (await importWith(token, '-overwrite', '-yes', ...flags)).failed;
   return { old, here, importWith, failedWith };
 }
 

@@ -40,7 +40,7 @@ test('a write to the new server outlasts every run without -overwrite', async ()
     /Failed:\n {2}secret\/metadata\/both\n {2}secret\/metadata\/kept\n +both servers changed it/,
   );
   assert.deepEqual(await values(), ['ours', undefined, 'ours', 'theirs', 'ours', 'ours']);
-  assert.equal((await moveIn(['-overwrite'])).status, 0);
+  assert.equal((await moveIn(['-overwrite', '-yes'])).status, 0);
   assert.deepEqual(await values(), ['theirs', undefined, undefined, 'theirs', 'first', 'ours']);
 });
 
@@ -63,7 +63,7 @@ test('a mount follows its move, and outlasts its removal until -overwrite', asyn
   await old.must('DELETE', 'sys/mounts/moved');
   assert.match((await moveIn()).stdout, /the mount no longer exists on the source server/);
   await here.must('GET', 'moved/data/own');
-  assert.equal((await moveIn(['-overwrite'])).status, 0);
+  assert.equal((await moveIn(['-overwrite', '-yes'])).status, 0);
   assert.equal((await here.call('GET', 'moved/data/own')).status, 404);
 });
 

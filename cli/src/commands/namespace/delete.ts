@@ -2,7 +2,9 @@
 import { parseSecret } from '../../client/secret.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';
+import { confirmAtTerminal, yesFlag } from '../../input/confirmation.ts';
 import { printSecret } from '../../output/print.ts';
+import { namespaceQuestion } from '../replacements.ts';
 import { childName } from './given.ts';
 
 export const namespaceDelete = command({
@@ -12,14 +14,15 @@ export const namespaceDelete = command({
 Usage: {program} namespace delete [options] PATH
 
   Deletes a child namespace with all its data, and revokes its tokens and
-  leases. This cannot be undone. Delete its own children first.
+  leases. Delete its own children first. At a terminal it asks first.
 
       $ {program} namespace delete -namespace=engineering payments
 `,
-
+  flags: yesFlag,
   async run(call) {
     const name = childName(call.args);
     const client = await call.connect();
+    await confirmAtTerminal(call, client, namespaceQuestion(name));
     const answer = await orFail(
       'Error deleting namespace',
       client.request('DELETE', `sys/namespaces/${name}`),

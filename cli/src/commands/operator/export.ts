@@ -6,6 +6,7 @@ import { type Call, command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { confirm, yesFlag } from '../../input/confirmation.ts';
+import { SERVE_AGAIN } from '../replacements.ts';
 import { credentialsIn, tlsFor, tokenFor } from './source-server.ts';
 
 const exportFlags = flags({
@@ -55,12 +56,6 @@ const exportFlags = flags({
 });
 
 type ExportCall = Call<typeof exportFlags>;
-
-const SERVE_AGAIN = {
-  effect:
-    'After a completed export, this cluster serves the data as of the export again. Stop the target first: otherwise both servers rotate and revoke. What was written or revoked there is unknown here.',
-  byName: true,
-} as const;
 
 /** The flags that each mode takes besides its own. */
 const MODES: Readonly<Record<string, RegExp>> = {

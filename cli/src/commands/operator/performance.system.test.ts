@@ -120,7 +120,7 @@ test('a filter is set, shown, listed and deleted', async () => {
   serve(`GET ${FILTER}/us`, shown);
   serve(`GET ${FILTER}/asia`, { mode: 'deny', paths: [] });
   serve(`GET ${FILTER}?list=true`, { keys: ['us'], key_info: { us: shown } });
-  assert.match((await performance('filter set -mode=allow us a/ auth/b/')).out, /^Success!/);
+  assert.match((await performance('filter set -yes -mode=allow us a/ auth/b/')).out, /^Success!/);
   for (const line of ['filter show us', 'filter show'])
     assert.match((await performance(line)).out, /^us +allow +a\/, auth\/b\/$/m);
   assert.match((await performance('filter show asia')).out, /has no filter/);
@@ -149,6 +149,6 @@ test('doctor, put-back and revived use the endpoints of performance replication'
   serve(`GET ${API}/revived`, { complete: true, credentials: [{ id: 'c1' }] });
   const doctor = await performance('doctor https://eu:8200');
   assert.deepEqual([doctor.code, doctor.out.includes('No route.')], [2, true]);
-  assert.match((await performance('put-back -all')).out, /Writes put back: 1\./);
+  assert.match((await performance('put-back -yes -all')).out, /Writes put back: 1\./);
   assert.match((await performance('revived')).out, /holdfast operator performance revived -revoke/);
 });

@@ -53,7 +53,7 @@ export async function missingTime(
   const recover = commandIn(call, client);
   const next = parent
     ? `${parent.path} was deleted at ${utcOf(parent.time)}. To recover it with all that it held, run:\n  ${recover} ${pathArguments(parent.path)}`
-    : previewText(recover, (await mayLookUp(call)) ? await exampleTime(client) : EXAMPLE_TIME, paths);
+    : previewText(recover, mayLookUp(call) ? await exampleTime(client) : EXAMPLE_TIME, paths);
   return new Failure(
     1,
     paragraphs(
@@ -64,13 +64,11 @@ export async function missingTime(
 }
 
 /**
- * Whether extra lookups are allowed, which is only for a user at a terminal. Each request spends a use of the token, and a script
+ * Whether extra lookups are allowed, which is only at a terminal. Each request spends a use of the token, and a script
  * may have counted them. stdout is not checked, because a user may pipe the output.
  */
-async function mayLookUp({ host, nonInteractive }: BaseCall): Promise<boolean> {
-  return (
-    !nonInteractive && host.stdin.isTerminal && (await host.caller()) === 'person' && (await host.hasScreen())
-  );
+function mayLookUp({ host, nonInteractive }: BaseCall): boolean {
+  return !nonInteractive && host.stdin.isTerminal;
 }
 
 /** The time in a recovery window that is nearest to ten minutes ago. Not every token may read the windows. */

@@ -27,8 +27,7 @@ async function recover(args: readonly string[], more: Partial<Recovery>, deleted
   await using server = await fakeServer();
   const host = pretendedHost({
     env: { VAULT_ADDR: server.address, VAULT_CLI_NO_COLOR: '1' },
-    typed: 'yes',
-    person: !args.includes('-non-interactive'),
+    ...(!args.includes('-non-interactive') && { typed: 'yes', person: true }),
   });
   const answer = { ...RELEASED, ...more };
   let before: string | undefined;

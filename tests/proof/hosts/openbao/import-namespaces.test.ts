@@ -142,7 +142,7 @@ test('a namespace that is gone on the source stays until -overwrite, and a recre
   assert.match(failed, /^lab\/: the namespace was deleted and created again/m);
   await assertBobReads(site, 'shop/pay/');
   await site.must('DELETE', 'sys/namespaces/lab');
-  assert.equal((await moveIn('-exclude=safe', '-overwrite')).failed, '');
+  assert.equal((await moveIn('-exclude=safe', '-overwrite', '-yes')).failed, '');
   assert.deepEqual((await site.must('GET', 'sys/namespaces?list=true')).data.keys, ['lab/', 'taken/']);
 });
 

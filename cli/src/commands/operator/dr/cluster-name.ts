@@ -7,21 +7,28 @@ import { pastedText } from '@holdfast/api/text';
 import { clusterWithAddress } from '@holdfast/api/who-serves';
 import type { BaseCall } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
-import { askKeyShare, askShown } from '../../../input/hidden.ts';
-import { LINE } from './secret-flag.ts';
+import { askForAnswer, askKeyShare } from '../../../input/hidden.ts';
 
-/**
- * Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. At a terminal,
- * throws Unanswered if no key is pressed within `firstKeyMs`.
- */
+/** Prompts for the cluster's name; '' without a reply. A piped line is not echoed, because it may be a key share. */
 export async function promptForClusterName(
   { host, nonInteractive }: BaseCall,
   { cluster }: Plan,
-  firstKeyMs?: number,
 ): Promise<string> {
   const text = `Type "${cluster.cluster_name}" to continue: `;
   if (!host.stdin.isTerminal) return pastedText(await askKeyShare(host, text));
-  return nonInteractive ? '' : pastedText(await askShown(host, { ...LINE, text, firstKeyMs }));
+  return nonInteractive ? '' : pastedText(await askForAnswer(host, text));
+}
+
+/** Throws Failure 1 unless the operator answers with the name of the plan's cluster. */
+export async function confirmByName(call: BaseCall, plan: Plan): Promise<void> {
+  const { cluster_name, cluster_id } = plan.cluster;
+  const answer = await promptForClusterName(call, plan);
+  if (answer === '')
+    throw new Failure(
+      1,
+      `Nothing has changed. In a script, confirm with -cluster=${cluster_name || cluster_id} or -yes.`,
+    );
+  checkName(plan, answer);
 }
 
 export function isNameOf({ cluster }: Plan, text: string): boolean {

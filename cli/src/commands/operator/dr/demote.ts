@@ -8,7 +8,7 @@ import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { checkName, promptForClusterName } from './cluster-name.ts';
+import { checkName, confirmByName } from './cluster-name.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
 import { requestDr } from './responses.ts';
 import { WORKFLOW_FLAGS } from './workflow.ts';
@@ -68,12 +68,7 @@ Usage: {program} operator dr demote [options]
     }
     const remains = successor ? ` ${clusterWithAddress(successor)} remains the primary.` : '';
     terminal.warn(`${wrap(`Plan: ${name} stops serving clients, and keeps its writes.${remains}`)}\n`);
-    if (!flags.yes && flags.cluster === '') {
-      const answer = await promptForClusterName(call, plan);
-      if (answer === '')
-        throw new Failure(1, `Nothing has changed. In a script, confirm with -cluster=${name} or -yes.`);
-      checkName(plan, answer);
-    }
+    if (!flags.yes && flags.cluster === '') await confirmByName(call, plan);
     const body = { cluster: cluster.cluster_id };
     // The response's warnings are not shown: they are about a planned promotion of this cluster's secondaries.
     await orFail('Error demoting', client.write('sys/replication/dr/primary/demote', body));

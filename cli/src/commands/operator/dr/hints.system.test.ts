@@ -33,13 +33,13 @@ test('put-back names the set of a restore, and where the other changes are liste
 
 test('put-back and a restore say when a set is incomplete, and a dry run what it has not checked', async () => {
   const set = (complete: boolean) => ({ 'put-back/1-a': { complete, reason: 'It is incomplete.' } });
-  for (const words of ['put-back -id=1-a', 'put-back -id=1-a -all']) {
+  for (const words of ['put-back -id=1-a', 'put-back -yes -id=1-a -all']) {
     assert.match(await dr(words, set(false)), /Warning: It is incomplete/);
     assert.doesNotMatch(await dr(words, set(true)), /Warning/);
   }
   for (const dry_run of [false, true]) {
     const answer = { dry_run, bytes: 1, warnings: ['Mind this.'] };
-    assert.match(await dr('backup restore main', { 'backup/restore': answer }), /Mind this/);
+    assert.match(await dr('backup restore -yes main', { 'backup/restore': answer }), /Mind this/);
   }
 });
 
@@ -82,10 +82,10 @@ test('wrong unseal keys get a hint about whose keys a DR secondary takes', async
 });
 
 test('a restore warns that revoked tokens work again', async () => {
-  const text = await dr('backup restore main', { 'backup/restore': { sealed: false } });
+  const text = await dr('backup restore -yes main', { 'backup/restore': { sealed: false } });
   assert.match(text, /valid again.*dr revived.*dr put-back/s);
   assert.match(
-    await dr('backup restore -force main', { 'backup/restore': {} }),
+    await dr('backup restore -yes -force main', { 'backup/restore': {} }),
     /keys of the restore point are valid again/,
   );
 });
@@ -133,15 +133,15 @@ test('the list of put-back ends by saying that it has put nothing back', async (
   assert.match(await dr('put-back -id=1-a', answers), /has put nothing back.*-all\.\n$/);
 });
 
-test('stranded -drop explains an unknown set, and never stops a script that has a terminal', async () => {
+test('stranded -drop explains an unknown set', async () => {
   await using server = await fakeServer();
   server.answer('DELETE /v1/sys/replication/dr/stranded/1', { status: 204, body: '' });
   for (const [id, expected] of [
     ['1', /^0 Success/],
     ['2', /^2 No stranded set: 2/],
   ] as const) {
-    const host = pretendedHost({ env: { VAULT_ADDR: server.address }, typed: '' });
-    const code = await run(host, 'holdfast', ['operator', 'dr', 'stranded', '-drop', id]);
+    const host = pretendedHost({ env: { VAULT_ADDR: server.address } });
+    const code = await run(host, 'holdfast', ['operator', 'dr', 'stranded', '-yes', '-drop', id]);
     assert.match(`${code} ${host.out()}${host.err()}`, expected);
   }
 });

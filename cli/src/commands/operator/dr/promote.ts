@@ -16,7 +16,7 @@ import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { confirm } from '../../../input/confirmation.ts';
-import { askShown } from '../../../input/hidden.ts';
+import { askForAnswer } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
@@ -98,7 +98,7 @@ Usage: {program} operator dr promote [options]
         : await splitBrainWarning(token.reader, status);
       const isConfirmed = danger !== '' && (await warnOfPrimary(call, danger, call.flags.yes));
       // Entering key shares shows intent, and RoleChangeToken asks for confirmation before it uses the caller's own token.
-      if (!isConfirmed && flag !== '')
+      if (!isConfirmed && flag !== '' && call.host.stdin.isTerminal)
         await confirm(call, client.with({ token: await token.prepared() }), PROMOTION);
       const address = call.flags['primary-cluster-addr'];
       const body = {
@@ -245,12 +245,7 @@ async function splitBrainWarning(client: Client, status: ReportedStatus): Promis
 async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): Promise<boolean> {
   call.terminal.warn(`\n${warning}\n`);
   if (agreed || call.nonInteractive || !call.host.stdin.isTerminal) return false;
-  const answer = await askShown(call.host, {
-    text: 'Promote anyway? Type "yes" to continue: ',
-    to: 'stderr',
-    what: 'a confirmation',
-    instead: 'Use -yes to skip the confirmation.',
-  });
+  const answer = await askForAnswer(call.host, 'Promote anyway? Type "yes" to continue: ');
   if (answer.toLowerCase() !== 'yes') throw new Failure(1, 'Not promoted; nothing was changed.');
   return true;
 }

@@ -37,12 +37,6 @@ async function changeRole(line: string, input: Pretence) {
   return { code, said: host.err(), used: sent && JSON.parse(sent.body).dr_operation_token };
 }
 
-test('after silence at a terminal, promote prompts for key shares and leaves the token unused', async () => {
-  const shares = [SHARE, Buffer.alloc(33, 8)].map((share) => share.toString('hex')).join('\n');
-  const { used, said } = await changeRole('promote', { typed: shares, isSilent: true });
-  assert.equal(used, TOKEN, said);
-});
-
 for (const command of ['promote', 'failover', 'switchover', 'failback']) {
   test(`${command} does not start on a token in the environment alone`, async () => {
     for (const [flags, input, reason] of [
@@ -50,6 +44,8 @@ for (const command of ['promote', 'failover', 'switchover', 'failback']) {
       [' -non-interactive', { stdin: '' }, /confirm with/],
       [' -non-interactive', { typed: 'dublin' }, /confirm with/],
       [' -dr-token=-', { stdin: '\n' }, /confirm with/],
+      [' -non-interactive -dr-token=hvb.given', { typed: 'dublin' }, /confirm with/i],
+      ['', { typed: 'dublin', isTypedAhead: true }, /before the question/],
       ['', { typed: 'frankfurt' }, /not the name you gave/],
       ['', { stdin: 'echo "the next line of a script that ssh reads from stdin"' }, /not the name you gave/],
       ['', { stdin: SHARE.toString('hex') }, /Too few valid key shares/],

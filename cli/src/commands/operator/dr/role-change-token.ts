@@ -11,8 +11,6 @@ import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError, TransportError } from '../../../client/errors.ts';
 import { Failure, RequestError } from '../../../failure.ts';
-import { Unanswered } from '../../../host.ts';
-import { firstKeyMsOf } from '../../../input/confirmation.ts';
 import { checkName, isNameOf, promptForClusterName } from './cluster-name.ts';
 import { ATTEMPT, generateOperationToken } from './generate-token.ts';
 import { requestDr } from './responses.ts';
@@ -83,8 +81,7 @@ export class RoleChangeToken {
     const { yes, cluster } = this.#call.flags;
     // A rejoin promotes no cluster and discards no write.
     if (plan === undefined || isConfirmed || yes || this.#workflow === 'follow') return token;
-    const answer = cluster || (await this.#promptForClusterName(plan));
-    if (answer === undefined) return this.#generate();
+    const answer = cluster || (await promptForClusterName(this.#call, plan));
     if (answer === '') {
       const flags = cluster === undefined ? '-yes' : `-cluster=${plan.cluster.cluster_name} or -yes`;
       throw new Failure(1, `Nothing has changed. In a script, confirm with ${flags}.`);
@@ -101,20 +98,6 @@ export class RoleChangeToken {
     await this.#reader
       .write('sys/replication/dr/secondary/operation-token/delete', { dr_operation_token: this.#generated })
       .catch(() => {});
-  }
-
-  /**
-   * Prompts for the cluster's name. Undefined if nobody types at the terminal: a script written for 0.3.0 waits there for the
-   * prompt for key shares.
-   */
-  async #promptForClusterName(plan: Plan): Promise<string | undefined> {
-    try {
-      return await promptForClusterName(this.#call, plan, await firstKeyMsOf(this.#call.host));
-    } catch (error) {
-      if (!(error instanceof Unanswered)) throw error;
-      this.#call.terminal.warn('Nobody answered, so your token is not used. Continuing with key shares.');
-      return undefined;
-    }
   }
 
   async #obtain(): Promise<string> {

@@ -4,7 +4,7 @@ import type { BaseCall } from '../../../command.ts';
 import { askHidden } from '../../../input/hidden.ts';
 
 /** The prompt options for a value that can also be piped as one line. */
-export const LINE = {
+const LINE = {
   to: 'stderr',
   what: 'a value',
   instead: 'Each value can be piped as one line.',

@@ -17,7 +17,7 @@ import { type FlagValues, flags } from '../../../flags/flag.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
-import { checkName, promptForClusterName } from './cluster-name.ts';
+import { checkName, confirmByName } from './cluster-name.ts';
 import {
   findWhoServes,
   orFailWithServingCluster,
@@ -125,7 +125,7 @@ async function planAndRun(
       call,
       await orFail('Error reading the report', requestDr<Report>(quiet, 'reports/latest')),
     );
-  if (isInteractive(call)) checkName(plan, await promptForClusterName(call, plan));
+  if (isInteractive(call)) await confirmByName(call, plan);
   return printReport(call, await afterHooks(call, quiet, await execute(call, client, plan, token)));
 }
 
@@ -148,8 +148,8 @@ function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): bool
   return possible !== 'done' && needs.includes('without_witness') && flags['without-witness'] === false;
 }
 
-function isInteractive({ flags, nonInteractive, host }: WorkflowCall): boolean {
-  return !flags.yes && flags.cluster === '' && !nonInteractive && host.stdin.isTerminal;
+function isInteractive({ flags, host }: WorkflowCall): boolean {
+  return !flags.yes && flags.cluster === '' && host.stdin.isTerminal;
 }
 
 async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise<string> {

@@ -11,7 +11,7 @@ import type { Secret } from '../../../client/secret.ts';
 import { type Call, command, type ExitCode, group } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
-import { type ConfirmedCall, confirm, isScript, yesFlag } from '../../../input/confirmation.ts';
+import { type ConfirmedCall, confirm, isConfirmed, yesFlag } from '../../../input/confirmation.ts';
 import { table } from '../../../output/table.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { requestData } from '../dr/long-work.ts';
@@ -147,7 +147,7 @@ async function confirmRemovals(
   id: string,
   wanted: Struct,
 ): Promise<void> {
-  if (await isScript(call, client)) return;
+  if (isConfirmed(call, client)) return;
   const failure = `Error changing the filter of ${id}`;
   const { removed } = await requestData<FilterDryRun>(client, failure, pathOf(id), {
     ...wanted,

@@ -22,7 +22,7 @@ export const backupRestore = command({
 Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
   WARNING: This replaces the live data of the cluster and its DR secondaries.
-  At a terminal it asks first; a script is not asked. Preview it with -dry-run.
+  It asks first, so a script needs -yes. Preview it with -dry-run.
   For one secret, mount or namespace, use "{program} recover" instead.
 
   The server stages the restored data and verifies its Merkle root before it

@@ -3,7 +3,7 @@ import { command } from '../../../../command.ts';
 import { variable } from '../../../../environment.ts';
 import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { requireConfirmationFromStdin, yesFlag } from '../../../../input/confirmation.ts';
+import { confirm, yesFlag } from '../../../../input/confirmation.ts';
 import { printWarnings } from '../../../../output/print.ts';
 import { awaitSettledWithShares, printOutcome } from './progress.ts';
 import { addressesIn, credentialOf, SETTINGS_FLAGS, settingsOf } from './settings.ts';
@@ -16,7 +16,8 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
 
   Replaces all data, tokens and key shares of this cluster with those of the
   source, and keeps them up to date. This cluster then serves no clients until
-  it is promoted. Your token needs the sudo capability.
+  it is promoted. Your token needs the sudo capability. It asks first, so a
+  script needs -yes.
 
       $ {program} operator dr source enable \\
           -source-address=https://vault:8200 -source-ca-cert=ca.pem
@@ -26,8 +27,8 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
   sys/storage/raft/snapshot.
 
   The command prompts for the unseal keys of a source with a Shamir seal. They
-  can be piped, one per line, or left to "operator dr source key". It then
-  waits for the first conversion. The exit code is 2 if that fails or is
+  can be piped with -yes, one per line, or left to "operator dr source key". It
+  then waits for the first conversion. The exit code is 2 if that fails or is
   blocked. Until it has succeeded, this brings the former data back:
 
       $ {program} write -f sys/replication/dr/secondary/disable
@@ -43,11 +44,9 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
     if (addresses.length === 0) throw new Failure(1, 'Specify the source server with -source-address.');
     const client = await call.connect();
     const fields = { addresses, exclude: given.exclude, ...settingsOf(call), ...(await credentialOf(call)) };
-    if (!given.yes && !call.nonInteractive && host.stdin.isTerminal)
-      await requireConfirmationFromStdin(call, client, {
-        effect: `This replaces all data, tokens and key shares of the cluster with those of ${addresses.join(', ')}.`,
-        declined: 'Not enabled; nothing was changed.',
-      });
+    await confirm(call, client, {
+      effect: `This replaces all data, tokens and key shares of the cluster with those of ${addresses.join(', ')}.`,
+    });
     const answer = await orFail(
       'Error enabling the warm standby',
       client.write('sys/replication/dr/source/enable', fields),

@@ -39,7 +39,7 @@ test('an export needs the ID of one existing stranded set', async () => {
   assert.match((await outcome(server.address, 'export', '-id=a')).err, /No stranded set: a/);
 });
 
-for (const args of [[], ['s'], ['-drop', 's'], ['export', '-id=s']]) {
+for (const args of [[], ['s'], ['-yes', '-drop', 's'], ['export', '-id=s']]) {
   test(`"operator dr stranded ${args.join(' ')}" on a DR secondary says that it needs a DR operation token`, async () => {
     await using server = await fakeServer();
     for (const at of ['', '/s', '/s/records?from=0&limit=500']) {
