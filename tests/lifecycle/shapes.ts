@@ -34,6 +34,7 @@ const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } a
 const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
 const FORMAT_4 = { release: { commit: '6d6508ce', format: 4 } } as const;
 const RELEASE_0_4 = { release: { commit: '03d203d9', format: 4 } } as const;
+const RELEASE_0_5 = { release: { commit: '1f8d84ee', format: 4 } } as const;
 const PRODUCTION = {
   storage: 'raft',
   nodes: { start: 3, min: 3, max: 3 },
@@ -68,6 +69,14 @@ export const SHAPES: readonly Shape[] = [
     nodes: GROWING,
     ...FEATURES,
     ...RELEASE_0_4,
+  },
+  {
+    name: 'format-4-0.5',
+    about: 'one node of 0.5.0',
+    storage: 'raft',
+    nodes: GROWING,
+    ...FEATURES,
+    ...RELEASE_0_5,
   },
   { name: 'production', about: 'the generated deployment', ...PRODUCTION },
   { name: 'production-upgrade', about: 'the generated deployment on 0.3.0', ...PRODUCTION, ...FORMAT_4 },

@@ -1,7 +1,7 @@
 /** By release, the results that were wrong, and that this build therefore changes. Every other change fails the check. */
 import type { Correction } from './comparison.ts';
 
-export const LAST_RELEASE = '03d203d9';
+export const LAST_RELEASE = '1f8d84ee';
 
 const WAS_204 =
   'Version 0.3.0 turned the 204 of 0.2.0 into a 200 by adding a warning, which is now in a header.';

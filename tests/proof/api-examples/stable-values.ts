@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { ROOT } from '../../../tools/layers.ts';
 
 const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-const SHOWN_VERSION = '0.5.0';
+const SHOWN_VERSION = '0.6.0';
 const SHOWN_NOW_MS = Date.parse('2026-03-01T09:00:00Z');
 /** Every future time in the examples is a multiple of this away, and no test runs for half as long. */
 const TIME_STEP_MS = 3_600_000;
