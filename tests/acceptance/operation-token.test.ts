@@ -71,10 +71,7 @@ test('every row of the ceremony', async (t) => {
     { key: b.keys[1], nonce: attempt.nonce },
     open,
   );
-  assert.match(
-    other.json.errors[0],
-    /incorrect strategy supplied; a generate root operation of another type is already in progress/,
-  );
+  assert.equal(other.status, 403);
   await b.must('PUT', UPDATE, { key: b.keys[1], nonce: attempt.nonce }, open);
   const done = await b.must('PUT', UPDATE, { key: b.keys[2], nonce: attempt.nonce }, open);
   assert.deepEqual([done.progress, done.required, done.complete, done.encoded_root_token], [3, 3, true, '']);
@@ -83,8 +80,9 @@ test('every row of the ceremony', async (t) => {
   assert.equal((await b.must('GET', ATTEMPT, undefined, open)).started, false);
 
   // Cancel and wrong method.
-  await b.must('PUT', ATTEMPT, {}, open);
-  assert.equal((await b.call('DELETE', ATTEMPT, undefined, open)).status, 204);
+  const { nonce } = await b.must('PUT', ATTEMPT, {}, open);
+  assert.equal((await b.call('DELETE', ATTEMPT, undefined, open)).status, 403);
+  assert.equal((await b.call('DELETE', ATTEMPT, { nonce }, open)).status, 204);
   assert.equal((await b.must('GET', ATTEMPT, undefined, open)).started, false);
   const method = await b.call(
     'PATCH',
@@ -98,6 +96,17 @@ test('every row of the ceremony', async (t) => {
   const length = await b.call('PUT', ATTEMPT, { otp: 'short' }, open);
   assert.match(length.json.errors[0], /OTP string is wrong length/);
   await a.must('GET', 'sys/health', undefined, open);
+});
+
+test('by default a rekey and the generation of a root token need a token', async (t) => {
+  const { a } = await startPair(t);
+  for (const path of ['sys/generate-root/attempt', 'sys/rekey/init']) {
+    const body = path.includes('rekey') ? { secret_shares: 1, secret_threshold: 1 } : {};
+    await a.must('PUT', path, body);
+    for (const method of ['GET', 'DELETE'])
+      assert.equal((await a.call(method, path, undefined, open)).status, 403);
+    assert.equal((await a.must('GET', path)).started, true);
+  }
 });
 
 test('the 2018 form of the OTP gives a UUID', async (t) => {

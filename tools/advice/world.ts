@@ -18,7 +18,7 @@ import { TestKeyService } from '@holdfast/core/storage/seal/testing/key-service'
 import { SourceCluster } from '@holdfast/core/testing/convert/source-cluster';
 import { configOf } from '@holdfast/core/testing/stage';
 import { backupEdge } from '@holdfast/server/backup/edge';
-import { UNAUTHENTICATED_GROUPS } from '@holdfast/server/config/settings';
+import { UNAUTHENTICATED_DEFAULT } from '@holdfast/server/config/settings';
 import { openEdge } from '@holdfast/server/http/testing/edge';
 import { systemEnv } from '@holdfast/server/testing/system-env';
 import type { AnyJson } from '../cluster/api.ts';
@@ -143,7 +143,7 @@ export class World implements AsyncDisposable {
         version: '0.3.0',
         rawStorageEndpoint: true,
         haEnabled: true,
-        unauthenticatedAccess: UNAUTHENTICATED_GROUPS,
+        unauthenticatedAccess: UNAUTHENTICATED_DEFAULT,
       },
       network: this.network.at(`${name}.test:8201`),
       unwrapAtPrimary: async ({ apiAddress, token }) => {

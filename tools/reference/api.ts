@@ -89,7 +89,7 @@ The descriptions of Holdfast's most used endpoints name their main response fiel
 | token | A token whose [policies](../policies.md) grant the operation on the path. |
 | sudo | The same, and the \`sudo\` capability. |
 | DR operation token | A DR operation token, or a batch token whose policies grant the path. |
-| unauthenticated | No token, unless the description asks for one. \`enable_unauthenticated_access\` in the [configuration](../configuration.md) can require one for key ceremonies. |
+| unauthenticated | No token, unless the description asks for one. A key ceremony needs one unless \`enable_unauthenticated_access\` in the [configuration](../configuration.md) opens it. |
 
 By default an operation needs an *active* cluster: one that is unsealed, and neither a DR secondary nor fenced. A standby node
 forwards what it cannot serve. The column "Node states" lists the states in which other operations are routed. These may still

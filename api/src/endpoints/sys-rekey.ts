@@ -34,7 +34,7 @@ const REKEY_INIT = {
 holders submit their shares at sys/rekey/update; the last response contains the new shares. The root key and the
 encryption key are replaced too, unless the response warns. DR secondaries of this cluster use the new shares from then on.
 
-With an auto seal it takes recovery keys, returns no shares, and replaces only those keys.`,
+With an auto seal it is refused: rekey the recovery keys instead.`,
   fields: {
     secret_shares: { type: 'int', default: 0, description: 'Number of new key shares, 1 to 255.' },
     secret_threshold: { type: 'int', default: 0, description: 'Number of new shares required to unseal.' },

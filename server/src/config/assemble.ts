@@ -24,7 +24,7 @@ import { REPLICATION_DEFAULTS, withFence } from './replication-stanza.ts';
 import { sanitizedState } from './sanitized.ts';
 import { sealsOf } from './seal-stanza.ts';
 import type { LogConfig, ServerConfig } from './server-config.ts';
-import { REQUEST_WORKERS_MAX, type Settings, UNAUTHENTICATED_GROUPS } from './settings.ts';
+import { REQUEST_WORKERS_MAX, type Settings, UNAUTHENTICATED_DEFAULT } from './settings.ts';
 import { AUDIT_LIMIT, auditLimitOf } from './size-limit.ts';
 import type { StorageConfig, StorageStanza } from './storage-stanza.ts';
 import { TELEMETRY_DEFAULTS } from './telemetry-stanza.ts';
@@ -128,7 +128,7 @@ export function assemble(
     rawStorageEndpoint: settings.rawStorageEndpoint?.value ?? false,
     responseHeaderHostname: settings.responseHeaderHostname?.value ?? false,
     responseHeaderRaftNodeId: settings.responseHeaderRaftNodeId?.value ?? false,
-    unauthenticatedAccess: settings.unauthenticatedAccess?.value ?? UNAUTHENTICATED_GROUPS,
+    unauthenticatedAccess: settings.unauthenticatedAccess?.value ?? UNAUTHENTICATED_DEFAULT,
     ...(plugins && { plugins }),
     ...(registration && { registration }),
     telemetry: settings.telemetry ?? TELEMETRY_DEFAULTS,

@@ -57,7 +57,7 @@ test('every setting without a value has its default', () => {
     performanceStandby: false,
     responseHeaderHostname: false,
     responseHeaderRaftNodeId: false,
-    unauthenticatedAccess: ['generate-root', 'rekey', 'generate-operation-token'],
+    unauthenticatedAccess: ['generate-operation-token'],
     telemetry: {
       ...{ prometheusRetentionMs: 24 * HOUR, prefix: 'vault', disableHostname: false },
       ...{ hostnameLabel: false, filter: undefined, collectors: [] },

@@ -32,6 +32,9 @@ import { readWitness, type WitnessConfig } from './witness-stanza.ts';
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
 
+/** Nobody can log in to a DR secondary, so its key holders need no token by default. */
+export const UNAUTHENTICATED_DEFAULT: readonly string[] = ['generate-operation-token'];
+
 /** The most request worker threads. The main thread, which commits all writes, cannot keep more of them busy. */
 export const REQUEST_WORKERS_MAX = 64;
 

@@ -3,7 +3,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled, unsettled } from '../../../tools/cluster/settled.ts';
-import { activate, activationToken, operationToken, put, rejoin } from '../../acceptance/site.ts';
+import {
+  activate,
+  activationToken,
+  cancelOperationToken,
+  operationToken,
+  put,
+  rejoin,
+} from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -102,10 +109,7 @@ export const diskFullScenario: Scenario = {
     const { a, b } = await placesOnSmallDisks(world);
     const history = world.history();
     /** An attempt at a token that could not be stored stays open, as in Vault, until somebody cancels it. */
-    const cancelAttempt = (place: RelayedSite) =>
-      place.site.call('DELETE', 'sys/replication/dr/secondary/generate-operation-token/attempt', undefined, {
-        token: '',
-      });
+    const cancelAttempt = (place: RelayedSite) => cancelOperationToken(place.site);
     // The second has its own keys until it has the data of the first.
     const keeper = new Supervisor([b.site.keys, a.site.keys]);
     const story: string[] = [];

@@ -1,7 +1,14 @@
 /** C14: three operators who change roles concurrently, without coordination (R7, R9, R14). */
 
 import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
-import { activationToken, follow, operationToken, promote, put } from '../../acceptance/site.ts';
+import {
+  activationToken,
+  cancelOperationToken,
+  follow,
+  operationToken,
+  promote,
+  put,
+} from '../../acceptance/site.ts';
 import { assertNoComplaints, checkEqual, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
 import { Random } from '../random.ts';
 import type { Scenario } from '../scenario.ts';
@@ -214,8 +221,7 @@ export const stormScenario: Scenario = {
     let primary = places[counters.indexOf(highest)] ?? a;
     for (const place of places) {
       // An attempt that an operator abandoned must not block the next one.
-      const attempt = 'sys/replication/dr/secondary/generate-operation-token/attempt';
-      await place.site.call('DELETE', attempt, undefined, NOBODY);
+      await cancelOperationToken(place.site);
     }
     primary = await gather(world, places, primary);
     // A cluster may have rejoined more than once: what it wrote alone is in a set of its own, wherever it is by now.

@@ -91,15 +91,15 @@ test('a node configures itself once, with audit, no root token, and recovery key
   const numbers = { secret_shares: 3, secret_threshold: 2 };
   assert.equal((await node.call('sys/rotate/recovery/init', '', numbers)).status, 403);
   assert.match(
-    String((await node.call('sys/rekey-recovery-key/init', '', numbers)).errors),
+    String((await node.call('sys/rekey-recovery-key/init', token, numbers)).errors),
     /no recovery keys yet/,
   );
   const { keys } = (await node.call('sys/rotate/recovery/init', token, numbers)).data;
   const again = (await node.call('sys/rotate/recovery/init', token, numbers)).data;
   assert.deepEqual([again.keys, again.required], [undefined, 2]);
-  const { nonce } = await node.call('sys/generate-root/attempt', '', {});
-  await node.call('sys/generate-root/update', '', { nonce, key: keys[0] });
-  assert.equal((await node.call('sys/generate-root/update', '', { nonce, key: keys[2] })).complete, true);
+  const { nonce } = await node.call('sys/generate-root/attempt', token, {});
+  await node.call('sys/generate-root/update', token, { nonce, key: keys[0] });
+  assert.equal((await node.call('sys/generate-root/update', token, { nonce, key: keys[2] })).complete, true);
 
   await server[Symbol.asyncDispose]();
   await using restarted = node.start(

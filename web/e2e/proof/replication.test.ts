@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { operationToken, type Site } from '../../../tests/acceptance/site.ts';
+import { cancelOperationToken, operationToken, type Site } from '../../../tests/acceptance/site.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { assertAbsent, assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
@@ -313,9 +313,7 @@ describe('replication', () => {
     await second.press('Generate OTP');
     await second.press('Generate Operation Token');
     await third.see('The token below is from an earlier attempt.');
-    await pair.b.call('DELETE', 'sys/replication/dr/secondary/generate-operation-token/attempt', undefined, {
-      token: '',
-    });
+    await cancelOperationToken(pair.b);
     for (const holder of holders) await holder.close();
   });
 

@@ -47,7 +47,7 @@ const rekeyFlags = flags({
   target: {
     kind: 'string',
     default: 'barrier',
-    usage: 'Keys to replace: "barrier", or "recovery" on an auto-unsealed server.',
+    usage: 'Keys to replace: "barrier", or "recovery", which an auto-unsealed server requires.',
   },
   verify: {
     kind: 'bool',
@@ -185,7 +185,7 @@ async function start(call: RekeyCall, client: Client, base: string): Promise<Exi
     require_verification: call.flags.verify,
   };
   const status = await orFail('Error initializing rekey', client.json('PUT', `${base}/init`, { body }));
-  // Under an auto seal, the barrier target returns no keys.
+  // On Vault and OpenBao with an auto seal, the barrier target returns no keys.
   const returnsKeys = isRecovery(call) || status.get('recovery_seal') !== true;
   if (call.terminal.format === 'table' && keys.length === 0 && returnsKeys) {
     call.terminal.warn(

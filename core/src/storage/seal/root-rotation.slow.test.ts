@@ -216,11 +216,11 @@ test('unseal keys of an earlier release allow a rotation once they have unsealed
   await restart();
 });
 
-test('recovery keys of an earlier release are needed once, and stay valid', async () => {
+test('recovery keys of an earlier release are needed once, in a rekey', async () => {
   const { site, rekey, generation, opensEveryWay } = await setUp('auto');
   await setSealingKey(site, undefined);
   assert.match((await site.write(ROTATE)).errors, /needs a quorum of them/);
-  assert.deepEqual((await rekey({}, 'sys/rekey')).keys, []);
+  await rekey();
   await opensEveryWay();
   await site.write(ROTATE);
   assert.equal(await generation(), 3);

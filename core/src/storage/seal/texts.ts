@@ -41,7 +41,7 @@ export const SEAL_TEXT = {
   unknownReach: 'The root key was replaced. It is not known whether the secondaries have the new one.',
   slowKeyService: 'the key service did not respond in time',
   needsQuorum:
-    'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey". Under an auto seal, that keeps the recovery keys',
+    'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey", under an auto seal with -target=recovery',
   notRotated: (reason: string) =>
     `The root key was not replaced, so an attacker with that key, or with earlier key shares and a backup of their time, can still decrypt new data. Run "holdfast operator rotate-root" once this is resolved: ${reason}.`,
   rekeyedSinceApproval:

@@ -65,19 +65,12 @@ test('recovery keys are encrypted to PGP keys at init and at a rekey, which keep
   assert.deepEqual(backup, { [String(json['pgp_fingerprints'])]: json['keys'] });
 });
 
-test('sys/rekey takes recovery keys, returns none, and wraps the root key again', async () => {
-  const { site, kms } = await setUp();
-  assert.match(
-    (await site.write('sys/rekey/init', { ...THREE, require_verification: true })).errors,
-    /verification not supported/,
-  );
-  kms.rotate();
-  const { json } = await rekey(site, 'sys/rekey', THREE);
-  assert.deepEqual([json['complete'], json['keys']], [true, []]);
-  assert.match(String(json['warnings']), /-target=recovery/);
-  kms.trim();
-  await site.start(kms.wrapper());
-  assert.ok(await generatesRoot(site, site.keys));
+test('a rekey of the unseal keys is refused under an auto seal, since the recovery keys would stay valid', async () => {
+  const { site } = await setUp();
+  for (const base of ['sys/rekey', 'sys/rotate/root']) {
+    assert.match((await site.write(`${base}/init`, THREE)).errors, /-target=recovery.*rotate-root/);
+  }
+  assert.deepEqual(await site.read('sys/rekey/init', 'started'), [false]);
 });
 
 test('a Shamir seal has no recovery keys to replace', async () => {

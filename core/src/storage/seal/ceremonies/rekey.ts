@@ -1,7 +1,7 @@
 /**
  * Rekey: a threshold of key holders replaces all key shares, as Vault's sys/rekey does. The same commit replaces the root key
  * (`../root-rotation.ts`), so the old shares open nothing that is written afterwards. Under an auto seal the shares are recovery
- * keys, which sys/rekey-recovery-key replaces. sys/rekey then returns no shares, and replaces only the root key. `rekeyGuard`
+ * keys, which sys/rekey-recovery-key replaces. sys/rekey is then refused, because it could replace no share. `rekeyGuard`
  * checks before and after the commit that the secondaries are reachable and have the new keys. Shares are `unissued` on a cluster
  * that initialized itself, where nobody holds any yet.
  */
@@ -11,7 +11,7 @@ import { type Bytes, wipe } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { badRequest, type Refusal } from '../../../base/refusal.ts';
 import type { Reading } from '../../ledger/ledger.ts';
 import {
   type CeremonyCaller,
@@ -26,7 +26,6 @@ import {
   type RekeyVerified,
 } from '../ceremonies.ts';
 import type { NewShares, SealControl } from '../control.ts';
-import { NotRotated } from '../root-rotation.ts';
 import { checkShareNumbers, readSealConfig, type SealConfig } from '../seal-config.ts';
 import { createShareCollection, failedRoundText } from '../share-collection.ts';
 import { checkShareLength } from '../share-text.ts';
@@ -48,8 +47,6 @@ export type RekeyTarget = 'barrier' | 'recovery';
 
 type Attempt = {
   readonly options: RekeyOptions;
-  /** True for sys/rekey under an auto seal. */
-  readonly keepsShares: boolean;
   readonly nonce: string;
   readonly pgpFingerprints: readonly string[] | null;
   /** From the last check of the secondaries. */
@@ -66,8 +63,8 @@ const INVALID = {
 };
 const NO_KEYS_YET =
   'this cluster has no recovery keys yet: generate them at sys/rotate/recovery/init, with a token that has sudo there';
-const KEEPS_SHARES =
-  'This cluster has an auto seal, so this rekey concerns only the root key. To replace the recovery keys, use -target=recovery (sys/rekey-recovery-key).';
+const HAS_RECOVERY_KEYS =
+  'this cluster has an auto seal, so its key shares are recovery keys: replace them with -target=recovery (sys/rekey-recovery-key). To replace only the root key, run "operator rotate-root" (sys/rotate/root)';
 
 /** Creates this node's rekey ceremony for the unseal keys ('barrier') or the recovery keys. */
 export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony {
@@ -125,14 +122,12 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  async function start(
-    requested: RekeyOptions,
-    address: string,
-    needsNoShares = false,
-  ): Promise<RekeyStatus> {
+  async function start(options: RekeyOptions, address: string, needsNoShares = false): Promise<RekeyStatus> {
     deps.rekeyGuard?.mustAllow?.();
-    const keepsShares = target === 'barrier' && (await hasRecoveryKeys(deps));
-    const options = keepsShares ? withoutShares(requested) : requested;
+    if (target === 'barrier' && (await hasRecoveryKeys(deps))) {
+      await open();
+      throw badRequest(HAS_RECOVERY_KEYS);
+    }
     if (options.backup && options.pgpKeys.length === 0) {
       throw badRequest('cannot request a backup of the new keys without providing PGP keys for encryption');
     }
@@ -144,11 +139,10 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     if ((await open()).unissued && !needsNoShares) throw badRequest(NO_KEYS_YET);
     if (attempt !== undefined) throw badRequest('rekey already in progress');
     limitStart(address);
-    const warnings = keepsShares ? [KEEPS_SHARES] : ((await deps.rekeyGuard?.admit(true)) ?? []);
+    const warnings = (await deps.rekeyGuard?.admit(true)) ?? [];
     cancel();
     attempt = {
       options,
-      keepsShares,
       nonce: uuid(env.entropy),
       pgpFingerprints: fingerprints,
       warnings,
@@ -209,7 +203,6 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
 
   /** Runs before a share is counted, so that a refusal leaves the progress unchanged. */
   async function admit(current: Attempt): Promise<void> {
-    if (current.keepsShares) return;
     current.warnings = (await deps.rekeyGuard?.admit(current.warnings.length > 0)) ?? [];
     if (attempt !== current) throw badRequest(`no ${target} rekey in progress`);
   }
@@ -225,7 +218,7 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
   async function complete(current: Attempt, shares: readonly Bytes[], address: string): Promise<RekeyResult> {
     const isQuorum = await deps.seal.isQuorum(shares).finally(() => shares.forEach(wipe));
     if (!isQuorum) throw await failed(current.nonce, address);
-    return current.keepsShares ? completeWithoutShares(current) : issue(current);
+    return issue(current);
   }
 
   async function issue(current: Attempt): Promise<RekeyResult> {
@@ -252,31 +245,6 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     };
   }
 
-  /** Rotates the root key, and returns warnings. If it cannot be replaced, the key services wrap the current one again. */
-  async function rotate(): Promise<readonly string[]> {
-    const keep = async ({ message }: Refusal) => {
-      await deps.seal.rewrap();
-      return [SEAL_TEXT.notRotated(message)];
-    };
-    try {
-      await deps.rekeyGuard?.admit(false, 'rotation');
-    } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      return keep(error);
-    }
-    try {
-      await deps.seal.rotateRootKey();
-    } catch (error) {
-      if (!(error instanceof NotRotated)) throw error;
-      return keep(error);
-    }
-    const ended = await keepActivations();
-    return [
-      ...((await deps.rekeyGuard?.confirm('rotation').catch(() => [SEAL_TEXT.unknownReach])) ?? []),
-      ...ended,
-    ];
-  }
-
   /** The rekey is committed, so a failure is only a warning. */
   async function keepActivations(): Promise<readonly string[]> {
     try {
@@ -285,20 +253,6 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
     } catch {
       return [SEAL_TEXT.activationsEnded];
     }
-  }
-
-  async function completeWithoutShares({ nonce }: Attempt): Promise<RekeyResult> {
-    const warnings = [KEEPS_SHARES, ...(await rotate())];
-    cancel();
-    return {
-      nonce,
-      shares: [],
-      pgpFingerprints: null,
-      backup: false,
-      verificationRequired: false,
-      verificationNonce: '',
-      warnings,
-    };
   }
 
   async function install(current: Attempt, made: NewShares): Promise<readonly string[]> {
@@ -384,14 +338,6 @@ export function createRekey(deps: RekeyDeps, target: RekeyTarget): RekeyCeremony
         return verification();
       }),
   };
-}
-
-/** Vault's checks of a rekey that returns no shares. It ignores the numbers, for which clients send their defaults. */
-function withoutShares(options: RekeyOptions): RekeyOptions {
-  if (options.pgpKeys.length > 0) throw badRequest('PGP key encryption not supported when using stored keys');
-  if (options.verification)
-    throw badRequest('requiring verification not supported when rekeying the barrier key with recovery keys');
-  return { ...options, shares: 1, threshold: 1 };
 }
 
 /** Fingerprints of the keys, or null without keys. Refusal 400 for a key that cannot encrypt. */

@@ -1,7 +1,8 @@
 /**
  * The endpoints for a lost rekey: one that the former primary completed, but that a failover did not replicate. That cluster
  * refuses to rejoin, because it would return to the retired key shares. The operator either carries the rekey over to the new
- * primary, or confirms with a quorum of the new primary's shares that those still exist.
+ * primary, or confirms with a quorum of the new primary's shares that those still exist. Nobody can log in to that
+ * cluster, so these endpoints are open like those that generate an operation token.
  */
 import {
   sysReplicationDrLostRekey,
@@ -26,7 +27,7 @@ export const lostRekeyRoutes = [
   systemRoute(sysReplicationDrLostRekeyCarryOver, {
     async update(call) {
       const { core, fields, request } = call;
-      await requireUnlessOpen(call, 'rekey');
+      await requireUnlessOpen(call, 'generate-operation-token');
       checkExactParameters('carry-over', sysReplicationDrLostRekeyCarryOver, request);
       if (fields.primary_token === '')
         throw badRequest('a carry-over needs "primary_token", a sudo token of the primary');
@@ -35,7 +36,7 @@ export const lostRekeyRoutes = [
   }),
   systemRoute(sysReplicationDrLostRekeyConfirm, {
     async update(call) {
-      await requireUnlessOpen(call, 'rekey');
+      await requireUnlessOpen(call, 'generate-operation-token');
       const share = decodeShare(shareText(call.fields.key));
       try {
         return { data: await call.core.replication.lostRekey.confirm(share, call.request.remoteAddress) };
