@@ -48,9 +48,9 @@ async function setUp(seal: (typeof SEALS)[number]) {
     base,
     restart,
     generation: async () => (await site.read('sys/key-status', 'root_key_generation'))[0],
-    async rekey(more: Json = {}, at = base) {
-      const { nonce } = (await site.write(`${at}/init`, { ...THREE, ...more })).json;
-      const answer = await site.submit(`${at}/update`, { nonce });
+    async rekey(more: Json = {}) {
+      const { nonce } = (await site.write(`${base}/init`, { ...THREE, ...more })).json;
+      const answer = await site.submit(`${base}/update`, { nonce });
       return { ...answer, keys: answer.json['keys'] as string[] };
     },
     /** Restarts with the shares alone, with the second seal alone, and as configured. */
@@ -220,7 +220,7 @@ test('recovery keys of an earlier release are needed once, in a rekey', async ()
   const { site, rekey, generation, opensEveryWay } = await setUp('auto');
   await setSealingKey(site, undefined);
   assert.match((await site.write(ROTATE)).errors, /needs a quorum of them/);
-  await rekey();
+  site.keys = (await rekey()).keys;
   await opensEveryWay();
   await site.write(ROTATE);
   assert.equal(await generation(), 3);
