@@ -7,6 +7,22 @@ const WAS_204 =
   'Version 0.3.0 turned the 204 of 0.2.0 into a 200 by adding a warning, which is now in a header.';
 
 export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
+  '1f8d84ee': [
+    {
+      change:
+        /(?:here-document|loop over hosts|no input) on a terminal, holdfast (?!.* -yes ).*: (?:exit code 0 became (?:exit code 1|waiting for input)|lost Success!|lost next=0)/,
+      reason: 'Silence, or any input before the question, confirmed a command that replaces data.',
+    },
+    {
+      change: /arguments, holdfast operator dr backup restore absent: exit code 2 became exit code 1/,
+      reason: 'Without a terminal, as under ssh or kubectl exec, a restore ran without an answer or -yes.',
+    },
+    {
+      change:
+        /typed on a terminal, holdfast namespace delete absent: exit code 0 after 0 questions became exit code 0 after 1 questions/,
+      reason: 'It deleted all data of a tenant without a question.',
+    },
+  ],
   '03d203d9': [
     {
       change:

@@ -97,7 +97,7 @@ export async function compareReplication(comparison: Comparison<Side>, release: 
   });
   await comparison.onBoth(({ sites }) => sites.c.node.stop());
   await Promise.all([
-    on('a', 'both secondaries down').run('operator performance filter set -mode=deny new plain/'),
+    on('a', 'both secondaries down').run('operator performance filter set -yes -mode=deny new plain/'),
     on('a', 'both secondaries down').send({
       line: `POST ${PERFORMANCE}/primary/paths-filter/c`,
       body: FILTER,

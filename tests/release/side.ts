@@ -12,6 +12,9 @@ import type { Program } from './program.ts';
 export type SiteName = 'a' | 'b' | 'c' | 'd' | 'e' | 't';
 export type Keep = Request['keep'];
 
+/** The end of the output while a confirmation waits, with its answer. */
+export const QUESTION = /Type "(.+)" to \w+: $/;
+
 /** Holdfast's own endpoints gain fields at every API level. */
 const OWN_API = /^sys\/(?:replication|recovery|features|import)\b/;
 const CONFIG = 'telemetry {\n  disable_hostname = true\n}';
@@ -106,7 +109,7 @@ export class Side {
     return observeCommand(code, host.out(), host.err());
   }
 
-  /** Every question gets an empty line. */
+  /** A confirmation gets its answer, so that both sides keep the same data. Any other question gets an empty line. */
   async runAtTerminal(site: SiteName, line: string): Promise<Observation> {
     const { node, rootToken } = this.sites[site];
     const env = { ...node.clientEnv(rootToken), NO_COLOR: '1' };
@@ -117,9 +120,9 @@ export class Side {
       typed: '',
     });
     let questions = 0;
-    const readLine: typeof host.stdin.readLine = (...args) => {
+    const readLine: typeof host.stdin.readLine = async (...args) => {
       questions += 1;
-      return host.stdin.readLine(...args);
+      return QUESTION.exec(host.err())?.[1] ?? host.stdin.readLine(...args);
     };
     const code = await this.program.run(
       { ...host, stdin: { ...host.stdin, readLine } },

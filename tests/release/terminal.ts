@@ -5,7 +5,7 @@ import { sweptCommands } from './commands.ts';
 import type { Comparison } from './comparison.ts';
 import type { Observation } from './observation.ts';
 import type { Program } from './program.ts';
-import type { Side } from './side.ts';
+import { QUESTION, type Side } from './side.ts';
 
 /** What runs on the terminal, what is sent at once, and whether a question is answered. */
 type Session = { readonly program: string; readonly input: string; readonly answers?: true };
@@ -13,7 +13,6 @@ type Session = { readonly program: string; readonly input: string; readonly answ
 /** The default timeout of expect. */
 const PROMPT_MS_MAX = 10_000;
 const SESSION_MS_MAX = 120_000;
-const QUESTION = /Type "(.+)" to \w+: $/;
 const RESTORE = 'operator raft snapshot restore terminal.snap';
 
 const SESSIONS = {
@@ -31,9 +30,7 @@ export async function compareTerminal(comparison: Comparison<Side>, release: Pro
   // No command may gain a question.
   for (const name of sweptCommands(release))
     for (const line of [name, `${name} absent`])
-      await comparison.step(`empty answers on a terminal, holdfast ${line}`, (side) =>
-        side.runAtTerminal('t', line),
-      );
+      await comparison.step(`typed on a terminal, holdfast ${line}`, (side) => side.runAtTerminal('t', line));
   const names = ['here-document', 'loop over hosts', 'no input', 'script that answers'] as const;
   await Promise.all(
     names.flatMap((name) =>
