@@ -18,6 +18,10 @@ export type LogEntry = {
 /** The log levels, from least to most severe. */
 export const LOG_LEVELS: readonly LogLevel[] = ['trace', 'debug', 'info', 'warn', 'error'];
 
+/** A message or field may repeat a caller's input, or come from a plugin. A stack trace fits. */
+export const TEXT_LENGTH_MAX = 8192;
+const FIELDS_MAX = 64;
+
 const TAG: Readonly<Record<LogLevel, string>> = {
   trace: '[TRACE]',
   debug: '[DEBUG]',
@@ -63,7 +67,15 @@ export function parseLogFormat(name: string): LogFormat | undefined {
 
 /** Formats a line, without the line break. Control characters are escaped, so that no value can forge a second line. */
 export function formatLogLine(format: LogFormat, entry: LogEntry): string {
-  return format === 'json' ? jsonLine(entry) : standardLine(entry);
+  const fields = Object.entries(entry.fields)
+    .slice(0, FIELDS_MAX)
+    .map(([key, value]) => [shortened(key), typeof value === 'string' ? shortened(value) : value]);
+  const bounded = { ...entry, message: shortened(entry.message), fields: Object.fromEntries(fields) };
+  return format === 'json' ? jsonLine(bounded) : standardLine(bounded);
+}
+
+function shortened(text: string): string {
+  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}[truncated]` : text;
 }
 
 function standardLine(entry: LogEntry): string {

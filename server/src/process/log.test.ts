@@ -3,7 +3,8 @@ import { Writable } from 'node:stream';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { createLog, gatedSink, type LogSink, streamSink } from './log.ts';
-import { formatLogLine, type LogEntry, parseLogFormat, parseLogLevel } from './log-line.ts';
+import { formatLogLine, type LogEntry, parseLogFormat, parseLogLevel, TEXT_LENGTH_MAX } from './log-line.ts';
+import { REPEATS_LENGTH_MAX, REPEATS_REFILL_MS } from './log-repeats.ts';
 
 const ENTRY: LogEntry = {
   time: Date.UTC(2024, 0, 2, 3, 4, 5, 6),
@@ -205,4 +206,30 @@ test('lines can be watched at a level and in a form of their own', () => {
     ['three', 'four'],
   );
   assert.equal(sink.lines.length, 2);
+});
+
+test('a long message or field is cut off', () => {
+  const long = 'x'.repeat(1_000_000);
+  for (const format of ['standard', 'json'] as const) {
+    const line = formatLogLine(format, { ...ENTRY, message: long, fields: { path: long, after: 'kept' } });
+    assert.ok(line.length < 2 * TEXT_LENGTH_MAX + 200);
+    assert.match(line, /x\[truncated\].*x\[truncated\].*kept/);
+  }
+});
+
+test('a warning that repeats is throttled, says so, and hides no other', async () => {
+  const { clock } = testEnv();
+  const sink = memorySink();
+  const log = createLog({ level: 'info', format: 'standard', clock, sinks: [sink] });
+  for (let i = 0; i < 50_000; i++) log.write('warn', 'a login failed', { i });
+  const { length } = sink.lines;
+  assert.ok(sink.lines.join('').length < REPEATS_LENGTH_MAX + 200);
+  assert.match(sink.lines.at(-1) ?? '', /throttled=true$/);
+  log.write('error', 'the disk failed');
+  await clock.advance(REPEATS_REFILL_MS);
+  log.write('warn', 'a login failed');
+  assert.deepEqual(
+    sink.lines.slice(length).map((line) => line.slice(33)),
+    ['the disk failed', `a login failed: omitted=${50_000 - length}`],
+  );
 });

@@ -3,6 +3,7 @@ import type { Writable } from 'node:stream';
 import type { Clock, Log, LogLevel } from '@holdfast/core/base/env';
 import type { Loggers } from '@holdfast/core/requests/kernel/core';
 import { formatLogLine, LOG_LEVELS, type LogFields, type LogFormat } from './log-line.ts';
+import { LogRepeats } from './log-repeats.ts';
 
 /** A destination for formatted log lines. */
 export type LogSink = {
@@ -49,6 +50,7 @@ export function createLog(options: {
     return named(module);
   };
   const watchers = new Set<Watcher>();
+  const repeats = new LogRepeats(options.clock);
   const lineOf = (
     module: string,
     severity: LogLevel,
@@ -62,8 +64,9 @@ export function createLog(options: {
         if (isAtLeast(severity, least)) take(lineOf(module, severity, message, fields, format));
       }
       if (!isAtLeast(severity, levelOf(module))) return;
-      const line = lineOf(module, severity, message, fields);
-      for (const sink of options.sinks) sink.write(line);
+      const format = (more: LogFields) => lineOf(module, severity, message, { ...fields, ...more });
+      const line = isAtLeast(severity, 'warn') ? repeats.lineOf(`${module} ${message}`, format) : format({});
+      if (line !== undefined) for (const sink of options.sinks) sink.write(line);
     },
     named: (subsystem) => child(module === '' ? subsystem : `${module}.${subsystem}`),
   });
