@@ -181,3 +181,14 @@ test('the number of tracked names is bounded', async () => {
   for (let i = 0; i < LOCKOUT_NAMES_MAX; i++) await lockout.failed(store, attempt(`${i}`), false);
   assert.equal(await isLocked('first'), false);
 });
+
+test('invented names do not make the node forget the failures of a real user', async () => {
+  const lockout = createLockout(testEnv());
+  const store = mapStore();
+  const settings = { threshold: 2, durationMs: MINUTE_MS, counterResetMs: MINUTE_MS, disabled: false };
+  const attempt = (user: string) => ({ accessor: 'a', user, settings });
+  await lockout.failed(store, attempt('ann'), true);
+  for (let i = 0; i < 2 * LOCKOUT_NAMES_MAX; i++) await lockout.failed(store, attempt(`${i}`), false);
+  await lockout.failed(store, attempt('ann'), true);
+  assert.equal(await store.read((tx) => lockout.isLocked(tx, attempt('ann'))), true);
+});

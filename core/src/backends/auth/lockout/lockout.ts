@@ -44,9 +44,18 @@ export interface Lockout {
 
 type Failures = { readonly count: number; readonly last: number; readonly lockedUntil: number };
 
+/** A longer name counts as several. */
+const NAME_CHARACTERS = 256;
+
 export function createLockout(env: Env): Lockout {
-  /** Guesses at one mount must not make the node forget those at another. */
-  const failures = new SharedCache<Failures>(LOCKOUT_NAMES_MAX);
+  /** Guesses at one mount must not make the node forget those at another, nor invented names those at a real user. */
+  const ofUsers = new SharedCache<Failures>(LOCKOUT_NAMES_MAX);
+  const ofOthers = new SharedCache<Failures>(LOCKOUT_NAMES_MAX);
+  const failuresOf = (key: string) => ofUsers.get(key) ?? ofOthers.get(key);
+  const forget = (key: string) => {
+    ofUsers.delete(key);
+    ofOthers.delete(key);
+  };
   const keyOf = (accessor: string, user: string) => `${accessor}/${user}`;
 
   async function storeLock(store: Store, accessor: string, lock: Lock): Promise<void> {
@@ -63,25 +72,28 @@ export function createLockout(env: Env): Lockout {
 
   return {
     async isLocked(tx, { accessor, user }) {
-      const { lockedUntil = 0, last = 0 } = failures.get(keyOf(accessor, user)) ?? {};
+      const { lockedUntil = 0, last = 0 } = failuresOf(keyOf(accessor, user)) ?? {};
       if (lockedUntil > nowFor(env.clock, last)) return true;
       const { until = 0, since = 0 } = (await getLock(tx, env, accessor, user)) ?? {};
       return until > nowFor(env.clock, since);
     },
 
-    hasFailures: ({ accessor, user }) => failures.get(keyOf(accessor, user)) !== undefined,
+    hasFailures: ({ accessor, user }) => failuresOf(keyOf(accessor, user)) !== undefined,
 
     async failed(store, { namespace, accessor, user, settings }, known) {
       const key = keyOf(accessor, user);
       const now = env.clock.now();
-      const before = failures.get(key);
+      const before = failuresOf(key);
       if (before !== undefined && before.lockedUntil > nowFor(env.clock, before.last)) return false;
       const again =
         before !== undefined && nowFor(env.clock, before.last) - before.last <= settings.counterResetMs;
       const count = (again ? before.count : 0) + 1;
       const locks = count >= settings.threshold;
       const until = locks ? now + settings.durationMs : 0;
-      failures.set(ownerOf(namespace, accessor), key, { count, last: now, lockedUntil: until });
+      const cache = known ? ofUsers : ofOthers;
+      forget(key);
+      const weight = Math.ceil(key.length / NAME_CHARACTERS);
+      cache.set(ownerOf(namespace, accessor), key, { count, last: now, lockedUntil: until }, weight);
       if (!locks) return true;
       env.log.named('core').write('warn', 'a user is locked out after too many failed logins', {
         mount_accessor: accessor,
@@ -93,12 +105,12 @@ export function createLockout(env: Env): Lockout {
 
     async succeeded(tx, { accessor, user }) {
       if ((await getLock(tx, env, accessor, user)) !== undefined) dropLock(tx, env, accessor, user);
-      tx.afterCommit(() => failures.delete(keyOf(accessor, user)));
+      tx.afterCommit(() => forget(keyOf(accessor, user)));
     },
 
     unlock(tx, accessor, user) {
       dropLock(tx, env, accessor, user);
-      tx.afterCommit(() => failures.delete(keyOf(accessor, user)));
+      tx.afterCommit(() => forget(keyOf(accessor, user)));
     },
   };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Charge, RateCounts } from './rate-counts.ts';
+import { type Charge, OWNED_GROUPS_MAX, RateCounts } from './rate-counts.ts';
 
 const charge = (rate: number, more: Partial<Charge> = {}): Charge => ({
   ...{ key: 'a', labels: {}, group: '192.0.2.1', groupsMax: 100 },
@@ -86,4 +86,18 @@ test('a client that waits for Retry-After is served, under every limit that it h
     pass(wait * 1000);
     assert.ok(allows(...charges));
   }
+});
+
+test("a tenant's quotas together remember only its share of clients, and another's still count theirs", () => {
+  const { counts, allows } = counting();
+  const of = (namespace: string, key: string, group: number) =>
+    charge(1, { key, labels: { namespace }, group: `${group}`, groupsMax: 10_000 });
+  for (let i = 0; i < OWNED_GROUPS_MAX / 2; i++) allows(of('shop', `q${i % 100}`, i));
+  const remembers = (namespace: string, key: string) => {
+    for (const group of [1, 2]) allows(of(namespace, key, group));
+    return !allows(of(namespace, key, 1));
+  };
+  assert.deepEqual([remembers('shop', 'new'), remembers('bank', 'other')], [false, true]);
+  counts.forget('q0');
+  assert.equal(remembers('shop', 'newer'), true);
 });

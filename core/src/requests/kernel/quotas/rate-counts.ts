@@ -3,6 +3,7 @@
  * resets the counts.
  */
 import type { Clock, Labels } from '../../../base/env.ts';
+import { type Owner, ownerOfPath, Shares } from '../../../base/shares.ts';
 
 /** One request under one rate limit. It is plain data, so that a request worker can send it to the writer. */
 export type Charge = {
@@ -12,7 +13,7 @@ export type Charge = {
   readonly labels: Labels;
   /** Requests with the same group share a count. */
   readonly group: string;
-  /** Beyond this many groups, the one whose interval began first is evicted. */
+  /** Beyond this many groups, or its namespace's share of all groups, the one whose interval began first is evicted. */
   readonly groupsMax: number;
   readonly rate: number;
   readonly intervalMs: number;
@@ -27,6 +28,12 @@ export type RateCountResult = {
 
 type Count = { readonly begun: number; readonly used: number; readonly blockedUntil: number };
 
+/** The counts of one quota by group. Only those of a namespace's quota have an owner. */
+type Counts = { readonly groups: Map<string, Count>; readonly owner: Owner | undefined };
+
+/** The groups of all quotas that namespaces own, which tenants share: some 80 MB. */
+export const OWNED_GROUPS_MAX = 500_000;
+
 const REMAINING = 'x-ratelimit-remaining';
 
 /** Rounded up, so that a client that waits this long is served. */
@@ -36,7 +43,8 @@ const maxOf = ({ rate }: Charge) => Math.max(1, Math.round(rate));
 
 export class RateCounts {
   readonly #clock: Pick<Clock, 'monotonic'>;
-  readonly #byQuota = new Map<string, Map<string, Count>>();
+  readonly #byQuota = new Map<string, Counts>();
+  #shares = new Shares(OWNED_GROUPS_MAX);
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
@@ -61,24 +69,35 @@ export class RateCounts {
 
   /** Drops the counts of the quota at this storage key, after it was written or deleted. */
   forget(key: string): void {
+    const { groups, owner } = this.#byQuota.get(key) ?? {};
+    if (groups && owner) this.#shares.change(owner, -groups.size);
     this.#byQuota.delete(key);
   }
 
   clear(): void {
     this.#byQuota.clear();
+    this.#shares = new Shares(OWNED_GROUPS_MAX);
   }
 
   /** The time until this limit admits the client again. */
   #waitMs(charge: Charge): number {
-    const known = this.#byQuota.get(charge.key)?.get(charge.group);
+    const known = this.#byQuota.get(charge.key)?.groups.get(charge.group);
     if (known === undefined || known.used < maxOf(charge)) return 0;
     return (known.blockedUntil || known.begun + charge.intervalMs) - this.#clock.monotonic();
   }
 
+  #begin({ key, labels: { namespace } }: Charge): Counts {
+    const counts = {
+      groups: new Map(),
+      owner: namespace === undefined ? undefined : ownerOfPath(`${namespace}/`),
+    };
+    this.#byQuota.set(key, counts);
+    return counts;
+  }
+
   #count(charge: Charge): RateCountResult {
     const { key, group, intervalMs, blockMs } = charge;
-    const counts = this.#byQuota.get(key) ?? new Map<string, Count>();
-    this.#byQuota.set(key, counts);
+    const { groups: counts, owner } = this.#byQuota.get(key) ?? this.#begin(charge);
     const now = this.#clock.monotonic();
     const max = maxOf(charge);
     const known = counts.get(group);
@@ -90,8 +109,12 @@ export class RateCounts {
     // Keep the map ordered by the start of each interval.
     if (!isSameInterval) counts.delete(group);
     counts.set(group, { begun, used: allowed ? used + 1 : used, blockedUntil });
-    const [oldest] = counts.keys();
-    if (counts.size > charge.groupsMax && oldest !== undefined) counts.delete(oldest);
+    if (known === undefined) {
+      const [oldest = group] = counts.keys();
+      const isFull = counts.size > charge.groupsMax || (owner && this.#shares.available(owner) === 0);
+      if (isFull && oldest !== group) counts.delete(oldest);
+      else if (owner) this.#shares.change(owner, 1);
+    }
     const reset = blockedUntil === 0 ? intervalMs - (now - begun) : blockMs;
     const headers = {
       'x-ratelimit-limit': String(max),

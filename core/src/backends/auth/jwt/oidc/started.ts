@@ -36,6 +36,8 @@ type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 const LOGIN_MS_MAX = 10 * 60_000;
 /** The limit for all mounts together: far more than log in within that time. */
 const LOGINS_MAX = 50_000;
+/** A longer login counts as several: what a browser posts comes from a caller without a token. */
+const LOGIN_CHARACTERS = 1024;
 
 const LOGINS_BY_STATE: PoolSlot<SharedCache<PendingLogin>> = {
   create: () => new SharedCache(LOGINS_MAX),
@@ -43,7 +45,11 @@ const LOGINS_BY_STATE: PoolSlot<SharedCache<PendingLogin>> = {
 };
 
 function storeLogin({ instance }: Mount, state: string, login: PendingLogin): void {
-  instance.pool(LOGINS_BY_STATE).set(ownerOfMount(instance, login.remoteAddress), state, login);
+  const text = JSON.stringify([state, login]);
+  // Copies, because a string that was cut from a request's body keeps all of that in memory.
+  const [key, copy]: [string, PendingLogin] = JSON.parse(text);
+  const weight = Math.ceil(text.length / LOGIN_CHARACTERS);
+  instance.pool(LOGINS_BY_STATE).set(ownerOfMount(instance, login.remoteAddress), key, copy, weight);
 }
 
 function find({ env, instance }: Mount, state: string): PendingLogin | undefined {
