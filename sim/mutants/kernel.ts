@@ -27,9 +27,9 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'audit-comes-last',
     file: 'requests/kernel/matrix/matrix.ts',
-    find: "'auditRequest',\n      { open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: [",
+    find: "'auditRequest',\n      { open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n      { open: ['auditDeferred'] },\n    ],\n    after: [",
     replace:
-      "{ open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n    ],\n    after: ['auditRequest', ",
+      "{ open: ['refuseLocked'] },\n      'place',\n      'handle',\n      'confirmWhole',\n      { open: ['forgetFailures', 'requireMfa'] },\n      'grantToken',\n      'registerLease',\n      'compose',\n      'wrap',\n      'reserveLeases',\n      { open: ['auditDeferred'] },\n    ],\n    after: ['auditRequest', ",
     breaks: 'the audit entry is written after the request takes effect',
     profile: 'audited',
   },

@@ -22,6 +22,7 @@ export type Resource =
   | 'key_threads'
   | 'password_threads'
   | 'mount_table'
+  | 'audit_log'
   | 'subscriptions'
   | 'prefix_revocations';
 

@@ -120,6 +120,8 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
   const audit: Partial<Core['audit']> = {
     request: async () => undefined,
     response: async () => undefined,
+    refusal: async () => undefined,
+    omitsRefusal: () => false,
     localRecord: async () => undefined,
     devices: () => [],
     isFailing: () => false,

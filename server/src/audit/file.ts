@@ -8,7 +8,6 @@ import { constants, type FileHandle, lstat, open, statfs } from 'node:fs/promise
 import { dirname } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
 import type { Metrics } from '@holdfast/core/base/env';
-import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { slicesOf } from '@holdfast/core/base/pace';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
@@ -16,6 +15,8 @@ import { SingleFlight } from '@holdfast/core/base/single-flight';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 import { reportAuditDisk } from '../disk-metrics.ts';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
+import { Backlog } from './backlog.ts';
+import { DiskShares } from './disk-shares.ts';
 import { isJournal, requireJournalSpace } from './journal.ts';
 import { Rotation, type RotationSettings } from './rotation.ts';
 import { pipeDevice, standardDevice } from './streams.ts';
@@ -23,7 +24,7 @@ import { type PathRules, resolveTarget } from './target.ts';
 
 export type FileRules = PathRules & {
   readonly rotation?: RotationSettings | undefined;
-  /** Receives the gauges of the file's disk. */
+  /** Receives the gauges of the file's disk, and what rotation deletes. */
   readonly metrics?: Metrics;
 };
 
@@ -76,6 +77,10 @@ class FileDevice implements AuditDevice {
   readonly #rules: FileRules;
   #file: OpenFile | undefined;
   #waiting: PendingLine[] = [];
+  readonly #backlog = new Backlog();
+  /** One of these two bounds what an owner takes. Both outlast a reopening of the same path. */
+  #rotation: Rotation | undefined;
+  #shares: DiskShares | undefined;
   #stopGauges: (() => void) | undefined;
   /** Serializes the operations on the file. */
   readonly #work = new Mutex();
@@ -90,12 +95,14 @@ class FileDevice implements AuditDevice {
     return this.#file?.place;
   }
 
+  get shares(): DiskShares | undefined {
+    return this.#shares?.isScarce ? this.#shares : undefined;
+  }
+
   write(line: string): Promise<void> {
     // Start the gauges at the first write, because a probe opens the device only briefly.
     this.#stopGauges ??= this.#rules.metrics && reportAuditDisk(this.#rules.metrics, dirname(this.#path));
-    if (this.#waiting.length >= AUDIT_LINES_WAITING_MAX) {
-      return Promise.reject(new Congested('audit file is too slow'));
-    }
+    if (!this.#backlog.add(line)) return Promise.reject(new Congested('audit file is too slow'));
     return new Promise((resolveLine, reject) => {
       this.#waiting.push({ line, resolve: resolveLine, reject });
       if (this.#waiting.length === 1) void this.#work.run(() => this.#flush());
@@ -119,7 +126,10 @@ class FileDevice implements AuditDevice {
 
   close(): Promise<void> {
     this.#stopGauges?.();
-    return this.#work.run(() => this.#drop());
+    return this.#work.run(async () => {
+      await this.#drop();
+      await this.#rotation?.stop();
+    });
   }
 
   async #flush(): Promise<void> {
@@ -137,6 +147,7 @@ class FileDevice implements AuditDevice {
           : new Fault(`could not write to ${this.#path}: ${reasonOf(cause)}`, cause);
       for (const { reject } of lines) reject(error);
     }
+    for (const { line } of lines) this.#backlog.remove(line);
   }
 
   /** Appends a block. After a failure it reopens the file and retries once, because the file may have been moved to another disk. */
@@ -152,9 +163,10 @@ class FileDevice implements AuditDevice {
   async #appendOnce(block: string): Promise<void> {
     if (this.#file === undefined) throw new Fault('audit file is closed');
     try {
-      const file = this.#file.rotation
+      const file = this.#rotation
         ? await this.#withFreeSpace(this.#file, Buffer.byteLength(block))
         : this.#file;
+      this.#shares?.count(block.length);
       await writeWhole(file.handle.fd, file.torn ? `\n${block}` : block);
       file.torn = false;
     } catch (error) {
@@ -166,7 +178,7 @@ class FileDevice implements AuditDevice {
 
   /** Frees space for `bytes` if needed. Returns `file`, or its successor after a rotation. */
   async #withFreeSpace(file: OpenFile, bytes: number, reopens = REOPENS_MAX): Promise<OpenFile> {
-    const { rotation, handle } = file;
+    const [rotation, { handle }] = [this.#rotation, file];
     if (!rotation || rotation.take(bytes) || (await rotation.freeSpaceFor(await handle.stat(), bytes)))
       return file;
     if (reopens === 0) throw new Fault(`${this.#path} is replaced whenever it is opened`);
@@ -175,8 +187,18 @@ class FileDevice implements AuditDevice {
 
   async #open(): Promise<OpenFile> {
     await this.#drop();
-    this.#file = await openAppending(this.#path, this.#mode, this.#rules);
-    return this.#file;
+    const file = await openAppending(this.#path, this.#mode, this.#rules);
+    this.#file = file;
+    const { place: path } = file;
+    const { rotation, metrics } = this.#rules;
+    if ((this.#rotation ?? this.#shares)?.path !== path) {
+      const isFile = path !== '/dev/null';
+      this.#rotation = isFile && rotation ? new Rotation(path, rotation, metrics) : undefined;
+      this.#shares = isFile && !rotation ? new DiskShares(path) : undefined;
+    }
+    this.#rotation?.reopened();
+    await this.#shares?.measure();
+    return file;
   }
 
   async #drop(): Promise<void> {
@@ -202,7 +224,6 @@ type OpenFile = {
   readonly handle: FileHandle;
   /** The file's path, with symbolic links resolved. */
   readonly place: string;
-  readonly rotation: Rotation | undefined;
   /** The file ends with a partial line, left by a full disk or a crash, and needs a line break first. */
   torn: boolean;
 };
@@ -227,11 +248,9 @@ async function openAppending(path: string, mode: number | undefined, rules: File
     if ((stats.mode & 0o111) !== 0 && !isNull) throw badRequest('audit file has executable permissions');
     if (stats.nlink > 1) throw badRequest('audit file has a second name (hard link)');
     if (mode !== undefined && stats.isFile()) await handle.chmod(mode);
-    const rotation = rules.rotation && !isNull ? new Rotation(target, rules.rotation) : undefined;
     return {
       handle,
       place: target,
-      rotation,
       torn: stats.size > 0 && (await lastByte(target, stats.size)) !== LINE_BREAK,
     };
   } catch (error) {

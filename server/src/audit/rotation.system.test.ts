@@ -88,13 +88,20 @@ test('beside the data it leaves space for writes: it deletes early, then fails, 
   const { write, names } = await deviceIn(t, folder, { bytes: 64 * MIB }, folder);
   await write(3000);
   assert.ok(freeBytes(folder) > enoughBytes(140 * MIB));
-  const before = names();
+  // The deletion of the oldest file may be under way.
+  const [, oldest, ...before] = names();
   writeFileSync(join(folder, 'data'), Buffer.alloc(40 * MIB));
   await eventually(
     () => write(1).then(() => '', String),
     (error) => /no space left on device/.test(error),
   );
-  assert.deepEqual(names(), before, 'no file is deleted in vain');
+  assert.deepEqual(
+    names()
+      .slice(1)
+      .filter((name) => name !== oldest),
+    before,
+    'no file is deleted in vain',
+  );
   rmSync(join(folder, 'data'));
   await write(1);
 });

@@ -3,9 +3,9 @@ import { constants, open } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
-import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Fault } from '@holdfast/core/base/refusal';
 import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
+import { Backlog } from './backlog.ts';
 
 /** How long a reader may take for one line before it counts as stalled, ms. */
 const READER_MS_MAX = 1000;
@@ -20,7 +20,7 @@ class StreamDevice implements AuditDevice {
   readonly #stream: Writable;
   readonly #close: () => void;
   readonly #readerMsMax: number;
-  #waiting = 0;
+  readonly #backlog = new Backlog();
   #isStalled = false;
 
   constructor(stream: Writable, place: string, readerMsMax: number, close: () => void = () => undefined) {
@@ -31,10 +31,9 @@ class StreamDevice implements AuditDevice {
   }
 
   write(line: string): Promise<void> {
-    if (this.#isStalled || this.#waiting >= AUDIT_LINES_WAITING_MAX) {
+    if (this.#isStalled || !this.#backlog.add(line)) {
       return Promise.reject(new (this.#isStalled ? Fault : Congested)(`nobody reads ${this.place}`));
     }
-    this.#waiting += 1;
     return new Promise((resolve, reject) => {
       const late = setTimeout(() => {
         this.#isStalled = true;
@@ -42,7 +41,7 @@ class StreamDevice implements AuditDevice {
       }, this.#readerMsMax);
       this.#stream.write(`${line}\n`, (error) => {
         clearTimeout(late);
-        this.#waiting -= 1;
+        this.#backlog.remove(line);
         this.#isStalled = false;
         if (error) reject(error);
         else resolve();

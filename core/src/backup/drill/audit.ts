@@ -42,6 +42,11 @@ export class DrillAudit implements AuditSink {
     await this.#broker?.response(this.#marked(record));
   }
 
+  async refusal(record: AuditRecord, hasRequestLine: boolean): Promise<void> {
+    if (!hasRequestLine) this.#broker?.changed([HEADERS_KEY]);
+    await this.#broker?.refusal(this.#marked(record), hasRequestLine);
+  }
+
   /** Writes an entry to this node's local audit record, through the cluster's own broker. */
   localRecord(record: AuditRecord, what?: string): Promise<void> {
     return this.#deps.audit.localRecord(this.#marked(record), what);

@@ -57,6 +57,7 @@ const CALLER = {
   },
   tokenText: 'hvs.token',
   policies: ['default', 'of-group'],
+  acl: { grantingPolicies: () => [{ name: 'default' }] },
 } as unknown as Caller;
 
 function request(fields: Partial<Request> = {}): Request {
@@ -74,6 +75,8 @@ function request(fields: Partial<Request> = {}): Request {
 }
 
 const RECORD: AuditRecord = { request: request(), caller: CALLER, mount: MOUNT };
+
+const AUTHORIZED: AuditRecord = { ...RECORD, allowed: true, asked: { path: 'secret/a' } };
 
 type Device = AuditDevice & { readonly lines: string[]; broken: boolean; closed: boolean; reopened: number };
 
@@ -163,7 +166,10 @@ test('the line of a large batch is hashed like any other', async () => {
   const { salt } = await enable('file');
   const hmac = auditHmac(env.crypto, salt);
   const texts = [...Array.from({ length: 3000 }, (_, i) => `text ${i}`), 'x'.repeat(2_000_000)];
-  await broker.request({ ...RECORD, request: request({ body: { batch: texts.map((text) => ({ text })) } }) });
+  await broker.request({
+    ...AUTHORIZED,
+    request: request({ body: { batch: texts.map((text) => ({ text })) } }),
+  });
   const { batch } = (last('file')['request'] as { readonly data: { readonly batch: unknown } }).data;
   assert.deepEqual(
     batch,
@@ -795,4 +801,75 @@ test('R25: a DR operation fails when neither the local record nor the log takes 
     );
   }
   assert.deepEqual(taken, ['info DR operation', 'error could not write to the local record: DR operation']);
+});
+
+test('an entry and the hashes in it are bounded, wherever its request is large', async () => {
+  const { broker, enable, devices, env } = world();
+  await enable('hashed');
+  await enable('raw', { log_raw: 'true' });
+  const long = '\u0001'.repeat(1_000_000);
+  const names = Array.from({ length: 20_000 }, (_, i) => `name-${i}`);
+  const wide = Object.fromEntries(names.map((name) => [name, name]));
+  const token = { ...CALLER.token, displayName: long, metadata: wide, policies: names };
+  const acl = { ...CALLER.acl, grantingPolicies: () => names.map((name) => ({ name })) };
+  const caller = { ...CALLER, token, policies: names, acl };
+  for (const data of [
+    { batch: Array(10).fill(Array(24_000).fill(1)) },
+    wide,
+    { [long]: 1, shown: long, keys: long },
+  ]) {
+    const large = {
+      request: request({ body: data, headers: { 'user-agent': long } }),
+      envelope: { data, warnings: names },
+      response: { headers: wide },
+    };
+    for (const [record, lengthMax] of [
+      [{ ...AUTHORIZED, ...large, caller }, 1400 * 1024],
+      [{ ...RECORD, ...large, caller: undefined }, 110 * 1024],
+      [{ ...RECORD, ...large, caller: undefined, errors: [long], status: 500 }, 110 * 1024],
+    ] as const) {
+      await broker.response(record);
+      for (const { lines } of [...devices.values()]) {
+        const line = lines.at(-1) ?? '';
+        assert.ok(line.length < lengthMax, `${line.length}`);
+        assert.equal(JSON.parse(line).request.path, 'secret/a');
+        assert.ok(line.includes('[truncated]'));
+      }
+    }
+  }
+  assert.equal(env.metrics.value('holdfast.audit.entries_truncated'), 9);
+});
+
+test('a large field does not hide the fields after it', async () => {
+  const { env, broker, enable, last } = world();
+  const hmac = auditHmac(env.crypto, (await enable('file')).salt);
+  const body = { padding: Array(25_000).fill('x'), policies: ['admin'] };
+  await broker.request({ ...AUTHORIZED, request: request({ body }) });
+  const { padding, policies } = (last('file')['request'] as { data: typeof body }).data;
+  assert.deepEqual([padding[0], padding.at(-1), policies], [hmac('x'), '[truncated]', [hmac('admin')]]);
+});
+
+test('refusals over their budget are counted in a summary, and hide none from other sources', async () => {
+  const { env, broker, enable, lines, last } = world();
+  await enable('file', { skip_test: 'true' });
+  const refused = { errors: ['permission denied'], status: 403 };
+  const from = (remoteAddress: string): AuditRecord => ({
+    ...refused,
+    request: request({ remoteAddress, path: 'x'.repeat(4000) }),
+    caller: undefined,
+    mount: undefined,
+  });
+  for (let i = 0; i < 2000; i++) await broker.refusal(from('203.0.113.7'), false);
+  const written = lines('file').length / 2;
+  assert.ok(written > 400 && written < 600, `${written}`);
+  const others = [from('192.0.2.1'), { ...RECORD, ...refused }, { ...AUTHORIZED, ...refused, status: 404 }];
+  for (const record of others) await broker.refusal(record, false);
+  await broker.refusal(from('203.0.113.7'), true);
+  assert.equal(lines('file').length, 2 * written + 7);
+  await env.clock.advance(10_000);
+  const { path, data } = last('file')['request'] as Json;
+  const count = 2000 - written;
+  assert.deepEqual([path, data], ['sys/audit/omitted', { count, sources: { '203.0.113.7': count } }]);
+  assert.equal(env.metrics.value('holdfast.audit.refusals_omitted'), count);
+  assert.equal(broker.omitsRefusal(from('203.0.113.7')), false);
 });

@@ -31,7 +31,14 @@ export type AuditRecord = {
   /** Why the request was refused, and the status of that response. */
   readonly errors?: readonly string[];
   readonly status?: number;
+  /** The request line of this login waited until its credentials were accepted. */
+  readonly isDeferred?: boolean;
 };
+
+/** Whether a policy has granted the request. Anybody can send the others, so their lines get less room. */
+export function isAuthorized({ allowed, asked }: AuditRecord): boolean {
+  return allowed === true && asked !== undefined;
+}
 
 /** The fields `auth` and `request` of a line, and the inputs that they were built from. */
 export type LineHead = {
@@ -48,12 +55,13 @@ export type DeviceState = { readonly path: string; readonly isFailing: boolean }
  * The result of relayed lines. False if the device is no longer in the table. A device that writes lines one by one gives a
  * result for each.
  */
-export type Relayed = boolean | readonly boolean[];
+export type Relayed = boolean | readonly LineResult[];
+export type LineResult = 'written' | 'failed' | 'no-share-left';
 
 /** How to test a device. `write` sends a test line. `retry` does so unless the device is in use and has accepted its last line. */
 export type AuditTest = 'open' | 'retry' | 'write';
 
-export type AuditSink = Pick<AuditBroker, 'request' | 'response' | 'localRecord'>;
+export type AuditSink = Pick<AuditBroker, 'request' | 'response' | 'refusal' | 'localRecord'>;
 
 export interface AuditBroker {
   /** True before `start` and after `stop`. Then `request` and `response` reject with Refusal 503. */
@@ -66,10 +74,20 @@ export interface AuditBroker {
   test(how: AuditTest): Promise<string | undefined>;
   /** Whether every device works, and gets this line synchronously within `request`, so that no later line can overtake it. */
   takesAtOnce(record: AuditRecord): boolean;
-  /** Writes the request line to every device that selects it. Throws if none of them accepted it (fail closed). */
+  /** Whether `refusal` would only count this request. */
+  omitsRefusal(record: AuditRecord): boolean;
+  /**
+   * Writes the request line to every device that selects it. Throws if none of them accepted it (fail closed), and `OverShare` if
+   * that is because the request's owner has used up its share.
+   */
   request(record: AuditRecord): Promise<void>;
   /** Like `request`, for the response line. */
   response(record: AuditRecord): Promise<void>;
+  /**
+   * Writes the missing lines of a refused request. One that has no request line yet is only counted, if it is not authorized and
+   * such refusals are over their budget, or if its owner has no share left.
+   */
+  refusal(record: AuditRecord, hasRequestLine: boolean): Promise<void>;
   /** Writes lines that a request worker has built. Rejects when they fail together. */
   writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed>;
   /**

@@ -139,5 +139,9 @@ test("of a worker's lines, one that the device refuses fails alone", async () =>
   });
   const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
   await broker.start();
-  assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [true, false, true]);
+  assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [
+    'written',
+    'failed',
+    'written',
+  ]);
 });

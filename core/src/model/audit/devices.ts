@@ -12,6 +12,7 @@
  *   -    A device that cannot be opened stays in use as a failing one and is tried again: an audit log must not
  *        end silently because a disk was late.
  *   -    A device that hangs blocks only requests that no other device could log, and never a role change or a seal that has begun.
+ *   -    A request that is served has both of its lines. Only refusals are omitted, and a summary counts them.
  *   -    A line goes to the devices of the table as it was when the line came, or later. A stopped broker accepts none.
  */
 
@@ -25,11 +26,30 @@ import { paceOf, runPaced, runSync, type Steps } from '../../base/pace.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { Reloader } from '../../base/reloader.ts';
+import { createScope, type Scope } from '../../base/scope.ts';
+import { OverShare } from '../../base/shares.ts';
 import { SingleFlight } from '../../base/single-flight.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import type { AuditBroker, AuditRecord, AuditSink, AuditTest, DeviceState, Relayed } from './broker.ts';
-import { type AuditDevice, Congested, type OpenDevice, Unreachable } from './device.ts';
-import { auditLine, knownHead, type LineStyle, testLine } from './entry.ts';
+import { isRead } from '../logical/request.ts';
+import {
+  type AuditBroker,
+  type AuditRecord,
+  type AuditSink,
+  type AuditTest,
+  type DeviceState,
+  isAuthorized,
+  type LineResult,
+  type Relayed,
+} from './broker.ts';
+import {
+  type AuditDevice,
+  Congested,
+  LONG_LINE_MIN,
+  NoShareLeft,
+  type OpenDevice,
+  Unreachable,
+} from './device.ts';
+import { auditLine, knownHead, type LineStyle, omissionLine, testLine } from './entry.ts';
 import { HangWatch, Hung } from './hang-watch.ts';
 import {
   type AuditedHeaders,
@@ -37,9 +57,10 @@ import {
   getAuditedHeaders,
   KEY as HEADERS_KEY,
 } from './headers.ts';
-import { type Hashing, hashingOf } from './hmac.ts';
+import { CUT, type Hashing, hashingOf, NAME_LENGTH_MAX } from './hmac.ts';
 import { boolOption, lineOptions } from './options.ts';
 import { probeDevice } from './probe.ts';
+import { RefusalBudget } from './refusal-budget.ts';
 import {
   EVERYTHING,
   type FilterInput,
@@ -130,6 +151,16 @@ const FALLBACK_METRICS = {
   miss: 'vault.audit.fallback.miss',
 } as const;
 
+/** Omitted refusals are summarized after this long. */
+const SUMMARY_MS = 10_000;
+
+const NO_SHARE_LEFT = new NoShareLeft('no share of the audit device is left');
+const OVER_SHARE = new OverShare(
+  'audit_log',
+  429,
+  "requests of this kind, mount or namespace have used their share of the audit log's disk; an operator must free space or set audit_log_max_size",
+);
+
 /** Data of this many characters holds at most 512 values: a millisecond or two of hashing. */
 const SMALL_LENGTH_MAX = 4096;
 
@@ -161,11 +192,15 @@ class Broker implements AuditBroker {
   #localRecord: Promise<AuditDevice> | undefined;
   /** Lines of the local audit log are hashed with a per-process salt, since they need not be compared. */
   readonly #localHashing: Hashing;
+  readonly #refusals: RefusalBudget;
+  /** Owns the wait for the next summary. */
+  #summary: Scope | undefined;
 
   constructor(deps: AuditBrokerDeps) {
     this.#deps = deps;
     this.#log = deps.env.log.named('audit');
     this.#localHashing = hashingOf(deps.env.crypto, uuid(deps.env.entropy));
+    this.#refusals = new RefusalBudget(deps.env.clock);
   }
 
   get isStopped(): boolean {
@@ -269,7 +304,7 @@ class Broker implements AuditBroker {
   takesAtOnce(record: AuditRecord): boolean {
     if (this.#settings === undefined || this.#settings.current() !== undefined) return false;
     for (const { device, failing } of this.#opened.values()) {
-      if (device === undefined || failing !== undefined) return false;
+      if (device === undefined || failing !== undefined || device.shares !== undefined) return false;
     }
     return isSmall(record, dataOf(record, true));
   }
@@ -282,15 +317,69 @@ class Broker implements AuditBroker {
     return this.#deps.divertTo?.response(record) ?? this.#writeAll('response', record);
   }
 
+  omitsRefusal(record: AuditRecord): boolean {
+    return !isAuthorized(record) && this.#refusals.isSpent(record);
+  }
+
+  async refusal(record: AuditRecord, hasRequestLine: boolean): Promise<void> {
+    if (this.#deps.divertTo !== undefined) return this.#deps.divertTo.refusal(record, hasRequestLine);
+    if (!hasRequestLine && this.omitsRefusal(record)) return this.#omit(record);
+    try {
+      if (!hasRequestLine) await this.#writeAll('request', record);
+      await this.#writeAll('response', record);
+    } catch (error) {
+      if (error === OVER_SHARE) this.#omit(record);
+      // The reason for refusing an authorized request, such as a missing secret, is not revealed unaudited.
+      if (error !== OVER_SHARE || isAuthorized(record)) throw error;
+    }
+  }
+
+  #omit(record: AuditRecord): void {
+    const { metrics, timers } = this.#deps.env;
+    metrics.increment('holdfast.audit.refusals_omitted');
+    if (!this.#refusals.omit(record)) return;
+    this.#summary = createScope();
+    timers.sleep(SUMMARY_MS, this.#summary.signal).then(
+      () => this.#summarize(),
+      () => undefined,
+    );
+  }
+
+  /** Reports the omitted refusals to the server's log and to the general devices. No request waits for that. */
+  #summarize(): void {
+    const sources = this.#refusals.takeOmitted();
+    if (sources.size === 0) return;
+    const { entropy, clock } = this.#deps.env;
+    const count = sources.values().reduce((sum, one) => sum + one);
+    this.#log.write('warn', 'too many requests were refused to give each an audit entry', { omitted: count });
+    const line = omissionLine(uuid(entropy), clock.now(), { count, sources: Object.fromEntries(sources) });
+    for (const opened of selected([...this.#opened.values()], TEST_INPUT)) {
+      if (!works(opened)) continue;
+      opened.device
+        ?.write(runSync(withoutExcluded(line, opened.selection)))
+        .catch((error: unknown) => this.#logFailure(opened, 'write', error));
+    }
+  }
+
   async writeRelayed(deviceUuid: string, lines: readonly string[]): Promise<Relayed> {
     const loading = this.#settings?.current();
     if (loading !== undefined) await loading;
     if (this.isStopped) throw new Refusal(503, STOPPED);
     for (const opened of this.#opened.values()) {
       if (opened.entry.uuid !== deviceUuid) continue;
-      if (opened.device?.takesBlocks) return this.#writeOfWorker(opened, lines.join('\n')).then(() => true);
-      const results = await Promise.allSettled(lines.map((line) => this.#writeOfWorker(opened, line)));
-      return results.map(({ status }) => status === 'fulfilled');
+      const { takesBlocks, shares } = opened.device ?? {};
+      const length = lines.reduce((sum, line) => sum + line.length + 1, 0);
+      if (takesBlocks && shares === undefined && length < LONG_LINE_MIN)
+        return this.#writeOfWorker(opened, lines.join('\n')).then(() => true);
+      const results = lines.map((line): LineResult | Promise<LineResult> =>
+        shares?.admits(line) === false
+          ? 'no-share-left'
+          : this.#writeOfWorker(opened, line).then(
+              () => 'written',
+              () => 'failed',
+            ),
+      );
+      return Promise.all(results);
     }
     return false;
   }
@@ -421,6 +510,8 @@ class Broker implements AuditBroker {
 
   async stop(): Promise<void> {
     this.#settings = undefined;
+    void this.#summary?.end();
+    this.#summarize();
     const devices = [...this.#opened.values(), ...this.#prepared.values()];
     this.#opened.clear();
     this.#prepared.clear();
@@ -512,6 +603,8 @@ class Broker implements AuditBroker {
     const devices = this.#devicesFor(record);
     if (devices.length === 0) return metrics.increment(FALLBACK_METRICS.miss);
     const failures: [OpenedDevice, unknown][] = [];
+    let overShare = 0;
+    let longest = '';
     const canDoWithout = () => ABOUT_DEVICES.test(record.request.path) || devices.some(works);
     const writes = devices.map(async (opened) => {
       let { device } = opened;
@@ -528,17 +621,32 @@ class Broker implements AuditBroker {
           line = await runPaced(lineFor(opened, auditLine(type, record, style, now)), pace);
           await pace();
         }
+        if (line.length > longest.length) longest = line;
+        if (device.shares?.admits(line) === false) throw NO_SHARE_LEFT;
         await this.#waitFor(opened, device.write.bind(device, line), canDoWithout, line.length);
         this.#noteSuccess(opened);
         if (opened.selection.isFallback) metrics.increment(FALLBACK_METRICS.success);
       } catch (error) {
+        if (error instanceof NoShareLeft) {
+          overShare += 1;
+          return metrics.increment('holdfast.audit.over_share');
+        }
         this.#dropUnreachable(opened, device, error);
         failures.push([opened, error]);
         if (!(error instanceof DeviceGone)) metrics.increment('vault.audit.sink.failure');
       }
     });
     for (const write of writes) await write;
-    const isAccepted = failures.length < devices.length;
+    if (longest.length > NAME_LENGTH_MAX / 2 && longest.includes(CUT))
+      metrics.increment('holdfast.audit.entries_truncated');
+    // The response line repeats the request line, which may have been written before the request was refused.
+    if (type === 'response' && record.status !== undefined && !isAuthorized(record))
+      this.#refusals.charge(record, 2 * longest.length);
+    const isAccepted = failures.length + overShare < devices.length;
+    // After a write has taken effect, its client must not be told to try again.
+    const mayRetry = type === 'request' || record.status !== undefined || isRead(record.request);
+    const isRepair = isAuthorized(record) && ABOUT_DEVICES.test(record.request.path);
+    if (overShare === devices.length && mayRetry && !isRepair) throw OVER_SHARE;
     if (!isAccepted && rebuilds < REBUILDS_MAX && failures.some(([, error]) => error instanceof DeviceGone))
       return this.#writeAll(type, record, rebuilds + 1);
     const effect = isAccepted ? '' : NONE_WORKS;

@@ -1,13 +1,14 @@
 /**
  * The lines of an audit log, in the JSON form Vault's documentation shows. A request line is written before the request has an
  * effect, a response line before the client gets its response. The "head" of a line is its `auth` and `request` fields, which the
- * response line reuses if they have not changed. Values are hashed unless the device is `raw` (`log_raw`).
+ * response line reuses if they have not changed. Values are hashed unless the device is `raw` (`log_raw`). Each
+ * field that a caller can make large is cut off at a limit.
  */
 
 import { isObject } from '@holdfast/api/values';
 import { tryText } from '../../base/bytes.ts';
 import { isUuid } from '../../base/ids.ts';
-import { jsonText, quoted } from '../../base/json-text.ts';
+import { quoted } from '../../base/json-text.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
 import type { Steps } from '../../base/pace.ts';
 import type { RecentlyUsed } from '../../base/recently-used.ts';
@@ -21,10 +22,10 @@ import { type MountEntry, mountRequestPath, publicType } from '../mounts/mount.t
 import { innerToken, isLongToken } from '../tokens/imported/long-token.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { SERVICE_PREFIX } from '../tokens/token-text.ts';
-import type { AuditRecord, LineHead } from './broker.ts';
-import { field, jsonField, objectField } from './fields.ts';
+import { type AuditRecord, isAuthorized, type LineHead } from './broker.ts';
+import { FIELD_LENGTH_MAX, field, jsonField, objectField } from './fields.ts';
 import type { AuditedHeaders } from './headers.ts';
-import { type Hashing, type HashRules, hashedJson } from './hmac.ts';
+import { CUT, type Hashing, hashedJson, NAME_LENGTH_MAX, quotedWithin } from './hmac.ts';
 import type { LineOptions } from './options.ts';
 
 /** How one device shows values. */
@@ -49,6 +50,9 @@ type TokenFields = { readonly token: TokenEntry; readonly all: readonly string[]
 /** Memory of `TokenFields`, besides the strings of their token. */
 const TOKEN_OVERHEAD_BYTES = 900;
 
+/** The length of the data of a request, and of its response. Anybody can send a request that no policy has granted. */
+const DATA_LENGTH_MAX = { authorized: 512 * 1024, other: 16 * 1024 } as const;
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Builds one line, without its line break. `now` is ms since 1970. */
@@ -62,7 +66,10 @@ export function* auditLine(
   const head = known?.text ?? (yield* headFields(record, style, now));
   if (known === undefined) record.heads?.push({ style, record, now, text: head });
   const response = type === 'response' ? yield* responseField(record, style) : '';
-  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${field('error', errorOf(record))}}`;
+  const error = errorOf(record);
+  const end =
+    jsonField('error', error && quotedWithin(error, NAME_LENGTH_MAX)) + field('deferred', record.isDeferred);
+  return `{"time":"${rfc3339(now)}","type":"${type}"${head}${response}${end}}`;
 }
 
 /** Returns the head of an earlier line of the request, if it is valid for this line too. */
@@ -85,12 +92,21 @@ function isSameHead({ record: before, now: then }: LineHead, record: AuditRecord
 
 /** The line that a new device must accept before it is used. */
 export function testLine(id: string, now: number): string {
-  return JSON.stringify({
+  return JSON.stringify(ownEntry(id, now, { path: 'sys/audit/test' }));
+}
+
+/** The line that counts refused requests which have no lines of their own. */
+export function omissionLine(id: string, now: number, data: Fields): string {
+  return JSON.stringify({ ...ownEntry(id, now, { path: 'sys/audit/omitted', data }), omitted: true });
+}
+
+function ownEntry(id: string, now: number, request: Fields): Fields {
+  return {
     time: rfc3339(now),
     type: 'request',
     auth: { token_type: 'default' },
-    request: { id, operation: 'update', namespace: { id: 'root' }, path: 'sys/audit/test' },
-  });
+    request: { id, operation: 'update', namespace: { id: 'root' }, ...request },
+  };
 }
 
 /**
@@ -113,6 +129,7 @@ const CLASSES: ReadonlyMap<number, string> = new Map([
   [413, 'invalid request'],
 ]);
 
+const RECOVERY = 'sys/recovery/recover';
 /** These fields say what was recovered, as the path of any other write does. */
 const OF_RECOVERY: readonly string[] = ['snapshot_id', 'path', 'to', 'dry_run'];
 
@@ -125,11 +142,10 @@ function* headFields(record: AuditRecord, style: LineStyle, now: number): Steps<
   const sent = caller && request.token ? innerToken(request.token) : request.token;
   const isCallers = known !== undefined && caller?.tokenText === sent;
   const tuned = mount?.config.auditNonHmacRequestKeys ?? [];
-  const clear = request.path === 'sys/recovery/recover' ? [...OF_RECOVERY, ...tuned] : tuned;
-  const { hmac, longHmac } = style;
-  const data = yield* hashed(requestData(request), style, {
-    hmac,
-    longHmac,
+  const clear = request.path === RECOVERY ? [...OF_RECOVERY, ...tuned] : tuned;
+  const data = yield* hashedJson(requestData(request), {
+    hashing: style.raw ? undefined : style,
+    lengthMax: DATA_LENGTH_MAX[isAuthorized(record) ? 'authorized' : 'other'],
     clear,
     shown: [],
     numbers: () => true,
@@ -166,12 +182,17 @@ function loginAuth(record: AuditRecord, style: LineStyle): string {
 
 function policyResults({ caller, allowed, asked, operation, request }: AuditRecord): string {
   if (allowed === undefined) return '';
-  const accessRequest = { path: request.path, ...asked, operation: operation ?? request.operation };
+  // The tasks of a recovery were granted with the request that started it.
+  const granted = request.path === RECOVERY ? request.operation : (operation ?? request.operation);
+  const accessRequest = { path: request.path, ...asked, operation: granted };
   const policies = allowed ? (caller?.acl.grantingPolicies(accessRequest) ?? []) : [];
-  const granting = policies
-    .map(({ name, namespace }) => grantingPolicy(name, namespace ?? caller?.token.namespace))
-    .join();
-  const more = jsonField('granting_policies', granting && `[${granting}]`);
+  let granting = '';
+  for (const { name, namespace } of policies) {
+    const isFull = granting.length > FIELD_LENGTH_MAX;
+    granting += `,${grantingPolicy(isFull ? CUT : name, namespace ?? caller?.token.namespace)}`;
+    if (isFull) break;
+  }
+  const more = jsonField('granting_policies', granting && `[${granting.slice(1)}]`);
   return jsonField('policy_results', `{"allowed":${allowed}${more}}`);
 }
 
@@ -246,9 +267,7 @@ function externalPolicies({ memberships }: Caller): string {
   const byNamespace = memberships
     .filter(({ policies }) => policies.length > 0)
     .map(({ namespace, policies }) => [namespaceId(namespace), policies]);
-  return byNamespace.length === 0
-    ? ''
-    : jsonField('external_namespace_policies', JSON.stringify(Object.fromEntries(byNamespace)));
+  return field('external_namespace_policies', Object.fromEntries(byNamespace));
 }
 
 /** The token's remaining TTL in seconds. */
@@ -300,7 +319,7 @@ function shownHeaders(request: Request, style: LineStyle): string {
   for (const name of Object.keys(style.headers)) {
     const value = request.headers[name];
     if (value === undefined) continue;
-    fieldsWith += `,${quoted(name)}:[${quoted(style.headers[name]?.hmac ? style.hmac(value) : value)}]`;
+    fieldsWith += `,${quoted(name)}:[${quotedWithin(style.headers[name]?.hmac ? style.hmac(value) : value, NAME_LENGTH_MAX)}]`;
   }
   return fieldsWith;
 }
@@ -313,8 +332,9 @@ function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
   const data = errors.length > 0 ? { error: errors.join('; ') } : responseData(response, envelope);
   const elided = style.elideListResponses && request.operation === 'list' ? elide(data) : data;
   const rules = {
-    hmac: style.hmac,
-    longHmac: style.longHmac,
+    hashing: style.raw ? undefined : style,
+    // Only the holder of a wrapping token gets an unwrapped response.
+    lengthMax: DATA_LENGTH_MAX[isAuthorized(record) || response?.envelope ? 'authorized' : 'other'],
     clear: mount?.config.auditNonHmacResponseKeys ?? [],
     shown: mount?.type === 'token' || mount?.type === 'system' ? SHOWN_TIMES : [],
     numbers: clientDataFields(record),
@@ -323,8 +343,8 @@ function* responseField(record: AuditRecord, style: LineStyle): Steps<string> {
     // The value is an auth block of this server, or one that was read back from a wrapping token.
     objectField('auth', isObject(auth) ? grantedAuth(auth as AuthBlock, style) : '') +
     objectField('secret', field('lease_id', envelope['lease_id'])) +
-    jsonField('data', yield* hashed(elided, style, rules)) +
-    jsonField('warnings', Array.isArray(warnings) && warnings.length > 0 ? yield* jsonText(warnings) : '') +
+    jsonField('data', yield* hashedJson(elided, rules)) +
+    field('warnings', Array.isArray(warnings) && warnings) +
     objectField('wrap_info', wrapInfo(envelope['wrap_info'], style)) +
     field('headers', responseHeaders(record, style));
   return objectField('response', mountFields(record, style).response, responseFields);
@@ -397,10 +417,6 @@ function wrapInfo(info: unknown, style: LineStyle): string {
     field('creation_path', info['creation_path']) +
     field('wrapped_accessor', accessor(info['wrapped_accessor'], style))
   );
-}
-
-function hashed(data: Fields, style: LineStyle, rules: HashRules): Steps<string> {
-  return style.raw ? jsonText(data) : hashedJson(data, rules);
 }
 
 /** Returns a test for the response fields that hold data which a client stored. In those, a number may be a secret. */

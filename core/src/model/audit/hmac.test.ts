@@ -6,6 +6,7 @@ import { testEnv } from '../../base/testing/env.ts';
 import { auditHmac, hashedJson, hashingOf } from './hmac.ts';
 
 const SALT = 'salt';
+const EVERY_VALUE = { clear: [], shown: [], numbers: () => true, lengthMax: 1024 * 1024 };
 
 const { longHmac } = hashingOf(testEnv().crypto, SALT);
 
@@ -13,7 +14,7 @@ test('a long text is hashed in steps, and has the same hash as at once', () => {
   const hmac = auditHmac(testEnv().crypto, SALT);
   // One step ends inside a surrogate pair, and another after a lone surrogate.
   for (const value of [`x${'😀'.repeat(500_000)}`, '\ud800😀'.repeat(350_000)]) {
-    const work = hashedJson({ value }, { hmac, longHmac, clear: [], shown: [], numbers: () => true });
+    const work = hashedJson({ value }, { ...EVERY_VALUE, hashing: { hmac, longHmac } });
     let turns = 0;
     let step = work.next();
     for (; !step.done; step = work.next()) turns += 1;
@@ -24,7 +25,7 @@ test('a long text is hashed in steps, and has the same hash as at once', () => {
 
 test('hashing thousands of values yields to other requests, whether they are names, fields or long strings', () => {
   const hmac = (text: string) => `${text.length}`;
-  const rules = { hmac, longHmac, clear: [], shown: [], numbers: () => true };
+  const rules = { ...EVERY_VALUE, hashing: { hmac, longHmac } };
   const count = 20_000;
   const names = Array.from({ length: count }, (_, n) => `key-${n}`);
   for (const [document, turnsMin] of [
@@ -42,8 +43,8 @@ test('hashing thousands of values yields to other requests, whether they are nam
 
 test('a hashed document keeps its shape, its odd names, and the values that the rules leave in clear', () => {
   const rules = {
-    hmac: (text: string) => `#${text.length}`,
-    longHmac,
+    ...EVERY_VALUE,
+    hashing: { hmac: (text: string) => `#${text.length}`, longHmac },
     clear: ['open'],
     shown: ['time'],
     numbers: (member: string) => member === 'own',

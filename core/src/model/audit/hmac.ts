@@ -5,7 +5,7 @@
 import { utf8 } from '../../base/bytes.ts';
 import type { Crypto } from '../../base/crypto.ts';
 import { exactNumberText } from '../../base/json.ts';
-import { jsonText, quoted } from '../../base/json-text.ts';
+import { quoted } from '../../base/json-text.ts';
 import type { Steps } from '../../base/pace.ts';
 
 /** Returns the function that hashes a value for the lines of the device with `salt`. */
@@ -32,6 +32,13 @@ export function hashingOf(crypto: Crypto, salt: string): Hashing {
   };
 }
 
+/** Marks where a value was cut off: it ends a string, or is the last item of a list, or the last name of an object. */
+export const CUT = '[truncated]';
+/** The length at which a name is cut off. No text is cut off earlier. */
+export const NAME_LENGTH_MAX = 4096;
+/** A top-level field may use this much of the length that is left, so that a large one does not hide those after it. */
+const FIELD_FRACTION = 3 / 4;
+
 const LONG_TEXT_MIN: number = 64 * 1024;
 /** Values that are hashed in one step: a millisecond or two. A string counts as one more for each 512 characters. */
 const STEP_VALUES = 200;
@@ -39,7 +46,9 @@ const CHARACTERS_PER_VALUE = 512;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-export type HashRules = Hashing & {
+export type HashRules = {
+  /** Undefined leaves every value in clear. */
+  readonly hashing: Hashing | undefined;
   /** Keys whose strings, and lists of strings, stay in clear, as operators have configured for the mount. */
   readonly clear: readonly string[];
   /** Top-level fields of the document that are not hashed. */
@@ -49,6 +58,8 @@ export type HashRules = Hashing & {
    * server's are counts.
    */
   readonly numbers: (field: string) => boolean;
+  /** The length at which the JSON is cut off. That also bounds the number of hashes. */
+  readonly lengthMax: number;
 };
 
 /** An object or a list that is being written. A list has no names: its items count as being at the list's own `key`. */
@@ -69,15 +80,21 @@ function opened(value: object, key: string, outer: Open | undefined): Open {
 }
 
 /** The JSON of `document` with its values hashed. Keys, booleans and null stay. */
-export function* hashedJson(document: Fields, rules: HashRules): Steps<string> {
+export function* hashedJson(document: object, rules: HashRules): Steps<string> {
   const clear = rules.clear.length === 0 ? undefined : new Set(rules.clear);
+  const { hashing } = rules;
   let done = '';
-  let parts = ['{'];
+  let part = Array.isArray(document) ? '[' : '{';
   let seen = 0;
   let isClients = false;
+  let fieldEnd = 0;
   for (let open: Open | undefined = opened(document, '', undefined); open !== undefined;) {
-    if (open.at === open.length) {
-      parts.push(open.names === undefined ? ']' : '}');
+    const length = done.length + part.length;
+    const isTop = open.outer === undefined;
+    if (open.at === open.length || length >= (isTop ? rules.lengthMax : fieldEnd)) {
+      if (open.at < open.length)
+        part += `${open.separator}"${CUT}"${open.names === undefined ? '' : `:"${open.length - open.at} more"`}`;
+      part += open.names === undefined ? ']' : '}';
       open = open.outer;
       continue;
     }
@@ -86,31 +103,53 @@ export function* hashedJson(document: Fields, rules: HashRules): Steps<string> {
     const value: unknown = (open.value as Fields)[name ?? open.at];
     open.at += 1;
     if (value === undefined && name !== undefined) continue;
-    parts.push(name === undefined ? open.separator : `${open.separator}${quoted(name)}:`);
+    part += name === undefined ? open.separator : `${open.separator}${quotedWithin(name, NAME_LENGTH_MAX)}:`;
     open.separator = ',';
-    if (open.outer === undefined) isClients = rules.numbers(key);
-    const isShown = open.outer === undefined && rules.shown.includes(key);
+    if (isTop) {
+      isClients = rules.numbers(key);
+      fieldEnd = length + Math.ceil((rules.lengthMax - length) * FIELD_FRACTION);
+    }
     const valueText = textOf(value);
-    if (isShown || (valueText !== undefined && clear?.has(key))) {
-      parts.push(yield* jsonText(value));
-    } else if (valueText !== undefined && (isClients || typeof value === 'string')) {
-      parts.push(
-        `"${valueText.length < LONG_TEXT_MIN ? rules.hmac(valueText) : yield* rules.longHmac(valueText)}"`,
-      );
-    } else if (valueText === undefined && typeof value === 'object' && value !== null) {
+    if (valueText === undefined && typeof value === 'object' && value !== null) {
       open = opened(value, key, open);
-      parts.push(open.names === undefined ? '[' : '{');
+      part += open.names === undefined ? '[' : '{';
+    } else if (valueText === undefined) {
+      part += JSON.stringify(value) ?? 'null';
+    } else if (
+      hashing === undefined ||
+      clear?.has(key) ||
+      (isTop && rules.shown.includes(key)) ||
+      !(isClients || typeof value === 'string')
+    ) {
+      const room = Math.max(fieldEnd - length, NAME_LENGTH_MAX);
+      part +=
+        typeof value === 'string' || valueText.length > room
+          ? quotedWithin(valueText, room)
+          : JSON.stringify(value);
     } else {
-      parts.push(JSON.stringify(value) ?? 'null');
+      part += `"${valueText.length < LONG_TEXT_MIN ? hashing.hmac(valueText) : yield* hashing.longHmac(valueText)}"`;
     }
     seen += 1 + Math.floor(((valueText?.length ?? 0) + (name?.length ?? 0)) / CHARACTERS_PER_VALUE);
     if (seen < STEP_VALUES) continue;
-    done += parts.join('');
-    parts = [];
+    done += part;
+    part = '';
     seen = 0;
     yield;
   }
-  return done + parts.join('');
+  return done + part;
+}
+
+/** Quotes `text`, and cuts it off so that the result has about `lengthMax` characters at most. */
+export function quotedWithin(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) {
+    const whole = quoted(text);
+    if (whole.length <= lengthMax + 2) return whole;
+  }
+  // Escapes may make a text six times as long.
+  for (let length = lengthMax; ; length >>= 1) {
+    const start = quoted(text.slice(0, length) + CUT);
+    if (start.length <= lengthMax + CUT.length + 2) return start;
+  }
 }
 
 /** The text of a string or a number; undefined for other values. */

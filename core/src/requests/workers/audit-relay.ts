@@ -5,6 +5,7 @@
 
 import { Fault } from '../../base/refusal.ts';
 import type { Relayed } from '../../model/audit/broker.ts';
+import { NoShareLeft } from '../../model/audit/device.ts';
 import type { ToWriter } from './calls.ts';
 
 type Batch = { readonly lines: string[]; readonly isTaken: Promise<Relayed> };
@@ -30,7 +31,8 @@ export class AuditRelay {
     const at = batch.lines.push(line) - 1;
     const accepted = await batch.isTaken;
     if (typeof accepted === 'boolean') return accepted;
-    if (accepted[at] !== true) throw new Fault('the audit device did not take the entry');
+    if (accepted[at] === 'no-share-left') throw new NoShareLeft('no share of the audit device is left');
+    if (accepted[at] !== 'written') throw new Fault('the audit device did not take the entry');
     return true;
   }
 

@@ -1,11 +1,11 @@
 /** Connections over Unix datagram and packet sockets. Each line is one message. Loaded on demand. */
 import { closeSync, writeSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { AUDIT_LINES_WAITING_MAX } from '@holdfast/core/base/limits';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
 import { Congested } from '@holdfast/core/model/audit/device';
 import { connectMessages, type MessageSocketType } from '../../process/datagrams.ts';
+import { Backlog } from '../backlog.ts';
 import type { Connection } from './connection.ts';
 
 export function connectUnixMessages(type: MessageSocketType, address: string, timeoutMs: number): Connection {
@@ -17,7 +17,7 @@ class MessageConnection implements Connection {
   readonly #timeoutMs: number;
   readonly #mutex = new Mutex();
   #descriptor: number | undefined;
-  #waiting = 0;
+  readonly #backlog = new Backlog();
   /** Set after a line has timed out. Until one gets through, lines fail without waiting. */
   #isStalled = false;
 
@@ -32,9 +32,8 @@ class MessageConnection implements Connection {
   }
 
   async write(line: string): Promise<void> {
-    if (this.#waiting >= AUDIT_LINES_WAITING_MAX) throw new Congested(`nobody reads ${this.#name}`);
+    if (!this.#backlog.add(line)) throw new Congested(`nobody reads ${this.#name}`);
     const deadline = performance.now() + this.#timeoutMs;
-    this.#waiting += 1;
     await this.#mutex
       .run(async () => {
         // The kernel queues as few as ten messages, and Node cannot poll this descriptor.
@@ -45,9 +44,7 @@ class MessageConnection implements Connection {
         }
         this.#isStalled = false;
       })
-      .finally(() => {
-        this.#waiting -= 1;
-      });
+      .finally(() => this.#backlog.remove(line));
   }
 
   close(): void {

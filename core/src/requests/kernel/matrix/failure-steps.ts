@@ -88,8 +88,7 @@ async function auditRefusal(pass: Pass, refusal: Refusal): Promise<Refusal> {
   const { core } = pass;
   const record = { ...auditRecord(pass), errors: refusal.errors, status: refusal.status };
   try {
-    if (!pass.auditedRequest) await core.audit.request(record);
-    await core.audit.response(record);
+    await core.audit.refusal(record, pass.auditedRequest);
   } catch (failure) {
     return refusalOf(core, pass.request, failure);
   }

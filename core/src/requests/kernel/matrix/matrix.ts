@@ -92,6 +92,7 @@ export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> }
       'compose',
       'wrap',
       'reserveLeases',
+      { open: ['auditDeferred'] },
     ],
     after: [{ open: ['refuseCommitted'] }, 'awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: [
@@ -131,6 +132,7 @@ export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> }
       'compose',
       'wrap',
       'reserveLeases',
+      { open: ['auditDeferred'] },
     ],
     after: [{ open: ['refuseCommitted'] }, 'awaitSecondaries', { open: ['awaitKeys'] }, 'auditResponse'],
     failed: [{ token: ['abandonSecret', 'spendUse'] }, 'auditRefusal'],
@@ -138,7 +140,13 @@ export const MATRIX: { readonly [kind in Kind]: Readonly<Record<Variant, Row>> }
   forwarded: row({
     probe: ['confirmReplicated', FORWARDED_CALLER, 'validate', 'takeCall', 'ask'],
     ahead: [...CHECKS_OF_PRIMARY, 'takeCall', 'ask'],
-    inside: [...CHECKS_OF_PRIMARY, 'handle', { open: ['writeIdentity'] }, 'composeForwarded'],
+    inside: [
+      ...CHECKS_OF_PRIMARY,
+      'handle',
+      { open: ['writeIdentity'] },
+      'composeForwarded',
+      { open: ['auditDeferred'] },
+    ],
     after: ['awaitSecondaries', 'awaitKeys', 'auditResponse'],
     failed: ['abandonSecret', 'auditRefusal'],
   }),

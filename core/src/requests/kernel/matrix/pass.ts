@@ -159,6 +159,8 @@ export type Pass = Site & {
   /** The stored settings of `sys/`, if the request is for that mount and they matter to its audit lines. */
   systemConfig: MountConfig | undefined;
   auditedRequest: boolean;
+  /** The request is a login whose request line was written only after its credentials were accepted. */
+  isLoginDeferred: boolean;
   /** The pending write of a read's audit request line. Every effect and every response waits for it. */
   requestLine: Promise<void> | undefined;
   readonly lineHeads: LineHead[];
@@ -216,6 +218,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     warnings: [...(request.warnings ?? [])],
     systemConfig: undefined,
     auditedRequest: request.handedOver?.isAudited === true,
+    isLoginDeferred: false,
     requestLine: undefined,
     lineHeads: [],
     auditFailed: false,
@@ -290,6 +293,7 @@ export function auditRecord(pass: Pass, answer?: Pick<Pass, 'response' | 'auth' 
     allowed,
     clientId: caller && (() => clientId(core.env.crypto, caller.token)),
     heads: pass.lineHeads,
+    isDeferred: pass.isLoginDeferred,
     response: answer?.response,
     granted: answer?.auth,
     envelope: answer?.envelope,

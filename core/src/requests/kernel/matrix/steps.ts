@@ -16,6 +16,7 @@ import {
   Refusal,
 } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
+import { OverShare } from '../../../base/shares.ts';
 import { seconds } from '../../../base/time.ts';
 import type { AuditRecord } from '../../../model/audit/broker.ts';
 import { countEntity, countLease } from '../../../model/leases/creation-metrics.ts';
@@ -226,12 +227,37 @@ function auditRequest(pass: Pass): Promise<void> | undefined {
     return isRecorded ? recordLocally(pass) : undefined;
   }
   const record = auditRecord(pass);
+  if (mayDeferLine(pass)) {
+    if (pass.core.audit.omitsRefusal(record)) return undefined;
+    return writeRequestLine(pass, record).catch((failure: unknown) => {
+      if (!(failure instanceof OverShare)) throw failure;
+    });
+  }
   if (!isPlainRead(pass) || !pass.core.audit.takesAtOnce(record)) return writeRequestLine(pass, record);
   // Do not wait for the line: the handler runs meanwhile, so that the request and response lines can share one file write.
   pass.requestLine = writeRequestLine(pass, record);
   // A failure is handled where the pass awaits the line.
   pass.requestLine.catch(() => undefined);
   return undefined;
+}
+
+/**
+ * Whether the request line may wait for `auditDeferred` while the audit log has no room for refusals. Anybody can call these
+ * endpoints, and only the handler knows whether it refuses them. What a plugin does cannot be rolled back.
+ */
+function mayDeferLine({ target: { declaration, kind, delegate }, standby }: Pass): boolean {
+  if (standby !== undefined || kind === 'help' || declaration.outsideTransaction) return false;
+  if (declaration.access === 'login') return true;
+  return (kind === 'open' || declaration.access === 'unauthenticated') && !delegate;
+}
+
+/** Writes a request line that has waited, before the commit of a request that is served. */
+function auditDeferred(pass: Pass): Promise<void> | undefined {
+  const { auditedRequest: isAudited, target, response, identityChanged } = pass;
+  if (isAudited || target.declaration.unaudited || response?.refusal || mayRunUnaudited(pass)) return;
+  const proof = response?.grant ?? response?.mfaRequirement ?? response?.envelope ?? identityChanged;
+  pass.isLoginDeferred = proof !== undefined;
+  return writeRequestLine(pass, auditRecord(pass));
 }
 
 /**
@@ -258,7 +284,7 @@ async function writeRequestLine(pass: Pass, record: AuditRecord): Promise<void> 
   try {
     await pass.core.audit.request(record);
   } catch (failure) {
-    pass.auditFailed = true;
+    pass.auditFailed = !(failure instanceof OverShare);
     throw failure;
   }
   pass.auditedRequest = true;
@@ -496,7 +522,7 @@ async function auditResponse(pass: Pass): Promise<void> {
     // A fenced cluster has no audit devices in use. A command that ends the fence brings them back, but has completed by then. So
     // it goes to this node's local record, and the response reports its result.
     if (pass.state === 'fenced') return core.audit.localRecord(record);
-    pass.auditFailed = true;
+    pass.auditFailed = !(failure instanceof OverShare);
     throw failure;
   }
 }
@@ -531,6 +557,7 @@ export const STEPS = {
   spendUse,
   spendAhead,
   auditRequest,
+  auditDeferred,
   refuseLocked,
   place: enforcePlacement,
   admitForwarded,

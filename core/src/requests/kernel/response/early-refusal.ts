@@ -15,8 +15,7 @@ export async function auditEarlyRefusal(
   try {
     const entered = enterWithoutStorage(request) ?? (await store.read((tx) => enterNamespace(tx, request)));
     const record = { request: entered.request, caller: undefined, mount: undefined };
-    if (!request.handedOver?.isAudited) await audit.request(record);
-    await audit.response({ ...record, errors, status });
+    await audit.refusal({ ...record, errors, status }, request.handedOver?.isAudited === true);
   } catch (failure) {
     env.log.write('warn', 'no audit device logged a refused request', { reason: String(failure) });
   }

@@ -175,6 +175,8 @@ export class RecoveryJob {
       caller: this.caller,
       mount,
       operation: 'recover',
+      allowed: true,
+      asked: { path: request.path },
     });
   }
 

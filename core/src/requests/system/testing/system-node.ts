@@ -196,6 +196,8 @@ export async function systemNode(
     audit: {
       request: async () => undefined,
       response: async () => undefined,
+      refusal: async () => undefined,
+      omitsRefusal: () => false,
       localRecord: async () => undefined,
       devices: () => [],
       isFailing: () => false,
