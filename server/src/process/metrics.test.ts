@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
-import { createMetrics, METRICS_SERIES_MAX } from './metrics.ts';
+import { createMetrics, type Measurement, OVERFLOWS } from './metrics.ts';
 import { metricsSummary } from './metrics-json.ts';
 import { prometheusText } from './prometheus-text.ts';
 import { reportRuntime } from './runtime-metrics.ts';
+import { CHOSEN_LENGTH_MAX, CHOSEN_SERIES_MAX, METRICS_SERIES_MAX } from './series-budget.ts';
 
 test('counters, gauges and summaries read as Prometheus text', () => {
   const metrics = createMetrics({ clock: testEnv().clock });
@@ -164,9 +165,65 @@ test('labels from outside cannot fill the memory', () => {
 
 test('the series of many mounts leave capacity for others', () => {
   const metrics = createMetrics({ clock: testEnv().clock });
-  for (let i = 0; i < METRICS_SERIES_MAX; i++) metrics.sample(`vault.route.read.m${i}-`, 1);
+  for (let i = 0; i < METRICS_SERIES_MAX; i++) metrics.sample(`vault.route.read.m${i}/`, 1);
   metrics.increment('vault.audit.log_request_failure');
   assert.ok(metrics.series().some(({ name }) => name === 'vault.audit.log_request_failure'));
+});
+
+test('a tenant gets a share of the series, and what is over it is folded, also for a collector', () => {
+  const metrics = createMetrics({ clock: testEnv().clock });
+  const pushed = new Set<string>();
+  metrics.onRecord(({ name, labels }: Measurement) => pushed.add(name + JSON.stringify(labels)));
+  const use = (namespace: string) => {
+    metrics.increment('vault.token.creation', 1, { namespace, token_type: 'batch' });
+    metrics.sample(`vault.route.read.${namespace}/kv/`, 2);
+    metrics.gauge('vault.token.count', 1, { namespace });
+  };
+  for (let i = 0; i < METRICS_SERIES_MAX; i++) use(`shop/p${i}`);
+  assert.ok(metrics.series().length <= CHOSEN_SERIES_MAX / 2 + 3);
+  assert.equal(pushed.size, metrics.series().length);
+  const created = metrics.peek('vault.token.creation');
+  assert.equal(
+    created.reduce((sum, { total }) => sum + total.sum, 0),
+    METRICS_SERIES_MAX,
+  );
+  assert.deepEqual(created.at(-1)?.labels, { namespace: '_overflow', token_type: '_overflow' });
+  assert.ok((metrics.peek(OVERFLOWS)[0]?.total.sum ?? 0) > 2 * METRICS_SERIES_MAX);
+
+  use('bank');
+  const text = prometheusText(metrics);
+  assert.match(text, /^vault_token_creation\{.*namespace="bank".* 1$/m);
+  assert.match(text, /^vault_route_read_bank_kv__count 1$/m);
+  assert.match(text, /^vault_route_read__overflow_count 9250$/m);
+});
+
+test("the server's own series fit after any number of tenants, mounts and quotas", () => {
+  const metrics = createMetrics({ clock: testEnv().clock });
+  for (let i = 0; i < METRICS_SERIES_MAX; i++) {
+    metrics.increment('vault.expire.lease_expiration', 1, { namespace: `t${i}` });
+    metrics.gauge('secrets.pki.total_certificates_stored', 1, { mount_point: `pki${i}/` });
+    metrics.increment('vault.quota.rate_limit.violation', 1, { name: `q${i}` });
+    metrics.sample(`vault.route.read.m${i}/`, 1);
+  }
+  for (let i = 0; i < 1500; i++) metrics.gauge('holdfast.backup.failing', 1, { name: `b${i}` });
+  assert.equal(metrics.peek('holdfast.backup.failing').length, 1500);
+});
+
+test('a long name or label gets no series, and an expired series returns its place', async () => {
+  const { clock } = testEnv();
+  const metrics = createMetrics({ clock, retentionMs: 1000 });
+  const long = 'x'.repeat(CHOSEN_LENGTH_MAX + 1);
+  metrics.increment('vault.token.creation', 1, { namespace: 'shop', mount_point: long });
+  metrics.sample(`vault.route.read.${long}/`, 1);
+  assert.doesNotMatch(prometheusText(metrics), /xxx/);
+  for (let i = 0; i < METRICS_SERIES_MAX; i++) metrics.increment('vault.a', 1, { namespace: `shop/${i}` });
+  await clock.advance(60_000);
+  assert.deepEqual(metrics.series(), []);
+  metrics.increment('vault.a', 1, { namespace: 'shop/new' });
+  assert.deepEqual(
+    metrics.series().map(({ labels }) => labels),
+    [{ namespace: 'shop/new' }],
+  );
 });
 
 test('values that are no numbers are dropped', () => {

@@ -3,16 +3,11 @@
  * seconds as Vault's in-memory sink does, and shown in two forms (prometheus-text.ts, metrics-json.ts).
  */
 import type { Clock, Labels, Metrics } from '@holdfast/core/base/env';
+import type { Release } from '@holdfast/core/base/shares';
+import { chooserOf, overflowOf, SeriesBudget } from './series-budget.ts';
 
 /** Width of an aggregation interval, ms (go-metrics in Vault: 10 s). */
 export const METRICS_INTERVAL_MS = 10_000;
-/** The series limit. More are dropped, so that labels from clients cannot fill the memory. */
-export const METRICS_SERIES_MAX = 10_000;
-/**
- * Each mount has its own series. They are created only while there are fewer than this many series in all, which leaves capacity
- * for others.
- */
-const ROUTE_SERIES_MAX = 1500;
 /** Most values per interval kept for quantiles; the newest win. */
 const QUANTILE_VALUES_MAX = 512;
 
@@ -80,6 +75,9 @@ export type MetricsRegistry = Metrics & {
 const OF_CLUSTER =
   /^vault\.(core\.(unsealed|active|fenced|performance_standby|in_flight_requests|mount_table|replication)|token\.(count|creation)|identity\.entity|secret|expire\.lease_expiration|raft_storage\.stats)(\.|$)/;
 
+/** Counts the measurements that got no series of their own. */
+export const OVERFLOWS = 'holdfast.metrics.overflow';
+
 /** Gauges outlive shorter retention times: some are set every ten minutes, and a usual retention is 30 s. */
 const GAUGE_RETENTION_MS_MIN = 1_200_000;
 
@@ -87,7 +85,7 @@ const GAUGE_RETENTION_MS_MIN = 1_200_000;
  * Creates the registry. A process serves one cluster. Its name arrives as the label `cluster` of one of the cluster's metrics,
  * and from then on applies to all of them, so no stale series remains when it becomes known.
  *
- * `prefix` replaces the leading "vault" of every name (`telemetry.metrics_prefix`). A series that was not reported for
+ * A slash in a name is shown as a hyphen. `prefix` replaces the leading "vault" of every name (`telemetry.metrics_prefix`). A series that was not reported for
  * `retentionMs` is dropped (`prometheus_retention_time`); 0 keeps it forever. Every series has `labels` after its own.
  */
 export function createMetrics(options: {
@@ -101,6 +99,8 @@ export function createMetrics(options: {
 }): MetricsRegistry {
   const { clock, prefix = 'vault', retentionMs = 0, filter, labels: common = {} } = options;
   const all = new Map<string, Series>();
+  const budget = new SeriesBudget();
+  const places = new Map<string, Release>();
   /** The series of `all` without labels, by name alone: each request reports several. */
   const plain = new Map<string, Series>();
   const ofCluster = new WeakSet<Series>();
@@ -110,6 +110,8 @@ export function createMetrics(options: {
   const followers = new Map<string, (value: number) => void>();
   const forget = (id: string): void => {
     all.delete(id);
+    places.get(id)?.();
+    places.delete(id);
     plain.clear();
     labelled = new WeakMap();
   };
@@ -124,16 +126,18 @@ export function createMetrics(options: {
     for (const collector of collectors) collector();
   };
   let push: ((measurement: Measurement) => void) | undefined;
-  const shown = (name: string) => (prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix));
+  const shown = (name: string) =>
+    (prefix === 'vault' ? name : name.replace(/^vault(?=\.|$)/, prefix)).replaceAll('/', '-');
   const keeps = filter && compileFilter(filter);
 
   const interval = (): number => Math.floor(clock.now() / METRICS_INTERVAL_MS);
   const find = (kind: Series['kind'], name: string, labels: Labels): Series | undefined => {
-    const id = seriesId(kind, name, labels);
+    const id = seriesId(kind, name.replaceAll('/', '-'), labels);
     let series = all.get(id);
     if (series === undefined) {
-      if (all.size >= (name.startsWith('vault.route.') ? ROUTE_SERIES_MAX : METRICS_SERIES_MAX))
-        return undefined;
+      const place = budget.take(name, labels);
+      if (place === undefined) return undefined;
+      places.set(id, place);
       series = newSeries(kind, name, shown(name), { ...labels, ...common }, interval());
       if (OF_CLUSTER.test(name)) ofCluster.add(series);
       all.set(id, series);
@@ -144,7 +148,7 @@ export function createMetrics(options: {
     const known = plain.get(name);
     if (known?.kind === kind) return known;
     const series = find(kind, name, {});
-    if (series !== undefined) plain.set(name, series);
+    if (series?.source === name) plain.set(name, series);
     return series;
   };
   const findLabelled = (kind: Series['kind'], name: string, labels: Labels): Series | undefined => {
@@ -158,7 +162,10 @@ export function createMetrics(options: {
     if (!Number.isFinite(value) || keeps?.(shown(name)) === false) return;
     const labels = given && 'cluster' in given && OF_CLUSTER.test(name) ? withoutCluster(given) : given;
     const series = labels === undefined ? findPlain(kind, name) : findLabelled(kind, name, labels);
-    if (series === undefined) return;
+    if (series === undefined) {
+      overflow(kind, name, value, labels ?? {}, count);
+      return;
+    }
     advanceInterval(series, interval());
     if (series.current.count === 0) series.updated = clock.monotonic() + METRICS_INTERVAL_MS;
     series.value = value;
@@ -169,6 +176,19 @@ export function createMetrics(options: {
     // The order of the labels is a part of the name for statsd, and Vault has the cluster after the metric's own.
     const pushed = ofCluster.has(series) ? { ...labels, cluster, ...common } : series.labels;
     for (let i = 0; i < count; i++) push({ kind, name: series.name, value, labels: pushed });
+  };
+  /** Gauges cannot be added up, so they are only counted. */
+  const overflow = (
+    kind: Series['kind'],
+    name: string,
+    value: number,
+    labels: Labels,
+    count: number,
+  ): void => {
+    if (name !== OVERFLOWS) record('counter', OVERFLOWS, 1);
+    if (kind === 'gauge' || chooserOf(name, labels) === undefined) return;
+    const folded = overflowOf(name, labels);
+    record(kind, folded.name, value, folded.labels, count);
   };
   return {
     increment: (name, by = 1, labels) => record('counter', name, by, labels),

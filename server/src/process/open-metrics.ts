@@ -3,11 +3,15 @@ import { hostname } from 'node:os';
 import type { Clock, Log } from '@holdfast/core/base/env';
 import type { ServerConfig } from '../config/server-config.ts';
 import { cachedClusterName } from './cluster-name.ts';
-import { createMetrics, type MetricsRegistry } from './metrics.ts';
+import { createMetrics, type MetricsRegistry, OVERFLOWS } from './metrics.ts';
 import { reportRuntime } from './runtime-metrics.ts';
 
 /** Prometheus detects an increase only in a series that existed before, so these are declared before their first event. */
 const COUNTERS = [
+  OVERFLOWS,
+  'holdfast.audit.entries_truncated',
+  'holdfast.audit.over_share',
+  'holdfast.audit.refusals_omitted',
   'holdfast.aws.upkeep_failures',
   'holdfast.database.upkeep_failures',
   'holdfast.ldap.upkeep_failures',

@@ -7,7 +7,7 @@
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { Labels, Metrics } from '@holdfast/core/base/env';
-import { METRICS_SERIES_MAX } from '../process/metrics.ts';
+import { CHOSEN_SERIES_MAX, chooserOf, isTooLong, METRICS_SERIES_MAX } from '../process/series-budget.ts';
 import { waitingMessages } from './waiting-messages.ts';
 
 export type MetricsChannel = {
@@ -121,7 +121,8 @@ export class MetricsWriter implements Metrics {
     this.#wakeIn -= 1;
     if (number === undefined || isFull || this.#wakeIn === 0) {
       const known = this.#numbers.increment.size + this.#numbers.sample.size;
-      const isNew = number === undefined && known < METRICS_SERIES_MAX;
+      const knownMax = chooserOf(name, labels) === undefined ? METRICS_SERIES_MAX : CHOSEN_SERIES_MAX;
+      const isNew = number === undefined && known < knownMax && !isTooLong(name, labels);
       if (isNew) this.#numbers[kind].set(key, known);
       this.#wakeIn = WAKE_ENTRIES;
       port.postMessage({ kind, name, labels, value, count, isNew } satisfies Message);

@@ -375,6 +375,6 @@ function isUnderLease({ replication }: Core, node: RoutingFacts['node'], located
 function sampleRoute({ core, target, operation, request }: Pass, begun: number): void {
   if (target.unmounted) return;
   const { clock, metrics } = core.env;
-  const mount = mountRequestPath(target.mount).replaceAll('/', '-');
+  const mount = mountRequestPath(target.mount);
   metrics.sample(`vault.route.${operation ?? request.operation}.${mount}`, clock.monotonic() - begun);
 }
