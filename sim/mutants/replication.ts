@@ -187,7 +187,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'former-secondaries-are-forgotten',
-    file: 'replication/dr/commands/demote.ts',
+    file: 'replication/dr/demotion.ts',
     find: '[...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX)',
     replace: '[]',
     breaks: 'a former primary that is promoted again by mistake causes split brain',

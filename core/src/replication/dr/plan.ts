@@ -26,7 +26,7 @@ export type RoleChangePlan<T = void> = {
   prepare?(): Promise<void>;
   commit(setRole: SetRole): Promise<T>;
   /** Undoes `prepare` when the plan fails before its commit. */
-  undo?(): void;
+  undo?(): Promise<void> | void;
   /** Unseals the data that the commit has swapped in. */
   reopen?(): Promise<void>;
   /** For an initial sync: the primary's root key, which the command has fetched already. */

@@ -16,6 +16,7 @@ import { HEARTBEAT_MS } from '../../base/limits.ts';
 import { sealedRefusal } from '../../base/refusal.ts';
 import { RoleRunner } from '../skeleton/role-runner.ts';
 import type { DrState } from './context.ts';
+import { finishDemotion } from './demotion.ts';
 import { DisabledRole } from './disabled-role.ts';
 import { fenceIfOriginalRuns } from './fencing/copy.ts';
 import { runHousekeeping } from './housekeeping.ts';
@@ -34,6 +35,7 @@ import { type LastView, loadView, retainedView, type SecondaryView } from './sec
 import { SourceBootstrap } from './source/bootstrap.ts';
 import { forgetSource } from './source/rows.ts';
 import { WarmStandbyRole } from './source/standby-role.ts';
+import { TEXT } from './texts.ts';
 
 type RunningRole =
   DisabledRole | DrPrimaryRole | DrSecondaryRole | DrBootstrap | WarmStandbyRole | SourceBootstrap;
@@ -83,7 +85,7 @@ export class DrRoleMachine implements DrState {
       if (plan.prepare) await step('prepare', plan.prepare);
       result = await step('commit', () => this.#commit(plan));
     } catch (error) {
-      plan.undo?.();
+      await plan.undo?.();
       if (!plan.stopsAfterCommit) await this.#startRole('restart');
       throw error;
     }
@@ -156,6 +158,7 @@ export class DrRoleMachine implements DrState {
     return this.#runner.command(async () => {
       this.#runner.open();
       await store.load();
+      const wasDemoting = await finishDemotion(this.#parts);
       grantor.started();
       await fenceIfOriginalRuns(this.#parts);
       this.#watchForPauses();
@@ -164,6 +167,8 @@ export class DrRoleMachine implements DrState {
       await copy.load();
       await loadLastQuorum(deps);
       await observer.started(this.signal());
+      if (wasDemoting)
+        observer.event('demoted', 'warn', TEXT.demotionFinished(deps.barrier.ledger.head().index));
       runHousekeeping(this.#parts, this.#runner.scope, async () => (await this.primary()?.followers()) ?? []);
       await this.#startRole(cause);
     });

@@ -102,3 +102,16 @@ test('rows keep the field names that earlier releases read and write', async () 
   await store.load();
   assert.deepEqual(store.row(), { mode: 'secondary', setId: 'set', formerPrimary: reign });
 });
+
+test('a primary that is being demoted is stored with a fence, which only an earlier release sees', async () => {
+  const { barrier, store } = await primaryStore();
+  const storedFence = async () => (await barrier.read((tx) => getJson<PrimaryRow>(tx, ROLE_KEY)))?.fence;
+  await store.amend('primary', (row) => ({ ...row, demoting: 5 }));
+  await store.load();
+  assert.deepEqual([store.role(), (await storedFence())?.time], ['primary', 5]);
+  await store.amend('primary', (row) => ({ ...row, demoting: undefined }));
+  assert.equal(await storedFence(), undefined);
+  await store.amend('primary', (row) => ({ ...row, demoting: 5, fence: FENCE }));
+  await store.load();
+  assert.equal(store.role(), 'fenced');
+});

@@ -162,7 +162,9 @@ export class RoleStore {
 export async function readRole(tx: ReadTx): Promise<RoleRow> {
   const stored = await getJson<object>(tx, ROLE_KEY);
   // Only `storedForm` of a RoleRow is written under this key.
-  return stored === undefined ? DISABLED : (renamed(stored, FIELD_NAMES) as RoleRow);
+  const row = stored === undefined ? DISABLED : (renamed(stored, FIELD_NAMES) as RoleRow);
+  const isStandIn = row.mode === 'primary' && row.demoting !== undefined && row.fence?.from === '';
+  return isStandIn && row.fence?.epoch === undefined ? { ...row, fence: undefined } : row;
 }
 
 /**
@@ -171,7 +173,13 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
  */
 export function storedForm(row: RoleRow): Bytes {
   const isRestricted = sourceIn(row) !== undefined || failoverIn(row)?.mode === 'on';
-  return jsonEntry(renamed(row, STORED_NAMES), isRestricted ? 4 : 2);
+  return jsonEntry(renamed(withStandInFence(row), STORED_NAMES), isRestricted ? 4 : 2);
+}
+
+/** A node of 0.5.0 would ignore `demoting` when it takes over, so the stored row also has a fence that nobody reported. */
+function withStandInFence(row: RoleRow): RoleRow {
+  if (row.mode !== 'primary' || row.demoting === undefined || row.fence !== undefined) return row;
+  return { ...row, fence: { time: row.demoting, reason: 'log', epoch: undefined, from: '' } };
 }
 
 function writeRole(tx: Tx, row: RoleRow): void {

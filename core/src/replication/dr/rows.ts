@@ -120,6 +120,8 @@ export type RoleRow =
       readonly rotation?: Certificates['rotation'];
       readonly retired?: Certificates['retired'];
       readonly fence: FencedState | undefined;
+      /** When a `demote` began that has not ended yet, ms since 1970. */
+      readonly demoting?: number | undefined;
       readonly suspension?: Suspension | undefined;
       readonly autoFailover?: FailoverSettings | undefined;
       /** For the health checks of standby nodes: the active node has stopped serving reads. */

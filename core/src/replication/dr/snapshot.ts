@@ -102,6 +102,7 @@ function asCopy(dr: DrParts, row: PrimaryRow): PrimaryRow {
     copied: true,
     announceTo: row.original ?? row.announceTo,
     original: undefined,
+    demoting: undefined,
     successionKeys: undefined,
     copyOf: { clusterId, clusterName, ...dr.self.addresses() },
     successorsAt: addresses.size > 0 ? [...addresses] : row.successorsAt,

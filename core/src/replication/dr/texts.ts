@@ -85,6 +85,10 @@ export const TEXT = {
     `${walEntries(lost)} that the old primary had announced did not arrive (this cluster ends at index ${mine}, the old primary announced ${announced}). They are lost unless the old primary returns.`,
   demotedBehind: (index: number, ids: readonly string[]) =>
     `Not every secondary has confirmed the last WAL entry (index ${index}): ${ids.join(', ')}. Promoting one of these would lose writes.`,
+  demotionFinished: (index: number) =>
+    `An interrupted demotion was completed, so this cluster accepts no writes. Its secondaries may lack WAL entries up to index ${index}. Promote one that has them, or this cluster.`,
+  demotionUnfinished:
+    'this cluster accepts no writes, because its demotion could be neither stored nor cancelled: repair the storage, and demote it again',
   otherSet:
     'the token belongs to another replication set than this secondary; connecting to it would replace all data of this cluster. Provide "force" to consent',
   tokenOrAddresses: 'exactly one of "token" and "update_primary_addrs" must be provided',

@@ -13,17 +13,44 @@ function failNext(cluster: Cluster, kind: 'transact' | 'openEpoch'): void {
   mock.method(cluster.barrier, kind, fail, { times: 1 });
 }
 
-test('a demotion that fails to commit leaves a primary that writes and ships', async () => {
-  const { world, a, b } = await pairInSync();
-  failNext(a, 'transact');
+/** Demotes `cluster` while those of its transactions fail whose numbers `fails` accepts. The first marks it as demoting. */
+async function failDemotion(cluster: Cluster, fails: (number: number) => boolean): Promise<void> {
+  const transact = cluster.barrier.transact.bind(cluster.barrier);
+  let number = 0;
+  const failing: typeof transact = (...args) =>
+    fails(++number) ? Promise.reject(new Refusal(503, 'not now')) : transact(...args);
+  const mocked = mock.method(cluster.barrier, 'transact', failing);
   await assert.rejects(
-    a.command((replication) => replication.demote()),
+    cluster.command((replication) => replication.demote()),
     /not now/,
   );
-  assert.equal((await a.status())['role'], 'primary');
-  await a.write('after', 'x');
-  await world.until('b has it', () => b.inSync(a));
-  assert.equal((await b.status())['primary_sealed'], false);
+  mocked.mock.restore();
+}
+
+test('a demotion that fails to commit leaves a primary that writes and ships, also after a restart', async () => {
+  for (const failing of [1, 2]) {
+    const { world, a, b } = await pairInSync();
+    await failDemotion(a, (number) => number === failing);
+    assert.equal((await a.status())['role'], 'primary');
+    await a.write('after', 'x');
+    await world.until('b has it', () => b.inSync(a));
+    assert.equal((await b.status())['primary_sealed'], false);
+    await a.halt();
+    await a.boot();
+    await a.unseal(a.rootKey);
+    assert.equal((await a.status())['role'], 'primary');
+    await world.close();
+  }
+});
+
+test('a demotion that can be neither stored nor cancelled keeps writes stopped until it is repeated', async () => {
+  const { world, a } = await pairInSync();
+  await failDemotion(a, (number) => number > 1);
+  await assert.rejects(a.write('after', 'x'), /demote it again/);
+  await a.command((replication) => replication.recover());
+  await assert.rejects(a.write('after', 'x'), /demote it again/);
+  await a.command((replication) => replication.demote());
+  assert.equal((await a.status())['role'], 'idle');
   await world.close();
 });
 

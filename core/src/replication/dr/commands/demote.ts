@@ -1,44 +1,23 @@
 /**
  * The `demote` command turns a primary into a secondary. Writes stop, connected secondaries get the remaining WAL entries, and
- * then the role changes (R11). A "row" is the cluster's stored role, and a `link` holds the addresses and credentials with which
- * a secondary connects to a primary.
+ * then the role changes (R11). A "row" is the cluster's stored role.
  */
 import { assert } from '../../../base/assert.ts';
 import type { Env } from '../../../base/env.ts';
-import { HEARTBEAT_MS, SECONDARIES_MAX } from '../../../base/limits.ts';
+import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { Refusal, sealedRefusal } from '../../../base/refusal.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { certificatesIn } from '../../link/enroll/certificates.ts';
 import { isSameEnrolment } from '../../link/enroll/registry.ts';
 import { accepted } from '../../skeleton/commands.ts';
-import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
+import { demoteIn, type FollowAfterDemotion } from '../demotion.ts';
 import type { Dr } from '../dr.ts';
-import {
-  findSecondary,
-  type KnownSecondary,
-  listSecondaries,
-  SECONDARIES_PREFIX,
-} from '../known-secondaries.ts';
+import { findSecondary, type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { RoleChangePlan } from '../plan.ts';
 import type { DrPrimaryRole } from '../primary/primary-role.ts';
 import { mustAllow } from '../role.ts';
-import { readRole } from '../role-store.ts';
-import { type Link, type PrimaryRow, PUBLIC_KEY_KEY, type SecondaryRow } from '../rows.ts';
+import type { PrimaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
-import { withRivals } from '../witness/settings.ts';
-
-/**
- * Options for a demotion that also starts following the primary at `link`, in the same commit. Without a `target` the cluster
- * must be fenced.
- */
-export type FollowAfterDemotion = {
-  readonly link: Link;
-  /** The switchover target. Unless it confirms the last WAL entry, this cluster remains the primary. */
-  readonly target?: KnownSecondary;
-  /** Present when this cluster is to forward requests to the target: how long it keeps passing load balancer health checks. */
-  readonly overlapMs?: number;
-};
 
 /** Silence after which a secondary counts as unreachable. A network partition leaves the connection open for longer. */
 const SILENCE_MS_MAX = 3 * HEARTBEAT_MS;
@@ -67,31 +46,47 @@ export function demote(dr: Dr, onward?: FollowAfterDemotion): Promise<Response> 
         if (onward?.target && behind.includes(onward.target.id)) throw new Refusal(503, TEXT.targetBehind);
         await checkFollowTarget(dr, onward);
       },
-      undo: () => primary.resume(),
+      undo: () => cancel(dr, primary),
       commit: (setRole) =>
         barrier.transact(async (tx) => {
           assert(barrier.ledger.frozen(), 'a primary stops its commits before it is demoted');
-          // A root key rotation may have renewed the certificates meanwhile.
-          const stored = await readRole(tx);
-          const last = stored.mode === 'primary' ? { ...was, ...certificatesIn(stored) } : was;
-          setRole(tx, secondaryRow(last, await listSecondaries(tx), onward, env.clock.now()));
-          if (onward !== undefined) tx.delete(PUBLIC_KEY_KEY);
-          await deleteAll(tx, SECONDARIES_PREFIX);
+          setRole(tx, await demoteIn(tx, was, onward, env.clock.now()));
         }),
     };
     const demotion = () => change(plan);
     // A switchover has already waited for running requests, and forwards the new ones that it holds.
     const drain = onward === undefined ? dr.deps.drain : undefined;
     const isDue = mayBeReplaced(env, primary, drain ? await barrier.read(listSecondaries) : []);
-    await dr.witness.whileDisarmed(
-      'the primary is being demoted',
-      () => drain?.(demotion, { refusal: { as: 'dr-secondary', isDue } }) ?? demotion(),
-    );
+    await dr.witness.whileDisarmed('the primary is being demoted', async () => {
+      // An operator who has seen writes stop may promote a secondary, so no restart may undo that. A switchover differs: its
+      // target waits for the commit, and until then this cluster is the only one that can serve.
+      if (onward === undefined && was.fence === undefined) await markDemoting(dr, env.clock.now());
+      try {
+        await (drain?.(demotion, { refusal: { as: 'dr-secondary', isDue } }) ?? demotion());
+      } catch (error) {
+        await cancel(dr, primary);
+        throw error;
+      }
+    });
     const { index, hash } = barrier.ledger.head();
     const late = behind.length > 0 && { behind: behind.join(',') };
     dr.log.write('info', 'this cluster was demoted to a secondary', { index, hash, ...late });
     return accepted(WARNING.demote, behind.length === 0 ? undefined : TEXT.demotedBehind(index, behind));
   });
+}
+
+/** Lets a primary write again after a demotion that has failed, but only once its row is no longer marked. */
+async function cancel(dr: Dr, primary: DrPrimaryRole): Promise<void> {
+  const row = dr.state.row();
+  // A node that is being sealed keeps the mark, and the next start completes the demotion.
+  if (row.mode !== 'primary' || dr.state.signal().aborted) return;
+  if (row.demoting !== undefined)
+    await markDemoting(dr, undefined).catch(() => dr.log.write('error', TEXT.demotionUnfinished));
+  await primary.resume();
+}
+
+function markDemoting(dr: Dr, demoting: number | undefined): Promise<void> {
+  return dr.store.amend('primary', (row) => ({ ...row, demoting }));
 }
 
 function rowOfPrimary(dr: Dr): PrimaryRow {
@@ -126,41 +121,4 @@ async function checkFollowTarget(dr: Dr, onward: FollowAfterDemotion | undefined
   const known = target && (await dr.deps.barrier.read((tx) => findSecondary(tx, target.id)));
   if (dr.state.role() !== (target ? 'primary' : 'fenced') || !isSameEnrolment(known, target))
     throw new Refusal(400, 'the role of the primary or its secondaries have changed meanwhile');
-}
-
-/**
- * Builds the stored role after the demotion. Without `onward` it keeps the primary's certificates and secondaries, for a later
- * promotion. `announceTo` is an earlier primary that must still be told of the next promotion.
- */
-function secondaryRow(
-  was: PrimaryRow,
-  enrolled: readonly KnownSecondary[],
-  onward: FollowAfterDemotion | undefined,
-  now: number,
-): SecondaryRow {
-  const { setId, fence, copied, formerSecondaries = [] } = was;
-  const promotable = enrolled.flatMap(({ proves, usedBy }) => (proves && usedBy ? [usedBy] : []));
-  const autoFailover = was.autoFailover && withRivals(was.autoFailover, promotable);
-  const announceTo = was.original ?? was.announceTo;
-  if (onward === undefined) {
-    const secondaries = [...enrolled, ...formerSecondaries].slice(0, SECONDARIES_MAX);
-    const successor = { successor: fence?.epoch, successorPeer: fence?.successor };
-    const formerPrimary = {
-      ...certificatesIn(was),
-      ...successor,
-      copied,
-      secondaries,
-      ...(fence && { wasFenced: true as const }),
-    };
-    return { mode: 'secondary', setId, link: undefined, announceTo, formerPrimary, autoFailover };
-  }
-  const { link, overlapMs } = onward;
-  return {
-    mode: 'secondary',
-    setId,
-    link,
-    autoFailover,
-    announceTo: announceTo?.primaryClusterId === link.primaryClusterId ? undefined : announceTo,
-    ...(overlapMs !== undefined && { handedOver: { to: link.primaryPin, time: now, overlapMs } }),
-  };
 }

@@ -106,19 +106,14 @@ test('a demotion that fails while the fence is raised does not let writes pass a
   const { disk, world, a, b } = await successionUnseen();
   const transact = a.barrier.transact.bind(a.barrier);
   let healed = false;
-  // The announcement comes while the demotion is being recorded, and that fails.
-  mock.method(
-    a.barrier,
-    'transact',
-    async () => {
-      world.network.heal(a.address, b.address);
-      healed = true;
-      a.barrier.transact = transact;
-      await world.until('a is fenced', () => a.replication.fenced());
-      throw new Refusal(503, 'not now');
-    },
-    { times: 1 },
-  );
+  // The announcement comes while the second transaction stores the new role, and that fails.
+  mock.method(a.barrier, 'transact').mock.mockImplementationOnce(async () => {
+    world.network.heal(a.address, b.address);
+    healed = true;
+    a.barrier.transact = transact;
+    await world.until('a is fenced', () => a.replication.fenced());
+    throw new Refusal(503, 'not now');
+  }, 1);
   await assert.rejects(
     a.command((replication) => replication.demote()),
     /not now/,

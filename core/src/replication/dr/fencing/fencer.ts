@@ -7,9 +7,11 @@
  *       So no write is acknowledged after a status that says fenced.
  */
 import { assert } from '../../../base/assert.ts';
+import { Refusal } from '../../../base/refusal.ts';
 import type { DrParts } from '../parts.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { type FencedState, failoverIn, fenceIn, type Peer, type Succession } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 import { fencedRefusal, fencedText, fenceOf, withSuccessor } from './fence.ts';
 import type { Threat } from './threat.ts';
 
@@ -50,11 +52,14 @@ export class ClusterFencer {
     return this.#state.kind === 'raising';
   }
 
-  /** At the start of the role: opens the ledger, or freezes it for a stored fence. */
+  /** Opens the ledger, or freezes it for a stored fence or an unfinished demotion. */
   async applyToLedger(): Promise<void> {
     const { ledger } = this.#parts.deps.barrier;
-    const fence = fenceIn(this.#parts.store.row());
+    const row = this.#parts.store.row();
+    const fence = fenceIn(row);
     if (fence !== undefined) await ledger.freeze(fencedRefusal(fence));
+    else if (row.mode === 'primary' && row.demoting !== undefined)
+      await ledger.freeze(new Refusal(503, TEXT.demotionUnfinished));
     else if (!this.isFenced()) ledger.resume();
   }
 

@@ -127,9 +127,9 @@ export class DrPrimaryRole {
     return this.#server.drain(ledger.head());
   }
 
-  /** Accepts writes again after a demotion that failed, unless it was fenced meanwhile. */
-  resume(): void {
-    if (!this.#fencer.isFenced()) this.#parts.deps.barrier.ledger.resume();
+  /** Accepts writes again after a demotion that failed, unless it was fenced meanwhile, or is still marked as demoting. */
+  async resume(): Promise<void> {
+    if (!this.#fencer.isFenced()) await this.#fencer.applyToLedger();
   }
 
   sessions(): readonly SessionView[] {
