@@ -152,7 +152,7 @@ test('follow refuses a disk that is too small for the differences, and leaves th
   ledger.hasFreeSpace = async (bytes = 0) => bytes < 3_000_000;
   await assert.rejects(
     post(a, `${DR}/follow`, { primary_token: b.token }),
-    /400 .*needs at least 4 MiB more, and the disk of the active node .* The data is unchanged/,
+    /400 .*needs at least 8 MiB more, and the disk of the active node .* The data is unchanged/,
   );
   assert.deepEqual([ledger.head(), ledger.repairing()], [before, false]);
   ledger.hasFreeSpace = hasFreeSpace;

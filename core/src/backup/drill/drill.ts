@@ -13,7 +13,7 @@ import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
 import { putOwn } from '../../replication/skeleton/rows.ts';
 import { readState } from '../../storage/archive/read.ts';
-import { entriesIn, estimatedBytes, writeState } from '../../storage/archive/write.ts';
+import { countBytes, entriesIn, writeState } from '../../storage/archive/write.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
 import {
@@ -116,7 +116,7 @@ export class Drill {
   async #rehearse(): Promise<void> {
     const { env, barrier } = this.#deps;
     await this.#recordReadiness();
-    const bytes = estimatedBytes(barrier.ledger);
+    const bytes = await countBytes(barrier.ledger, paceOf(env), this.#scope.signal);
     const blocked = () => {
       this.#stats.blocked_calls += 1;
     };

@@ -14,6 +14,8 @@ export type Peer = {
   readonly isLive: boolean;
   /** Its last report to this process, also if it has been silent since. */
   readonly status: StoreStatus | undefined;
+  /** The free space on its disk above the reserve, while it is live. */
+  readonly spareBytes?: number | undefined;
 };
 
 /** The service that the other members call over their mutually authenticated channel, also while this node is sealed. */

@@ -240,6 +240,24 @@ describe('a replica', () => {
     await assert.doesNotReject(waitedFor(env, both));
   });
 
+  it('refuses a swap before any copy while one live node lacks the space for it', async (t) => {
+    const { env, members, a, b, c } = await threeNodes(t);
+    const staged = await a.ledger.stage();
+    await write(staged, { 'shared/large': 'x'.repeat(100_000) });
+    members.spareBytes.set('c', 100_000);
+    const copies = () => b.peers.copySources.length + c.peers.copySources.length;
+    const before = copies();
+    await assert.rejects(
+      waitedFor(env, a.ledger.adopt(staged)),
+      /needs 1 MiB, and the disk of Raft node "c"/,
+    );
+    assert.deepEqual([copies(), await contents(a.ledger)], [before, { 'shared/first': '1' }]);
+    members.spareBytes.set('c', 300_000);
+    await waitedFor(env, a.ledger.adopt(staged));
+    await c.ledger.follow();
+    assert.deepEqual(Object.keys(await contents(c.ledger)), ['shared/large']);
+  });
+
   it('cancels a refused swap once the log takes commits again', async (t) => {
     const { env, a, b, c } = await threeNodes(t);
     for (const { peers } of [b, c]) peers.alterCopy = () => new Uint8Array();

@@ -3,6 +3,7 @@
  * position in the log, as a sequence number and a byte offset.
  */
 
+import { RAFT_LOG_BYTES_MAX } from '../../model/ha/raft.ts';
 import type { LogMark } from '../../storage/ledger/member/store-status.ts';
 import type { Peer } from './peers.ts';
 
@@ -24,7 +25,7 @@ const COMMIT_BYTES_MIN = 4096;
  */
 const TRIM_PART_MIN = 1 / 256;
 
-export const LOG_LIMITS: LogLimits = { bytesMax: 256 * MIB, copyBytesMax: 2048 * MIB };
+export const LOG_LIMITS: LogLimits = { bytesMax: 256 * MIB, copyBytesMax: RAFT_LOG_BYTES_MAX };
 
 export type LogState = {
   /** All nodes, including this one. */

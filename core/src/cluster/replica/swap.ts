@@ -2,7 +2,7 @@
  * The writer's side of a swap, by which a restore or an initial sync replaces all data. The staged generation never passes
  * through the log:
  *
- *   1. a `prepare` commit announces it, and the members fetch its files
+ *   1. if it fits the disk of every live member, a `prepare` commit announces it, and the members fetch its files
  *   2. when a majority of the voters holds them durably, a `swap` commit makes it the current one
  *
  * A member keeps a prepared generation, across restarts, until the log swaps, aborts or shows a new writer.
@@ -10,12 +10,14 @@
 
 import { assert } from '../../base/assert.ts';
 import { Refusal } from '../../base/refusal.ts';
+import { generationBytes } from '../../storage/ledger/copy/files/member-generation.ts';
 import type { StateMachine } from '../../storage/ledger/state-machine.ts';
 import type { PendingSwap } from './commit.ts';
 import type { Peer } from './peers.ts';
 import { hasMajority } from './retention.ts';
 import type { Writer } from './writer.ts';
 
+const MIB = 1024 * 1024;
 const POLL_MS = 100;
 /** The swap is aborted when no member has made progress for this long, ms. */
 const STALLED_MS = 45_000;
@@ -27,6 +29,7 @@ export async function prepareSwap(writer: Writer, staged: StateMachine): Promise
   const { env, local, peers } = writer.deps;
   const { head, rows } = staged.content;
   await local.store.sync(rows.generation);
+  await mustFitPeers(writer, await generationBytes(local.store.engine.folders.of(rows.generation)));
   const swap = await writer.machine.exclusive(async () => {
     await writer.propose({ kind: 'prepare', source: peers.selfId, root: head.root });
     const { swap: announced } = local.position;
@@ -61,6 +64,18 @@ export function notPrepared(writer: Writer): Refusal {
     503,
     `the new data could not be copied to a majority of the Raft voters (${lacking.join('; ')})`,
   );
+}
+
+/** A node that cannot store the files would be left without the data, and the cluster without its failure tolerance. */
+async function mustFitPeers({ deps: { peers } }: Writer, bytes: number): Promise<void> {
+  const lacking = () => peers.list().filter(({ spareBytes = bytes }) => spareBytes < bytes);
+  if (lacking().length > 0) await peers.refresh();
+  const ids = lacking().map(({ id }) => `"${id}"`);
+  if (ids.length > 0)
+    throw new Refusal(
+      503,
+      `the new data needs ${Math.ceil(bytes / MIB)} MiB, and the disk of Raft node ${ids.join(', ')} does not have that much free above its reserve. Free that space, or stop the node`,
+    );
 }
 
 async function awaitMajority(writer: Writer, swap: PendingSwap): Promise<void> {

@@ -26,7 +26,7 @@ import { badRequest, deniedByPolicy, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import type { ExportRequest, ExportSteps } from '../../requests/kernel/exports.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
-import { estimatedBytes } from '../../storage/archive/write.ts';
+import { countBytes } from '../../storage/archive/write.ts';
 import { ScratchRows } from '../run/output/scratch-rows.ts';
 import type { ExportDeps } from './deps.ts';
 import { Hold } from './hold.ts';
@@ -161,10 +161,8 @@ export class ExportJob implements ExportSteps {
       this.#admit(operator, 'authorized');
       this.#read(async () => {
         const { core, edge } = this.#deps;
-        const scratch = this.#cleanup.adopt(
-          await edge.scratch(estimatedBytes(core.barrier.ledger), 'rows'),
-          (it) => it.discard(),
-        );
+        const bytes = await countBytes(core.barrier.ledger, paceOf(core.env), this.#scope.signal);
+        const scratch = this.#cleanup.adopt(await edge.scratch(bytes, 'rows'), (it) => it.discard());
         const rows = new ScratchRows(scratch.engine, await scratch.engine.acquire());
         this.#output = new ScratchOutput(rows, this.#target.keyring, core.env.entropy);
         await this.#hold.begin();

@@ -8,6 +8,9 @@ import type { Bytes } from '../../base/bytes.ts';
 import type { StoreStatus } from '../../storage/ledger/member/store-status.ts';
 import type { Member } from './nodes.ts';
 
+/** The most that the Raft log retains for a node that is behind. */
+export const RAFT_LOG_BYTES_MAX: number = 2048 * 1024 * 1024;
+
 /** A node's description of itself, sent when it joins and after each start. */
 export type RaftCandidate = {
   /** Its `node_id`. */
@@ -54,10 +57,7 @@ export interface RaftCluster {
   lastRecovery(): number;
   /** The IDs of `servers`, without a call to any node. */
   nodeIds(): readonly string[];
-  /**
-   * Returns the voters that have less than `bytes` of free space, as of their last reports. Returns none if the other voters form
-   * a quorum.
-   */
+  /** Returns the nodes that respond and have less than `bytes` free above their reserve, as of their last reports. */
   nodesLackingSpace(bytes: number): readonly string[];
   servers(): Promise<readonly RaftServer[]>;
   /**

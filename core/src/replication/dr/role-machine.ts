@@ -55,6 +55,10 @@ export class DrRoleMachine implements DrState {
   command<T>(work: (change: ChangeRole) => Promise<T>): Promise<T> {
     return this.#runner.command(async () => {
       await this.#parts.deps.barrier.ledger.inbox?.drain();
+      // After a failure the role stays `syncing`, and the command decides by that.
+      await this.secondary()
+        ?.endInterruptedSync()
+        .catch(() => undefined);
       return work((plan) => this.#change(plan));
     });
   }

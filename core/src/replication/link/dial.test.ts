@@ -86,7 +86,11 @@ test('a protocol with its own frame table dials a primary and syncs from it', as
   const reading = each(channel, (frame) => primary.deliver(frame as SyncResponse));
   const { ledger } = await open();
   await write(ledger, { 'shared/a': 'other', 'shared/extra': '3' });
-  await runSync(env, { ledger, primary, progress: newProgress(0), bytesPerSecond: 0 }, signal);
+  await runSync(
+    env,
+    { ledger, disks: { ledger }, primary, progress: newProgress(0), bytesPerSecond: 0 },
+    signal,
+  );
   assert.deepEqual(await contents(ledger), await contents(theirs));
   channel.close();
   await reading;

@@ -7,6 +7,7 @@ import type { Env } from '../../base/env.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
 import { memoryVolume, VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';
 import type { Volume } from '../../storage/engine/volume.ts';
+import { DIFFERENCES_PREFIX } from '../../storage/ledger/copy/staged-repair.ts';
 import { convertStore } from '../../storage/ledger/folder/conversion.ts';
 import { FolderEngine } from '../../storage/ledger/folder/engine.ts';
 import { DR_CODEC } from '../dr/protocol/frames.ts';
@@ -238,7 +239,7 @@ test('a Merkle sync that does not fit the disk is refused before any entry is re
   atB.freeBytes = 2_900_000;
   world.network.heal(a.address, b.address);
   await world.until('b says why', () =>
-    logged(b, /the sync needs at least 6 MiB more, and the disk of the active node/),
+    logged(b, /the sync needs at least 12 MiB more, and the disk of the active node/),
   );
   assert.deepEqual([count('fetch-request'), count('range-request')], [0, 0]);
   assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
@@ -259,7 +260,7 @@ test('a Merkle sync stops with the data unchanged if the disk fills up meanwhile
   await world.until('entries are requested', () => count('fetch-request') + count('range-request') > 0);
   atB.freeBytes = 2_900_000;
   await world.until('b says why', () =>
-    logged(b, /the sync needs at least \d MiB more, and the disk of memory/),
+    logged(b, /the sync needs at least \d MiB more, and the disk of the active node/),
   );
   assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
   atB.freeBytes = Number.POSITIVE_INFINITY;
@@ -273,12 +274,59 @@ test('files that do not fit the disk are refused before any is requested', async
   atB.freeBytes = 50_000;
   const token = await a.token('b');
   await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
-  await world.until('b says why', () => logged(b, /files need 1 MiB, and the disk of memory does not have/));
+  await world.until('b says why', () =>
+    logged(b, /needs at least 1 MiB more, and the disk of the active node/),
+  );
   assert.deepEqual([count('piece-request'), await b.read('mine')], [0, 'of b']);
+  await world.until('b has asked more often than a copy may start', () => count('checkpoint-request') > 3);
   atB.freeBytes = Number.POSITIVE_INFINITY;
+  await world.until('b is in sync', () => b.inSync(a));
+  assert.equal(count('scan-request'), 0);
+  await world.close();
+});
+
+test('a logical copy that does not fit the disk is refused before any entry is requested', async () => {
+  const { world, a, b, atB, count } = await setUp({ a: { engine: (disk) => memoryEngine('inmem', disk) } });
+  for (let i = 0; i < 30; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
+  atB.freeBytes = 2_900_000;
+  const token = await a.token('b');
+  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await world.until('b says why', () => logged(b, /the sync needs at least 3 MiB more/));
+  assert.deepEqual([count('scan-request'), await b.read('mine')], [0, 'of b']);
+  atB.freeBytes = 4_000_000;
   await world.until('b is in sync', () => b.inSync(a));
   await world.close();
 });
+
+for (const [step, left] of [
+  ['fetched', undefined],
+  ['applied', ''.padEnd(100_000)],
+] as const) {
+  test(`a disk that is full for a while as differences are ${step} leaves a copy that is promoted without force`, async () => {
+    const { world, a, b, atB, verified } = await setUp();
+    await enable(a, b);
+    await verified();
+    world.network.cut(a.address, b.address);
+    for (let i = 0; i < 30; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
+    await a.ledger.truncateBefore(a.ledger.head().index);
+    const sign = step === 'fetched' ? DIFFERENCES_PREFIX : 'shared/test/large/';
+    const unwatch = b.ledger.onChange((keys) => {
+      if (keys.some((key) => key.startsWith(sign))) atB.freeBytes = 0;
+    });
+    world.network.heal(a.address, b.address);
+    await world.until('the sync has failed', () => logged(b, /no space left|MiB more/));
+    unwatch();
+    await a.halt();
+    await world.env.clock.advance(5000);
+    assert.equal((await b.status())['role'], 'syncing');
+    atB.freeBytes = Number.POSITIVE_INFINITY;
+    await world.until('b is whole', async () => (await b.status())['role'] === 'secondary');
+    await promote(b);
+    const values = await Promise.all(['seed/1', 'large/0', 'large/29'].map((key) => b.read(key)));
+    assert.deepEqual(values, ['value 1', left, left]);
+    await world.close();
+  });
+}
 
 test('a primary whose disk fills up releases its checkpoint', async () => {
   const { world, atA, begin, verified } = await setUp({ b: SLOW });

@@ -19,6 +19,7 @@ import type { Entry } from '../../storage/engine/engine.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { readSealConfig } from '../../storage/seal/seal-config.ts';
 import { RefusedByPrimary } from '../link/dial.ts';
+import { REMEASURE_MS, SyncTooLarge } from '../sync/disk-space.ts';
 import { NotConverging } from '../sync/merkle-sync.ts';
 import { copyOwnRows, copyRootKeys } from './copy-own-rows.ts';
 import type { SkeletonDeps } from './deps.ts';
@@ -175,7 +176,7 @@ export abstract class Bootstrap {
     this.failed(error);
     if (!isFinal(error)) {
       this.#log.write('warn', 'could not finish the initial sync; retrying', { error: messageOf(error) });
-      return 'back-off';
+      return error instanceof SyncTooLarge ? { pauseMs: REMEASURE_MS } : 'back-off';
     }
     this.logAbandoned(messageOf(error));
     await this.staged.discard();

@@ -21,6 +21,7 @@ import type { Entry, Key } from '../../storage/engine/engine.ts';
 import type { Reading, TrieNode } from '../../storage/ledger/ledger.ts';
 import type { Unnumbered } from './client.ts';
 import { compareAt } from './compare.ts';
+import { storedBytes } from './disk-space.ts';
 import type { SyncClass, TrieRequest } from './frames.ts';
 import { sizeOf } from './server.ts';
 import { type CopySource, Throttle } from './source.ts';
@@ -54,7 +55,7 @@ const STEP_KEYS_MAX = 1024;
 /** `measure` keeps this many differences for `run`. With more, the nodes are compared twice. */
 const QUEUED_KEYS_MAX = 200_000;
 
-/** Sizes in bytes. `replaced` counts the local entries that the copy overwrites or deletes. */
+/** Sizes in bytes, once stored. `replaced` counts the local entries that the copy overwrites or deletes. */
 export type DifferenceSize = { readonly fetched: number; readonly replaced: number };
 
 export class DifferenceCopy {
@@ -89,6 +90,7 @@ export class DifferenceCopy {
       if (!isKept) this.#work.length = 0;
       await this.#throttle.wait();
     }
+    size.fetched = storedBytes(size.fetched, progress.total - total);
     if (isKept) return size;
     progress.total = total;
     this.#frontier.push('');

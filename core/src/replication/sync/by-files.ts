@@ -9,11 +9,17 @@ import type { Env, Signal } from '../../base/env.ts';
 import { Fault } from '../../base/refusal.ts';
 import { createScope, type Scope } from '../../base/scope.ts';
 import { FOREVER, Wakeup } from '../../base/wakeup.ts';
-import { type Checkpoint, type FileCopies, PIECE_BYTES_MAX } from '../../storage/ledger/copy/by-files.ts';
+import {
+  bytesOf,
+  type Checkpoint,
+  type FileCopies,
+  PIECE_BYTES_MAX,
+} from '../../storage/ledger/copy/by-files.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { MalformedFrame } from '../link/frames/wire.ts';
 import type { FrameBuffers } from '../link/network.ts';
 import type { SyncClient } from './client.ts';
+import { type Disks, mustHaveSpace, SyncTooLarge } from './disk-space.ts';
 import type { FileRequest } from './file-frames.ts';
 import type { SyncProgress } from './progress.ts';
 
@@ -28,6 +34,8 @@ export type FileCopyOptions = {
   readonly primary: SyncClient<FileRequest['kind']>;
   /** The buffers of the connection to the primary. */
   readonly buffers: FrameBuffers | undefined;
+  /** The other Raft nodes take the same files before the swap. */
+  readonly disks: Disks;
   readonly progress: SyncProgress;
   /** The throttle; 0 is unlimited. */
   readonly bytesPerSecond: number;
@@ -68,7 +76,8 @@ export class FileCopy {
     try {
       return await this.#run(options, signal);
     } catch (error) {
-      if (error instanceof FileCopyInterrupted && !signal.aborted) throw error;
+      const mayRetry = error instanceof FileCopyInterrupted || error instanceof SyncTooLarge;
+      if (mayRetry && !signal.aborted) throw error;
       this.#startsLeft = 0;
       await this.abandon();
       if (signal.aborted) throw signal.reason;
@@ -96,6 +105,12 @@ export class FileCopy {
       this.#startsLeft = 0;
       return undefined;
     }
+    if (this.#running === undefined)
+      await mustHaveSpace(options.disks, bytesOf(checkpoint)).catch((error: unknown) => {
+        // A copy that has not begun uses up no start.
+        this.#startsLeft += 1;
+        throw error;
+      });
     const pieces = piecesOf(this.#env, options, checkpoint, this.#offset, signal);
     const interruption = new Promise<never>((_, reject) => {
       this.#supply = { pieces, progress, interrupted: reject };

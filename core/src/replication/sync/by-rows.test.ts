@@ -34,7 +34,7 @@ async function joining() {
     const progress = newProgress(0);
     await runSync(
       primary.env,
-      { ledger, primary: client, progress, bytesPerSecond: 0, scans },
+      { ledger, disks: { ledger }, primary: client, progress, bytesPerSecond: 0, scans },
       createScope().signal,
     );
     assert.deepEqual(ledger.head(), primary.ledger.head());

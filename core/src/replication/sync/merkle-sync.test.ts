@@ -36,7 +36,7 @@ async function twoHistories() {
     const progress = newProgress(0);
     const head = await runSync(
       b.env,
-      { ledger: b.ledger, primary: askOf(a, change), progress, bytesPerSecond: 0 },
+      { ledger: b.ledger, disks: b, primary: askOf(a, change), progress, bytesPerSecond: 0 },
       createScope().signal,
     );
     return { head, rounds: progress.round, progress };
@@ -71,7 +71,7 @@ test('progress counts every key once as found and once as applied, also in subtr
   await b.write('only-here', 'x');
   const progress = newProgress(0);
   const client = askOf(a, async (given) => given);
-  const options = { ledger: b.ledger, primary: client, progress, bytesPerSecond: 0 };
+  const options = { ledger: b.ledger, disks: b, primary: client, progress, bytesPerSecond: 0 };
   await runSync(b.env, options, createScope().signal);
   // What differs is the 20 keys, the keyring and the history of epochs; one key is dropped.
   assert.deepEqual([progress.total, progress.done], [23, 23]);

@@ -26,7 +26,7 @@ import {
 import { MalformedFrame } from '../link/frames/wire.ts';
 import { DifferenceCopy, type DifferenceTarget } from './by-differences.ts';
 import { copyByRows } from './by-rows.ts';
-import { type Disks, mustHaveSpace } from './disk-space.ts';
+import { type Disks, mustFitCommits, storedBytes } from './disk-space.ts';
 import type { SyncClass, SyncRequest } from './frames.ts';
 import type { CopySource } from './source.ts';
 
@@ -41,11 +41,17 @@ type SyncOptions = CopySource<SyncRequest['kind']> &
      * place.
      */
     readonly keyEntries?: KeyEntries;
-    /** Where the differences must fit. Absent if the primary serves no size-request. */
-    readonly disks?: Disks | undefined;
+    /** Whether the primary serves a size-request. */
+    readonly measures?: boolean | undefined;
+    /** Where the differences must fit. */
+    readonly disks: Disks;
   };
 
-type Target = Omit<StagedRepair, 'commit' | 'bytes'> & Pick<Ledger, 'settle'> & { readonly bytes?: number };
+type Target = Pick<StagedRepair, 'node' | 'fetch' | 'patch' | 'patchFromWal'> &
+  Pick<Ledger, 'settle'> & {
+    /** The size of the staged differences, once applied. Absent if the ledger is written in place. */
+    readonly stagedBytes?: () => number;
+  };
 
 /** No round reached the primary's Merkle root. An operator must check both clusters before replication continues. */
 export class NotConverging extends Error {
@@ -87,21 +93,34 @@ export async function runSync(env: Env, options: SyncOptions, signal: Signal): P
   throw new NotConverging();
 }
 
-async function begin({ ledger, keyEntries }: SyncOptions): Promise<Target> {
+async function begin({ ledger, keyEntries, disks }: SyncOptions): Promise<Target> {
   if (keyEntries === undefined) return ledger.beginRepair().then(() => ledger);
   const staged = await ledger.stageRepair();
+  const stagedBytes = () => storedBytes(staged.size.bytes, staged.size.entries);
+  // The primary keeps writing, and other programs use the disks too. Once the differences are committed, the data is at no
+  // position until all are applied, so the room for that must be left at every step.
+  const mustLeaveRoom = (bytes: number) => mustFitCommits(disks, stagedBytes() + 2 * bytes);
   return {
-    bytes: staged.bytes,
+    stagedBytes,
     node: (keyClass, path) => staged.node(keyClass, path),
     fetch: (...query) => staged.fetch(...query),
-    patch: (writes) => staged.patch(writes),
-    patchFromWal: (records) => staged.patchFromWal(records),
-    settle: (head) => staged.commit(head, keyEntries),
+    async patch(writes) {
+      await mustLeaveRoom(writes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0));
+      await staged.patch(writes);
+    },
+    async patchFromWal(records) {
+      await mustLeaveRoom(records.reduce((sum, { bytes }) => sum + bytes.length, 0));
+      await staged.patchFromWal(records);
+    },
+    async settle(head) {
+      await mustLeaveRoom(0);
+      await staged.commit(head, keyEntries);
+    },
   };
 }
 
 async function transferAll(env: Env, options: SyncOptions, to: Target, signal: Signal): Promise<void> {
-  const { ledger, replaced, disks, progress } = options;
+  const { ledger, replaced, disks, measures, progress } = options;
   if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
   const copies = CLASSES.map((keyClass) => {
     const target: DifferenceTarget = {
@@ -115,15 +134,15 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
     };
     return new DifferenceCopy(env, options, target, signal);
   });
-  if (disks !== undefined && progress.round === 1) {
-    let bytes = to.bytes ?? 0;
+  if (measures && progress.round === 1) {
+    let bytes = to.stagedBytes?.() ?? 0;
     for (const copy of copies) {
       const size = await copy.measure();
-      // Fetched data is stored twice: staged, and then applied. The values that it replaces are kept until the primary has
+      // Live data is committed twice: staged, and then applied. The values that it replaces are kept until the primary has
       // verified its data.
-      bytes += 2 * size.fetched + size.replaced;
+      bytes += to.stagedBytes === undefined ? size.fetched : 2 * size.fetched + size.replaced;
     }
-    await mustHaveSpace(disks, bytes);
+    await mustFitCommits(disks, bytes);
   }
   for (const copy of copies) await copy.run();
 }

@@ -10,8 +10,8 @@
  */
 
 import { type Bytes, toBase64, utf8 } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
-import { mapPaced, paceOf, runPaced } from '../../base/pace.ts';
+import type { Env, Signal } from '../../base/env.ts';
+import { mapPaced, type Pace, paceOf, runPaced } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { DamagedData, type Entry } from '../engine/engine.ts';
 import { type Features, unsupported } from '../ledger/features.ts';
@@ -162,12 +162,16 @@ export async function* writeIncrementalBackup(
   }
 }
 
-/** Typical size of an entry, including its key. */
-const ENTRY_BYTES = 512;
-
-/** Estimates the disk space that a copy of the data needs. */
-export function estimatedBytes(ledger: Reading): number {
-  return entriesIn(ledger) * ENTRY_BYTES;
+/** Reads the replicated entries, and returns the size of their keys and values. Throws once `signal` is aborted. */
+export async function countBytes(ledger: Reading, pace: Pace, signal: Signal): Promise<number> {
+  let bytes = 0;
+  for (let after: string | undefined = ''; after !== undefined; await pace()) {
+    if (signal.aborted) throw signal.reason;
+    const page = await ledger.scan(after, PAGE_BYTES);
+    for (const { key, value } of page) bytes += key.length + value.length;
+    after = page.at(-1)?.key;
+  }
+  return bytes;
 }
 
 /** The number of replicated entries. */

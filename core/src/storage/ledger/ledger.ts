@@ -338,15 +338,12 @@ export type KeyEntries = {
   adopt(writes: readonly Write[], commit: (own: readonly Entry[]) => Promise<void>): Promise<void>;
 };
 
-/**
- * A repair whose differences are stored beside the data. Reads see the data with the differences so far. A patch throws Fault if
- * the disk lacks the free space to apply them all.
- */
+/** A repair whose differences are stored beside the data. Reads see the data with the differences so far. */
 export interface StagedRepair
   extends Pick<Reading, 'node' | 'fetch'>,
     Pick<Following, 'patch' | 'patchFromWal'> {
-  /** The size of the differences so far. */
-  readonly bytes: number;
+  /** The number of the differences so far, and the size of their keys and values. */
+  readonly size: { readonly entries: number; readonly bytes: number };
   /** Throws Divergence unless the differences lead to `head`. One commit then writes `first`, and `endRepair` writes the rest. */
   commit(head: Head, first: KeyEntries): Promise<void>;
 }

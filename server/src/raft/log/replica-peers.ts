@@ -3,6 +3,7 @@
  * stores, and file-level copies to and from them. Nodes are identified by pin, the hash of their public key. The roster is this
  * node's copy of the registry, the cluster's list of nodes, and tunnels are authenticated connections to them.
  */
+
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { EMPTY } from '@holdfast/core/base/bytes';
@@ -12,6 +13,7 @@ import type { Peer, Peers, ReplicaService } from '@holdfast/core/cluster/replica
 import type { FileExport, HeldFiles } from '@holdfast/core/storage/ledger/copy/by-files';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import { FrameSocket } from '../../cluster/frame-socket.ts';
+import { spareBytes } from '../member/disk-space.ts';
 import type { Remote } from '../member/identity.ts';
 import type { MemberOptions } from '../member/options.ts';
 import type { Peers as StatusExchange } from '../member/peers.ts';
@@ -65,12 +67,16 @@ export class ReplicaPeers implements Peers {
     // majority by itself.
     return roster.registry.nodes
       .filter(({ pin }) => pin !== roster.pin)
-      .map((node) => ({
-        id: node.id,
-        isVoter: votes(node),
-        isLive: peers.reportOf(node.pin) !== undefined,
-        status: peers.lastStoreOf(node.pin),
-      }));
+      .map((node) => {
+        const report = peers.reportOf(node.pin);
+        return {
+          id: node.id,
+          isVoter: votes(node),
+          isLive: report !== undefined,
+          status: peers.lastStoreOf(node.pin),
+          spareBytes: report && spareBytes(report.disk),
+        };
+      });
   }
 
   refresh(): Promise<void> {

@@ -23,8 +23,8 @@ export function spaceLevelOf(freeBytes: number, diskBytes: number): SpaceLevel {
   return freeBytes >= sizesFor(diskBytes).reserve / 4 ? 'reserve' : 'none';
 }
 
-/** A member's disk, as the status exchange reports it. */
-export type Disk = { readonly room: SpaceLevel; readonly freeBytes: number };
+/** A member's disk, as the status exchange reports it. Version 0.5.0 and earlier send no `diskBytes`. */
+export type Disk = { readonly room: SpaceLevel; readonly freeBytes: number; readonly diskBytes?: number };
 
 /** A file system that reports no size counts as having enough space. */
 export const UNKNOWN_DISK: Disk = { room: 'enough', freeBytes: Number.MAX_SAFE_INTEGER };
@@ -32,8 +32,8 @@ export const UNKNOWN_DISK: Disk = { room: 'enough', freeBytes: Number.MAX_SAFE_I
 export async function diskOf(folder: string): Promise<Disk> {
   const stats = await statfs(folder).catch(() => undefined);
   if (stats === undefined || stats.blocks === 0) return UNKNOWN_DISK;
-  const freeBytes = stats.bavail * stats.bsize;
-  return { room: spaceLevelOf(freeBytes, stats.blocks * stats.bsize), freeBytes };
+  const [freeBytes, diskBytes] = [stats.bavail * stats.bsize, stats.blocks * stats.bsize];
+  return { room: spaceLevelOf(freeBytes, diskBytes), freeBytes, diskBytes };
 }
 
 /** Whether a file of `bytes` fits beside the next log file. */
@@ -41,17 +41,17 @@ export function fits(bytes: number, disk: Disk | undefined): boolean {
   return disk !== undefined && disk.freeBytes >= bytes + WAL_FILE_BYTES;
 }
 
-/**
- * The IDs of the voters on which `bytes` more do not fit, if the others are not a quorum. `disk` is undefined for a voter that
- * does not respond.
- */
+/** How much can be written before the disk refuses ordinary writes. Negative if it does already. */
+export function spareBytes({ freeBytes, diskBytes = Number.POSITIVE_INFINITY }: Disk): number {
+  return freeBytes - enoughBytes(diskBytes);
+}
+
+/** The IDs of the nodes on which `bytes` more do not fit. `disk` is undefined for a node that does not respond. */
 export function lackingSpace(
-  voters: readonly { readonly id: string; readonly disk: Disk | undefined }[],
+  nodes: readonly { readonly id: string; readonly disk: Disk | undefined }[],
   bytes: number,
 ): readonly string[] {
-  const able = voters.filter(({ disk }) => disk?.room === 'enough' && fits(bytes, disk));
-  if (able.length >= quorumOf(voters.length)) return [];
-  return voters.filter((voter) => voter.disk !== undefined && !able.includes(voter)).map(({ id }) => id);
+  return nodes.filter(({ disk }) => disk !== undefined && spareBytes(disk) < bytes).map(({ id }) => id);
 }
 
 /**

@@ -44,7 +44,7 @@ test("of etcd's warnings only those that need an operator are warnings, without 
   assert.equal(line('lost TCP streaming connection with remote peer').level, 'debug');
 });
 
-test('a sync is refused when the voters on which it fits are not a quorum', () => {
+test('a sync is refused if it would use the reserve of any node that responds', () => {
   const lacking = (...freeMb: readonly (number | undefined)[]) =>
     lackingSpace(
       freeMb.map((free, at) => ({
@@ -54,8 +54,9 @@ test('a sync is refused when the voters on which it fits are not a quorum', () =
       })),
       1e9,
     );
-  assert.deepEqual(lacking(2000, 2000, 500), []);
-  assert.deepEqual(lacking(2000, 1000, 500), ['n1', 'n2']);
+  assert.deepEqual(lacking(2000, 2000, 1200), []);
+  assert.deepEqual(lacking(2000, 2000, 500), ['n2']);
+  assert.deepEqual(lacking(2000, 1190, 500), ['n1', 'n2']);
   assert.deepEqual(lacking(2000, undefined, 500), ['n2']);
 });
 

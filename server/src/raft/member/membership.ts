@@ -83,9 +83,9 @@ export class Membership implements RaftCluster {
   }
 
   nodesLackingSpace(bytes: number): readonly string[] {
-    const voters = this.#parts.roster.registry.nodes.filter(votes);
+    const nodes = this.#parts.roster.registry.nodes.filter(({ leaving }) => !leaving);
     return lackingSpace(
-      voters.map(({ id, pin }) => ({ id, disk: this.#parts.diskOf(pin) })),
+      nodes.map(({ id, pin }) => ({ id, disk: this.#parts.diskOf(pin) })),
       bytes,
     );
   }

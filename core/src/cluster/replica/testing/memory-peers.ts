@@ -12,6 +12,8 @@ export class MemoryMembers {
   readonly votes = new Map<string, boolean>();
   /** The last process of each node. */
   readonly handles = new Map<string, MemoryPeers>();
+  /** The free disk space of those nodes that have a limit. */
+  readonly spareBytes = new Map<string, number>();
   readonly isolated = new Set<string>();
   /** A status may depend on those of the others, which are then the last known ones. */
   isAnswering = false;
@@ -52,7 +54,8 @@ export class MemoryPeers implements Peers {
     return this.#others().map((id) => {
       if (!this.hasStaleStatuses && !this.#members.isAnswering) this.#note(id, this.#ask(id));
       const report = this.#reports.get(id) ?? { isLive: false, status: undefined };
-      return { id, isVoter: this.#members.votes.get(id) === true, ...report };
+      const spareBytes = report.isLive ? this.#members.spareBytes.get(id) : undefined;
+      return { id, isVoter: this.#members.votes.get(id) === true, spareBytes, ...report };
     });
   }
 

@@ -71,7 +71,7 @@ export class DrBootstrap extends Bootstrap {
   }
 
   protected override async copy(signal: Signal): Promise<Ledger> {
-    const { env, barrier, network, config } = this.#parts.deps;
+    const { env, barrier, network, config, raft } = this.#parts.deps;
     const [identity, tracker] = [this.#identity, this.#tracker];
     tracker.connecting();
     const hello = helloOf(env, identity, this.#link.secondaryId, 'follow', undefined);
@@ -87,10 +87,11 @@ export class DrBootstrap extends Bootstrap {
       tracker.connected({ primaryClusterId: welcome.clusterId });
       tracker.recordBootstrapContact(welcome.head);
       connection.start();
-      const [{ version }, { buffers }, primary] = [welcome, channel.connection, connection.sync];
+      const [{ version, measures }, { buffers }, primary] = [welcome, channel.connection, connection.sync];
       const source = {
         primary,
         buffers,
+        disks: { ledger: barrier.ledger, raft },
         progress: tracker.syncing(),
         bytesPerSecond: config.syncBytesPerSecond ?? 0,
       };
@@ -98,7 +99,8 @@ export class DrBootstrap extends Bootstrap {
       if (staged === undefined) {
         await this.#fileCopy.abandon();
         staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
-        await runSync(env, { ...source, ledger: staged, scans: version >= SCAN_VERSION }, signal);
+        const [disks, scans] = [{ ledger: staged, raft }, version >= SCAN_VERSION];
+        await runSync(env, { ...source, ledger: staged, disks, scans, measures }, signal);
       }
       // This cluster has written nothing since it began to join, so what is saved now is complete.
       const { setId } = identity;

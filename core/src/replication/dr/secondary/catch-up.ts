@@ -15,7 +15,6 @@ import type { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { logStranded, saveReplaced } from '../../skeleton/stranded/save.ts';
 import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
-import type { Disks } from '../../sync/disk-space.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
@@ -38,6 +37,8 @@ export async function catchUp(
 ): Promise<void> {
   const { ledger } = context.barrier;
   const primary = connection.sync;
+  // The role may be ending an interrupted sync right now, which can move the head.
+  await ledger.endRepair();
   const plan = decideCatchUp({
     mine: { epochs: ledger.epochs(), head: ledger.head() },
     theirs: welcome,
@@ -60,7 +61,7 @@ export async function catchUp(
   if (ledger.repairing() && ledger.head().index > 0) {
     stranded = await strand(context, primary, Math.min(ledger.head().index, welcome.head.index));
   }
-  const syncing = { ...context, disks: welcome.measures ? context.disks : undefined };
+  const syncing = { ...context, measures: welcome.measures };
   if (plan.way !== 'stream') await sync(syncing, primary, stranded, signal);
   for (;;) {
     assert(!ledger.repairing(), 'a partially synced ledger has no position to stream from');
@@ -114,7 +115,7 @@ async function strand(
  * quarantine.
  */
 async function sync(
-  context: Omit<CatchUpContext, 'disks'> & { readonly disks: Disks | undefined },
+  context: CatchUpContext & { readonly measures: boolean | undefined },
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
@@ -133,6 +134,7 @@ async function sync(
       progress: tracker.syncing(),
       bytesPerSecond: syncBytesPerSecond,
       disks: context.disks,
+      measures: context.measures,
       keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false

@@ -8,7 +8,7 @@
  */
 
 import { Jobs } from '../../../base/jobs.ts';
-import { IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limits.ts';
+import { HEARTBEAT_MS, IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -25,6 +25,7 @@ import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows
 import { TEXT } from '../texts.ts';
 import type { SecondarySide } from '../witness/secondary-side.ts';
 import { DrFollower } from './follower.ts';
+import { loadStoredKeyring } from './keyring-reloader.ts';
 import { SecondaryTracker } from './tracker.ts';
 import { isSaveDue, type SecondaryView } from './view.ts';
 
@@ -54,9 +55,15 @@ export class DrSecondaryRole {
     const { deps, keys } = this.#parts;
     const { timers } = deps.env;
     await deps.barrier.ledger.freeze(new Refusal(400, TEXT.pathDisabled));
-    await deps.barrier.ledger
-      .endRepair()
-      .catch(this.#errorLogger('error', 'could not finish the interrupted sync'));
+    await this.endInterruptedSync().catch(
+      this.#errorLogger('error', 'could not finish the interrupted sync'),
+    );
+    const jobs = new Jobs(deps.env, 'replication', this.#scope);
+    jobs.every(HEARTBEAT_MS, {
+      name: 'finish an interrupted sync',
+      run: () => this.endInterruptedSync(),
+      failure: ['error', 'could not finish the interrupted sync; retrying'],
+    });
     // Monitors poll the status, which reads and decrypts some twenty entries each time.
     deps.barrier.setCaching(true);
     await keys.begin();
@@ -72,7 +79,7 @@ export class DrSecondaryRole {
       },
       this.#errorLogger('error', 'stopped asking whether another secondary was promoted'),
     );
-    new Jobs(deps.env, 'replication', this.#scope).every(CONTACT_SAVE_MS, {
+    jobs.every(CONTACT_SAVE_MS, {
       name: 'save the progress of replication',
       run: async () => {
         if (isSaveDue(this.view(), this.#saved, deps.barrier.ledger.member === undefined ? 0 : IDLE_SAVE_MS))
@@ -86,6 +93,17 @@ export class DrSecondaryRole {
     this.#parts.deps.barrier.setCaching(false);
     await this.#follower?.stop();
     await this.#scope.end();
+  }
+
+  /**
+   * Returns the data to a whole copy, the old or the new one, unless a sync is running. A sync does that when it fails, but a
+   * full disk refuses that write too, and the primary may never return.
+   */
+  async endInterruptedSync(): Promise<void> {
+    const { barrier } = this.#parts.deps;
+    if (!barrier.ledger.repairing() || this.view().progress !== undefined) return;
+    await barrier.ledger.endRepair();
+    await loadStoredKeyring(barrier);
   }
 
   view(): Readonly<SecondaryView> {

@@ -48,7 +48,7 @@ import type { Session } from '../../skeleton/session.ts';
 import { strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
 import { REPLICATION_TEXT } from '../../skeleton/texts.ts';
 import { DifferenceCopy, type DifferenceTarget } from '../../sync/by-differences.ts';
-import { mustHaveSpace } from '../../sync/disk-space.ts';
+import { mustFitCommits } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { unintendedDepartures } from '../departures/rows.ts';
@@ -112,9 +112,6 @@ const DATA_FRAMES: readonly Frame['kind'][] = [
   'check',
   'entries-answer',
 ];
-
-/** A write takes its size once as data, and once in the WAL. A staged write is stored twice in this way. */
-const WRITTEN_FACTOR = 2;
 
 export class ChangeReceiver extends PerformanceReceiver {
   /**
@@ -369,13 +366,14 @@ export class ChangeReceiver extends PerformanceReceiver {
   }
 
   async #add(writes: readonly StoredWrite[]): Promise<void> {
-    if (this.#parts.applier.isStaging) await this.#mustFit(2 * WRITTEN_FACTOR * bytesOf(writes));
+    // A staged write is committed twice.
+    if (this.#parts.applier.isStaging) await this.#mustFit(2 * bytesOf(writes));
     await this.#stranded.beforeWrites(writes, () => this.#strandedMounts());
     await this.#parts.applier.add(writes);
   }
 
   #mustFit(bytes: number): Promise<void> {
-    return mustHaveSpace({ ledger: this.#parts.barrier.ledger, raft: this.#parts.deps.raft }, bytes);
+    return mustFitCommits({ ledger: this.#parts.barrier.ledger, raft: this.#parts.deps.raft }, bytes);
   }
 
   /** The mounts whose data is complete here, and will be the primary's. What a filter removes is not stranded. */
@@ -450,7 +448,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       if (this.#offer !== offer) throw new Fault('the filter changed before the sync was applied');
       await this.#flush();
       // From this commit on, the cluster has no whole copy until all of them are applied.
-      await this.#mustFit(WRITTEN_FACTOR * (await applier.staged.bytes()));
+      await this.#mustFit(await applier.staged.bytes());
       await applier.commitStaged(next);
     };
     await withRootKeyOf(this.#rootKeyFollower, await applier.stagedKeyEntries(), this.signal, (next) =>
@@ -516,7 +514,7 @@ export class ChangeReceiver extends PerformanceReceiver {
       const { fetched, replaced } = await copy.measure();
       const written = applier.isStaging ? 2 * fetched + (await applier.staged.bytes()) : fetched;
       // What it replaces goes into quarantine.
-      await this.#mustFit(WRITTEN_FACTOR * written + replaced);
+      await this.#mustFit(written + replaced);
     }
     await copy.run();
   }

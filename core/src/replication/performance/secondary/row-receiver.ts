@@ -10,7 +10,7 @@ import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import type { PathsFilter } from '../../../model/mounts/paths-filter.ts';
 import { SET_KEYRING_KEY, type StoredWrite } from '../../../storage/barrier/barrier.ts';
-import type { Following } from '../../../storage/ledger/ledger.ts';
+import type { Ledger } from '../../../storage/ledger/ledger.ts';
 import { copyByRows } from '../../sync/by-rows.ts';
 import type { SyncProgress } from '../../sync/progress.ts';
 import { mountOfKey } from '../filters/selection.ts';
@@ -61,11 +61,11 @@ export class RowReceiver extends PerformanceReceiver {
   isPaused = false;
   sync: SyncProgress | undefined;
   readonly #contact: Contact;
-  readonly #ledger: Following;
+  readonly #ledger: Ledger;
   readonly #copied: RowCopyState;
   readonly #done: () => void;
 
-  constructor(contact: Contact, ledger: Following, copied: RowCopyState, done: () => void) {
+  constructor(contact: Contact, ledger: Ledger, copied: RowCopyState, done: () => void) {
     super(contact);
     this.#contact = contact;
     this.#ledger = ledger;
@@ -132,7 +132,9 @@ export class RowReceiver extends PerformanceReceiver {
   }
 
   async #copy(signal: Signal): Promise<void> {
-    const source = { ...this.newSource(), scans: this.connected.welcome.scans };
+    const { scans, measures } = this.connected.welcome;
+    const disks = { ledger: this.#ledger, raft: this.#contact.deps.raft };
+    const source = { ...this.newSource(), scans, measures, disks };
     this.sync = source.progress;
     await copyByRows(this.#contact.deps.env, source, this.#ledger, ['shared'], signal);
   }

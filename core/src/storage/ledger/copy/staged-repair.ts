@@ -48,9 +48,8 @@ export type RepairPlan = { readonly from?: Head | undefined; readonly to?: Head 
 /** `write` is undefined for a damaged row. */
 type Difference = { readonly row: Key; readonly write: Write | undefined };
 
-const MIB = 1024 * 1024;
 /** Size of the differences in one commit, unless a single one is larger. */
-const PAGE_BYTES = MIB;
+const PAGE_BYTES: number = 1024 * 1024;
 const NO_PLAN: Write = { key: PLAN_KEY, value: undefined };
 
 /** The differences fetched so far. Its reads show the data as if they had been applied. */
@@ -58,7 +57,7 @@ export class Differences implements StagedRepair {
   readonly #machine: StateMachine;
   /** The data with the differences so far. */
   readonly #index: IndexDraft;
-  #bytes = 0;
+  readonly size = { entries: 0, bytes: 0 };
 
   private constructor(machine: StateMachine) {
     this.#machine = machine;
@@ -78,10 +77,6 @@ export class Differences implements StagedRepair {
       if (damaged.length > 0) await machine.exclusive(() => write(machine, damaged, 'urgent'));
     }
     return differences;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
   }
 
   /** Returns the node of the Merkle trie at `path`. */
@@ -112,11 +107,6 @@ export class Differences implements StagedRepair {
     for (const { key } of writes) assertReplicated(key);
     for (const batch of batchesOf(writes)) {
       await this.#note(batch);
-      const { folders } = machine.engine;
-      if (folders !== undefined && !(await folders.hasFreeSpace(this.#bytes + bytesOf(batch))))
-        throw new Fault(
-          `the sync needs at least ${Math.ceil(this.#bytes / MIB)} MiB more, and the disk of ${folders.volume.location} does not have that much free above its reserve`,
-        );
       const rows = batch.map((each) => ({ key: rowOf(machine, each.key), value: encode(machine, each) }));
       await machine.exclusive(async () => {
         // A response may still arrive after another one has failed the sync.
@@ -150,7 +140,8 @@ export class Differences implements StagedRepair {
 
   async #note(writes: readonly Write[]): Promise<void> {
     await applyCommit(this.#index, { batches: [writes] }, paceOf(this.#machine.env));
-    this.#bytes += bytesOf(writes);
+    this.size.entries += writes.length;
+    this.size.bytes += bytesOf(writes);
   }
 
   async #stagedAt(row: Key): Promise<Write | undefined> {

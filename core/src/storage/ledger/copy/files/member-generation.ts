@@ -3,7 +3,7 @@
  * with `own/` and the retained WAL. They keep their names (docs/formats/embedded-store.md), and crash recovery opens them. They
  * never leave the cluster.
  */
-import type { GenerationFolders } from '../../../engine/volume.ts';
+import type { GenerationFolder, GenerationFolders } from '../../../engine/volume.ts';
 import { linkFile } from '../../folder/generation-store.ts';
 import type { IndexPages } from '../../pages/index-pages.ts';
 import type { StateMachine } from '../../state-machine.ts';
@@ -12,6 +12,24 @@ import { receiveFiles } from './receiver.ts';
 import { exportFiles } from './sender.ts';
 
 const GENERATION_FILE = /^(state|synced|index|wal-\d{8,15}|pages-(shared|local)-\d{1,15})$/;
+/** The files of a table that hold its rows. */
+const ROWS_FILE = /\.(ldb|log)$/;
+
+/** The size of the files that an export of `folder` would have now. */
+export async function generationBytes({ volume, path }: GenerationFolder): Promise<number> {
+  let bytes = 0;
+  for (const [folder, pattern] of [
+    [path, GENERATION_FILE],
+    [`${path}/data`, ROWS_FILE],
+    [`${path}/own`, ROWS_FILE],
+  ] as const) {
+    for (const name of await volume.list(folder)) {
+      const file = pattern.test(name) ? await volume.open(`${folder}/${name}`) : undefined;
+      bytes += (await file?.size().finally(() => file.close())) ?? 0;
+    }
+  }
+  return bytes;
+}
 
 /**
  * Exports the current generation without blocking commits. It also works during a repair and on a full disk, because this may be
