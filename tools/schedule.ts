@@ -26,7 +26,7 @@ const SLOW_FILES_A_PROCESS = 24;
  * The tests of packages rebuild the program that all others run.
  */
 const ALONE =
-  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
+  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|overload|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
 
 export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
   const { unit = [], slow = [], system = [] } = Object.groupBy(campaignsFirst(files), tierOf);

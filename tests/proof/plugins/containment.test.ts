@@ -10,7 +10,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { needPlugin } from '../../../tools/need.ts';
 import { familyOf, procFile } from '../../../tools/processes.ts';
 import { follow, joinPerformanceSet, promote, type Site, startSite } from '../../acceptance/site.ts';
-import { isolate } from './isolation.ts';
+import { isolate } from '../../isolation.ts';
 
 isolate(() => needPlugin('test-plugin'));
 

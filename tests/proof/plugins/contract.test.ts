@@ -9,8 +9,8 @@ import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { needPlugin, needVault } from '../../../tools/need.ts';
 import { get, put, type Site, startSite } from '../../acceptance/site.ts';
+import { isolate } from '../../isolation.ts';
 import { startSource } from '../convert/source.ts';
-import { isolate } from './isolation.ts';
 
 isolate(() => [needVault(), needPlugin('test-plugin'), needPlugin('vault-plugin-secrets-kv')]);
 

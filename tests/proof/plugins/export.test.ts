@@ -5,10 +5,10 @@ import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { needOpenBao, needPlugin, needVault } from '../../../tools/need.ts';
 import { type Site, startSite } from '../../acceptance/site.ts';
+import { isolate } from '../../isolation.ts';
 import { selected } from '../convert/area.ts';
 import { restoreInto, saveSnapshot, startSource } from '../convert/source.ts';
 import { exportInto, TARGETS } from '../convert/target.ts';
-import { isolate } from './isolation.ts';
 
 isolate(() => [needVault(), needOpenBao(), needPlugin('test-plugin')]);
 

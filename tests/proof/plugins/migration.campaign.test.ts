@@ -11,8 +11,8 @@ import {
   needPrograms,
   needVault,
 } from '../../../tools/need.ts';
+import { isolate } from '../../isolation.ts';
 import { saveSnapshot, startSource } from '../convert/source.ts';
-import { isolate } from './isolation.ts';
 import { gcp } from './migrants/gcp.ts';
 import { kerberos } from './migrants/kerberos.ts';
 import { kubernetes } from './migrants/kubernetes.ts';

@@ -1,8 +1,8 @@
-/** Plugins bring the SDKs of clouds, so their tests run in a network namespace that has only loopback. */
+/** Tests whose servers may call out, such as plugins with the SDKs of clouds, run in a network namespace that has only loopback. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
-import { must, needPrograms, needRoot } from '../../../tools/need.ts';
+import { must, needPrograms, needRoot } from '../tools/need.ts';
 
 const MARK = 'HOLDFAST_TEST_ISOLATED';
 
