@@ -9,6 +9,7 @@ import { hostname } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { messageOf } from '@holdfast/api/values';
 import { BackgroundBudget } from '@holdfast/core/base/budget';
+import { Charges } from '@holdfast/core/base/charge';
 import type { Env } from '@holdfast/core/base/env';
 import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
@@ -16,6 +17,7 @@ import { createScope } from '@holdfast/core/base/scope';
 import type { Vault } from '@holdfast/core/node/vault';
 import type { Listener as ClusterListener } from '@holdfast/core/replication/link/network';
 import type { ConfigFacts } from '@holdfast/core/replication/operations/deps';
+import { findOwner } from '@holdfast/core/requests/kernel/bulkheads/request-charge';
 import { clusterState } from '@holdfast/core/requests/kernel/core';
 import { gaugeState } from '@holdfast/core/requests/system/state-gauges';
 import { thisNode } from '@holdfast/core/requests/system/storage/raft/this-node';
@@ -32,7 +34,6 @@ import { nodeCrypto, threadsOf } from './crypto/node-crypto.ts';
 import { installedFiles } from './deploy/installed-files.ts';
 import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
-import { bodiesBytesMaxFor } from './http/body.ts';
 import { Budget, type SharedBudget, sharedBudget } from './http/budget.ts';
 import { ConnectionPool } from './http/connection-pool.ts';
 import { forwardedRequests, predecessorRequests } from './http/forwarded.ts';
@@ -42,6 +43,7 @@ import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
 import { createUi, type Ui } from './http/ui.ts';
 import { holdUiFiles, type UiFile, withManual } from './http/ui-files.ts';
 import { threadLibraries } from './libraries/threaded.ts';
+import { type RequestMemory, requestMemoryFor } from './process/capacity.ts';
 import { causeOf, configChanges, examineDisk, RELOADED, reloadedStanzaOf } from './process/config-changes.ts';
 import { measureCpuFactor } from './process/cpu-factor.ts';
 import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
@@ -49,7 +51,6 @@ import { faultReader } from './process/faults.ts';
 import { watchLoadBalancers } from './process/load-balancers.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
 import { type LogFile, openLogFile } from './process/log-file.ts';
-import { memoryLimit } from './process/memory-limit.ts';
 import { nodeFacts } from './process/node-facts.ts';
 import { openMetrics } from './process/open-metrics.ts';
 import { systemClock, systemEntropy, systemTimers } from './process/system-env.ts';
@@ -118,7 +119,7 @@ export async function startServer(options: {
   const plan = planWorkers(config.requestWorkers, machine);
   const budgets: Budgets = {
     requestsInFlight: sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX, 1 + plan.workersMax),
-    bodyBytes: sharedBudget(bodiesBytesMaxFor(memoryLimit()), 1 + plan.workersMax),
+    memory: requestMemoryFor(machine.memoryBytes, plan.workersMax),
   };
   const nodeHeaders = nodeHeadersOf(config, () => handler);
   const limit = machine.descriptors;
@@ -422,7 +423,7 @@ function openLog(config: ServerConfig, clock: Env['clock'], gate: LogSink, files
   return createLog({ level, format, clock, sinks: [gate, ...files] });
 }
 
-type Budgets = { readonly requestsInFlight: SharedBudget; readonly bodyBytes: SharedBudget };
+type Budgets = { readonly requestsInFlight: SharedBudget; readonly memory: RequestMemory };
 
 function openFront(
   config: ServerConfig,
@@ -443,7 +444,11 @@ function openFront(
       return core === undefined || ['uninitialized', 'sealed', 'fenced'].includes(clusterState(core));
     },
     requestsInFlight: new Budget(budgets.requestsInFlight),
-    bodyBytes: new Budget(budgets.bodyBytes),
+    charges: new Charges(env.clock, budgets.memory.nodeBytes),
+    async ownerOf(token) {
+      const core = node.handler()?.core;
+      return core && findOwner(core, token);
+    },
     ui: config.ui ? openUi(node.handler, env) : undefined,
     requestMsMax: config.defaultMaxRequestMs,
     forwards: !config.disableClustering,

@@ -5,6 +5,8 @@ import { type Steps, slicesOf } from './pace.ts';
 /** The approximate length of a part: less than a millisecond of work. */
 const PART_LENGTH: number = 128 * 1024;
 const PART_FIELDS = 512;
+/** `jsonLength` counts no further, and so stays within V8's small integers. */
+const LENGTH_MAX: number = 2 ** 30 - 1;
 /** The fixed cost of a value, in characters: brackets, commas, and the work of visiting it. */
 const VALUE_OVERHEAD = 8;
 
@@ -42,6 +44,11 @@ export function quoted(text: string): string {
 /** Whether `value` serializes to at most about `lengthMax` characters. The default is the length of one part. */
 export function isSmallJson(value: unknown, lengthMax: number = PART_LENGTH): boolean {
   return lengthLeft(value, lengthMax) >= 0;
+}
+
+/** The approximate length of `value` when it is serialized. */
+export function jsonLength(value: unknown): number {
+  return LENGTH_MAX - lengthLeft(value, LENGTH_MAX);
 }
 
 /** Subtracts the approximate serialized length of `value` from `left`. Stops counting once the result is negative. */

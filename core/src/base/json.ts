@@ -76,10 +76,18 @@ export function parseJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string
   return runSync(readJsonBody(bytes, limits, warnings));
 }
 
+/** Is told the memory of the values that a parser has built, without their text, as they accumulate. It may throw. */
+export type ValueMeter = (bytes: number) => void;
+
 /** Like `parseJsonBody`, but in steps, for bodies of any size. */
-export function* readJsonBody(bytes: Bytes, limits: JsonLimits, warnings: string[] = []): Steps<unknown> {
+export function* readJsonBody(
+  bytes: Bytes,
+  limits: JsonLimits,
+  warnings: string[] = [],
+  meter?: ValueMeter,
+): Steps<unknown> {
   try {
-    const reader = new Reader(decodeTextChunks(bytes), limits);
+    const reader = new Reader(decodeTextChunks(bytes), limits, meter);
     const value = yield* reader.document();
     warnings.push(...reader.warnings());
     return value;
@@ -119,8 +127,8 @@ export function parseJsonExact(source: string): unknown {
 }
 
 /** Like `parseJsonExact`, but in steps. */
-export function readJsonExact(source: string): Steps<unknown> {
-  return new Reader([source], UNBOUNDED).document();
+export function readJsonExact(source: string, meter?: ValueMeter): Steps<unknown> {
+  return new Reader([source], UNBOUNDED, meter).document();
 }
 
 const UNBOUNDED: JsonLimits = {
@@ -169,6 +177,9 @@ const ESCAPE_LENGTH_MAX = 6;
 const LOOKAHEAD_LENGTH: number = 16 * 1024;
 
 const STEP_FIELDS = 512;
+/** The memory of a field or element, and of an object, a list or an exact number besides. V8 keeps these as hash tables. */
+const FIELD_BYTES = 64;
+const CONTAINER_BYTES = 256;
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
@@ -179,6 +190,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 class Reader {
   readonly #parts: Iterator<string, undefined, undefined>;
   readonly #limits: JsonLimits;
+  readonly #meter: ValueMeter | undefined;
   /** The buffered text. It is unread from `#at` on. */
   #source = '';
   #at = 0;
@@ -189,13 +201,19 @@ class Reader {
   /** The lines and columns before `#source`. */
   #before = TEXT_START;
   #fields = 0;
+  #containers = 0;
   #entityIds = 0;
   /** The position of the first duplicate key. */
   #duplicateKeyAt: string | undefined;
 
-  constructor(parts: Iterable<string, undefined, undefined>, limits: JsonLimits) {
+  constructor(
+    parts: Iterable<string, undefined, undefined>,
+    limits: JsonLimits,
+    meter: ValueMeter | undefined,
+  ) {
     this.#parts = parts[Symbol.iterator]();
     this.#limits = limits;
+    this.#meter = meter;
     this.#readPart();
     this.#shouldYield = false;
   }
@@ -204,6 +222,7 @@ class Reader {
     if (this.#peek() === undefined) yield* this.#peekNextParts();
     const value = this.#scalar() ?? (yield* this.#largeValue(0));
     if (this.#peek() === undefined) yield* this.#peekNextParts();
+    this.#measure();
     return value === NULL ? null : value;
   }
 
@@ -303,6 +322,7 @@ class Reader {
     if (opening === '"') return yield* this.#longString();
     if (depth >= this.#limits.depthMax) throw new Refusal(413, 'JSON body is nested too deep');
     this.#at += 1;
+    this.#containers += 1;
     if (opening === '{') return yield* this.#object(depth + 1);
     return yield* this.#list(
       depth + 1,
@@ -357,7 +377,17 @@ class Reader {
 
   *#yieldStep(): Steps<void> {
     this.#shouldYield = false;
+    this.#measure();
     yield;
+  }
+
+  #measure(): void {
+    this.#meter?.(FIELD_BYTES * (this.#fields + this.#entityIds) + CONTAINER_BYTES * this.#containers);
+  }
+
+  #exact(number: string): object {
+    this.#containers += 1;
+    return rawJSON(number);
   }
 
   #word<T>(word: string, value: T): T {
@@ -376,9 +406,9 @@ class Reader {
     this.#at += found.length;
     const number = Number(found);
     const { exactNumbers } = this.#limits;
-    if (exactNumbers === true && String(number) !== found) return rawJSON(found);
+    if (exactNumbers === true && String(number) !== found) return this.#exact(found);
     if (exactNumbers === 'large-integers' && !Number.isSafeInteger(number) && /^-?\d+$/.test(found))
-      return rawJSON(found);
+      return this.#exact(found);
     if (!Number.isFinite(number)) throw badRequest('failed to parse JSON input: number is out of range');
     return number;
   }

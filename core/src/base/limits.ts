@@ -178,8 +178,10 @@ export const WORKER_REQUESTS_MAX = 2048;
 export const CALLS_MAX = 3072;
 /** Most requests that are handled at the same time; more get 503. */
 export const HTTP_REQUESTS_IN_FLIGHT_MAX: number = MAIN_REQUESTS_MAX + WORKER_REQUESTS_MAX;
-/** Most bytes of request bodies held at the same time; more get 503. */
+/** Largest body on a listener without `max_request_size`, and of a call to a performance primary, bytes. */
 export const HTTP_BODIES_BYTES_MAX: number = 256 * 1024 * 1024;
+/** Most memory for the bodies, reads and unsent responses of all requests (charge.ts), bytes. */
+export const REQUEST_MEMORY_BYTES_MAX: number = 2 * 1024 * 1024 * 1024;
 /** How long requests in flight may continue after a shutdown begins, ms. */
 export const SHUTDOWN_MS_MAX = 10_000;
 /** Largest file of the web interface, bytes. */

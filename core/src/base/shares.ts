@@ -18,6 +18,7 @@ export type Owner = readonly string[];
 export type Resource =
   | 'requests'
   | 'request_bodies'
+  | 'steps'
   | 'calls'
   | 'key_threads'
   | 'password_threads'

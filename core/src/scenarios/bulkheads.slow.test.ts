@@ -21,7 +21,7 @@ async function tenants(capacity: Partial<Capacity>, hangsAt = 'create', backend 
     hung.calls += 1;
     return 'hangs';
   };
-  const config = { capacity: { requests: 1000, calls: 1000, bodyBytes: 100_000, ...capacity } };
+  const config = { capacity: { requests: 1000, calls: 1000, ...capacity } };
   const staged = await stage({ outside: server, backends: [...BACKENDS, backend], config });
   const status = async (path: string, body?: Json) =>
     (await staged.call(body ? 'update' : 'read', path, body)).status;

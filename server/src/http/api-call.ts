@@ -10,15 +10,17 @@
 
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
+import { anonymous, type Charge, COPIES } from '@holdfast/core/base/charge';
 import type { Entropy } from '@holdfast/core/base/env';
+import { FairQueue } from '@holdfast/core/base/fair-queue';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
+import { OverShare, type Owner } from '@holdfast/core/base/shares';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
 import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { archiveFile } from '../snapshot/open.ts';
 import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
-import { readBody, release } from './body.ts';
-import type { Budget } from './budget.ts';
+import { BodyAborted, readBody, release } from './body.ts';
 import { proxiedCertificates } from './certificate-header.ts';
 import { COHORT_WORKER_WRITES_MAX, createCohorts } from './cohort.ts';
 import type { Forwarder, Outgoing } from './forward.ts';
@@ -34,7 +36,7 @@ import type { ClientAddress } from './forwarded-for.ts';
 import type { HttpRequest, HttpResponse } from './messages.ts';
 import type { RequestTarget } from './path.ts';
 import type { Peer } from './proxy-header.ts';
-import { API_PREFIX, type Incoming, readRequest, takesBody } from './read-request.ts';
+import { API_PREFIX, type Incoming, readRequest, takesBody, tokenOf } from './read-request.ts';
 import { checkLimits } from './request-limits.ts';
 import { runAtSuccessor } from './run-at-successor.ts';
 import { type Relayed, runRequest } from './run-request.ts';
@@ -51,6 +53,7 @@ export type ApiCall = {
   readonly client: Client;
   readonly rules: ListenerRules;
   readonly handler: RequestHandler;
+  readonly charge: Charge;
 };
 
 /**
@@ -68,8 +71,12 @@ export type ApiCalls = (call: ApiCall) => Promise<HttpResult | Relayed | Decline
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
 /** A body up to this size is read before it is forwarded, so that a slow client holds no connection to the active node. */
 const BUFFERED_BYTES_MAX = 256 * 1024;
-/** A body up to this size is parsed within a millisecond or two. */
-const SMALL_BODY_BYTES_MAX = 64 * 1024;
+/** A body up to this size is parsed within half a millisecond, whatever it holds. */
+const SMALL_BODY_BYTES_MAX = 8 * 1024;
+/** Larger bodies that are parsed at a time. Each takes a time slice from every iteration of the event loop. */
+const PARSING_MAX = 4;
+/** The streams of a relayed response buffer about this much while its client does not read. */
+const RELAY_BYTES_MAX = 256 * 1024;
 
 /**
  * Returns the function that serves an API request: on this node, or by forwarding it to the active node or, after a switchover,
@@ -79,7 +86,8 @@ export function createApiCalls(deps: {
   readonly entropy: Entropy;
   isStarting(): boolean;
   readonly pace: () => Pace;
-  readonly budget: Budget;
+  /** The owner of a valid token. */
+  readonly ownerOf?: ((token: string) => Promise<Owner | undefined>) | undefined;
   readonly forwarder: Forwarder;
   /** Forwards to the cluster that this one has switched over to. */
   readonly toSuccessor: Forwarder;
@@ -88,10 +96,25 @@ export function createApiCalls(deps: {
   /** The request timeout for listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
 }): ApiCalls {
-  const { budget, forwarder } = deps;
+  const { forwarder } = deps;
   const awaitCohortStart = createCohorts();
+  const parsing = new FairQueue(PARSING_MAX);
+  /** Looks up the token before the request takes a share. Core does that for a small request, when it authenticates. */
+  const identify = async ({ request, client, charge }: ApiCall): Promise<void> => {
+    if (charge.isIdentified) return;
+    const token = tokenOf({ headers: request.headersDistinct });
+    charge.identify((token && (await deps.ownerOf?.(token))) || anonymous(client.address));
+    if (request.destroyed && !request.complete) throw new BodyAborted('client closed the connection');
+  };
+  /** A response to a write is relayed even beyond the share, because the write has run. */
+  const chargeRelay = async (call: ApiCall, { relayed }: Relayed): Promise<void> => {
+    const bytes = relayedBytes(relayed);
+    if (takesBody(call.request.method ?? '') || !call.charge.isLarge(bytes)) return;
+    await identify(call);
+    call.charge.raise('response', bytes);
+  };
   return async (call) => {
-    const { request, response, target, rules, handler } = call;
+    const { request, response, target, rules, handler, charge } = call;
     const method = request.method ?? '';
     const certificates = certificatesOf(call);
     const pace = deps.pace();
@@ -100,16 +123,23 @@ export function createApiCalls(deps: {
     if (isSnapshotTransfer) response.setTimeout(0);
     let bufferedBody: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
-      bufferedBody ??= await readBody(request, rules.requestBytesMax, budget, pace, rules.chroot);
+      if (bufferedBody !== undefined) return bufferedBody;
+      if (charge.isLarge(COPIES * declaredLength(request))) await identify(call);
+      bufferedBody = await readBody(request, rules.requestBytesMax, charge, pace);
       return bufferedBody;
     };
-    const here = async (): Promise<HttpResult> => {
-      const content = isSnapshotTransfer ? EMPTY : (bufferedBody ?? (await body()));
-      await awaitCohortStart(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
+    const read = async (content: Uint8Array): Promise<Request> => {
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
       // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
       if (content.length > SMALL_BODY_BYTES_MAX) await yieldToEventLoop();
+      return parsed;
+    };
+    const here = async (): Promise<HttpResult> => {
+      const content = isSnapshotTransfer ? EMPTY : (bufferedBody ?? (await body()));
+      await awaitCohortStart(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
+      const isSmall = content.length <= SMALL_BODY_BYTES_MAX;
+      const parsed = await (isSmall ? read(content) : parsing.run(charge.owner, () => read(content)));
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
       if (isSnapshotTransfer) {
@@ -158,8 +188,12 @@ export function createApiCalls(deps: {
       return runRequest({ handler, forwarder, head, url, hidesAddresses, here, outgoing });
     };
     try {
+      if (charge.isLarge()) await identify(call);
       const answer = await inCluster();
-      if ('relayed' in answer) return answer;
+      if ('relayed' in answer) {
+        await chargeRelay(call, answer);
+        return answer;
+      }
       if (answer.handedOver)
         return { declined: { body: bufferedBody ?? EMPTY, handedOver: answer.handedOver } };
       if (answer.successor === undefined) return answer;
@@ -173,22 +207,30 @@ export function createApiCalls(deps: {
         inCluster,
         outgoing,
       });
+    } catch (failure) {
+      // Connections are not spread evenly over the workers, so only the main thread refuses for lack of a share.
+      if (!deps.isOnWorker || !(failure instanceof OverShare)) throw failure;
+      return { declined: bufferedBody === undefined ? {} : { body: bufferedBody } };
     } finally {
-      budget.give(bufferedBody?.length ?? 0);
       if (bufferedBody !== undefined && bufferedBody.length > BUFFERED_BYTES_MAX)
         void runPaced(release(bufferedBody), pace);
     }
   };
 }
 
-/**
- * Whether the headers declare no body, or a Content-Length that is small enough to buffer. A chunked body never counts as small,
- * because its size is unknown.
- */
-export function hasSmallBody({ headers }: HttpRequest): boolean {
-  return (
-    headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= BUFFERED_BYTES_MAX
-  );
+/** Whether the headers declare no body, or one that is small enough to buffer. */
+export function hasSmallBody(request: HttpRequest): boolean {
+  return declaredLength(request) <= BUFFERED_BYTES_MAX;
+}
+
+/** A chunked body may have any length. */
+function declaredLength({ headers }: HttpRequest): number {
+  return headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Infinity;
+}
+
+/** The memory that another node's response can take on this one. */
+export function relayedBytes({ headers }: Relayed['relayed']): number {
+  return Math.min(RELAY_BYTES_MAX, Number(headers['content-length'] ?? 0));
 }
 
 function orMisdirected(answer: HttpResult): HttpResult {
@@ -197,7 +239,7 @@ function orMisdirected(answer: HttpResult): HttpResult {
 
 /** Builds core's request from the call and its body. Throws Refusal. */
 function parse(
-  { request, target, ingress, client, rules }: ApiCall,
+  { request, target, ingress, client, rules, charge }: ApiCall,
   body: Uint8Array,
   { certificates, appended }: Certificates,
   entropy: Entropy,
@@ -211,6 +253,7 @@ function parse(
       query: target.query,
       headers,
       body,
+      charge,
       remoteAddress: client.address,
       remotePort: client.port,
       connectedMs: ingress.connectedMs ?? 0,

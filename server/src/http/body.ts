@@ -1,6 +1,7 @@
 /** Request bodies: read under limits, then parsed as JSON or as a form. */
 import { isObject } from '@holdfast/api/values';
 import { concat, toBase64 } from '@holdfast/core/base/bytes';
+import { type Charge, COPIES } from '@holdfast/core/base/charge';
 import {
   bodyPrefix,
   bodyText,
@@ -9,6 +10,7 @@ import {
   JSON_FREE_FORM_LIMITS,
   type JsonLimits,
   readJsonBody,
+  type ValueMeter,
 } from '@holdfast/core/base/json';
 import {
   HTTP_BODIES_BYTES_MAX,
@@ -18,21 +20,7 @@ import {
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { badRequest, Refusal } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/model/logical/request';
-import type { Budget } from './budget.ts';
 import type { HttpRequest } from './messages.ts';
-import { reserveFor } from './reserve.ts';
-
-/** The memory that one byte of a body costs while it is handled (text, values, WAL entries), with a share for everything else. */
-const MEMORY_PER_BODY_BYTE = 32;
-/** Less would refuse single requests of ordinary size. */
-const BODIES_BYTES_MIN = 4 * 1024 * 1024;
-
-/** The most bytes of request bodies that a process with `memoryBytes` may hold. 0 means that the memory is unknown. */
-export function bodiesBytesMaxFor(memoryBytes: number): number {
-  if (memoryBytes <= 0) return HTTP_BODIES_BYTES_MAX;
-  const share = Math.floor(memoryBytes / MEMORY_PER_BODY_BYTE);
-  return Math.min(HTTP_BODIES_BYTES_MAX, Math.max(BODIES_BYTES_MIN, share));
-}
 
 /** The refusal for an oversized body. It has Go's message, which clients recognize. */
 export function bodyTooLarge(): Refusal {
@@ -113,15 +101,13 @@ const YIELD_BYTES: number = 256 * 1024;
 
 /**
  * Reads the whole body. `bytesMax` 0 is no limit. Throws Refusal 413 as soon as the body is known to be too large, Refusal 503 if
- * all bodies together are, and BodyAborted if the client disconnected. An operator's request may exceed the shared `budget` by a
- * reserve. When it is done with the body, the caller returns its length to `budget` and releases it.
+ * its caller's share has no room for it, and BodyAborted if the client disconnected. The caller releases the body when it is done.
  */
 export function readBody(
   request: HttpRequest,
   bytesMax: number,
-  budget: Budget,
+  charge: Charge,
   pace: Pace,
-  chroot?: string,
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const declared = Number(request.headers['content-length'] ?? '0');
@@ -129,37 +115,40 @@ export function readBody(
       reject(bodyTooLarge());
       return;
     }
+    // Bodies that each took their memory as it arrived could all be refused halfway.
+    charge.raise('body', COPIES * declared);
     const received = new BodyBuffer(
       Math.min(declared || bytesMax || HTTP_BODIES_BYTES_MAX, HTTP_BODIES_BYTES_MAX),
     );
     let length = 0;
     let yieldAt = YIELD_BYTES;
-    const stop = (error: Error): void => {
+    const stop = (error: unknown): void => {
       request.off('data', onData);
       request.off('end', onEnd);
       request.off('close', onClose);
       request.off('error', onClose);
       // A late reset of the connection must find a listener.
       request.on('error', () => undefined);
-      budget.give(length);
       void runPaced(release(received.whole()), pace);
       reject(error);
     };
-    const keep = (chunk: Uint8Array): Refusal | undefined => {
-      if (bytesMax > 0 && length + chunk.length > bytesMax) return bodyTooLarge();
-      if (!budget.take(chunk.length) && !budget.take(chunk.length, reserveFor(request, chroot).bodyBytes))
-        return tooManyBodies();
+    const keep = (chunk: Uint8Array): void => {
       length += chunk.length;
-      return received.add(chunk) ? undefined : tooManyBodies();
+      if (bytesMax > 0 && length > bytesMax) throw bodyTooLarge();
+      charge.raise('body', COPIES * length);
+      if (!received.add(chunk)) throw tooManyBodies();
     };
     const onData = (chunk: Uint8Array): void => {
-      const refusal = keep(chunk);
-      if (refusal !== undefined) stop(refusal);
-      else if (length >= yieldAt) {
-        yieldAt = length + YIELD_BYTES;
-        request.pause();
-        setImmediate(() => request.resume());
+      try {
+        keep(chunk);
+      } catch (refusal) {
+        stop(refusal);
+        return;
       }
+      if (length < yieldAt) return;
+      yieldAt = length + YIELD_BYTES;
+      request.pause();
+      setImmediate(() => request.resume());
     };
     const onEnd = (): void => {
       request.off('close', onClose);
@@ -197,6 +186,7 @@ export function* parseBody(
   contentType: string,
   path: string,
   warnings: string[] = [],
+  meter?: ValueMeter,
 ): Steps<Json> {
   if (yield* isBlank(bytes)) return emptyObject();
   if (mediaType(contentType) === 'application/ocsp-request' && path.endsWith('ocsp')) {
@@ -210,7 +200,7 @@ export function* parseBody(
       return parseForm(bodyText(bytes));
     }
   }
-  const value = yield* readJsonBody(bytes, limitsFor(path), warnings);
+  const value = yield* readJsonBody(bytes, limitsFor(path), warnings, meter);
   if (value === null) return emptyObject();
   if (!isObject(value)) throw badRequest('failed to parse JSON input: a JSON object is expected');
   return value;

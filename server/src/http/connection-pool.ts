@@ -1,13 +1,17 @@
 /**
  * Limits the connections of all listeners together, so that they never use the descriptors that storage, audit and replication
- * need. When the pool is full, a new connection evicts one that has never carried a request or has been idle for a while.
- * Otherwise a client with idle connections could keep everyone else out.
+ * need. When the pool is full, a new connection evicts one whose client is slow to send its body or to read its response, one
+ * that has never carried a request, or one that has been idle for a while. Otherwise one client could keep everyone else out.
  */
 import type { Socket } from 'node:net';
 import type { Clock, Log } from '@holdfast/core/base/env';
+import { SNAPSHOT_PATHS } from '../snapshot/upload.ts';
+import type { HttpSocket } from './list-method.ts';
 
 /** How long a used connection is safe from eviction, because clients reuse it, ms. */
 const IDLE_MS = 10_000;
+/** How long a request that waits for its client is safe from eviction, ms. */
+const STALLED_MS = 2000;
 /** The interval between log lines about a full pool, ms. */
 const LOG_INTERVAL_MS = 60_000;
 
@@ -20,6 +24,8 @@ export class ConnectionPool {
   readonly #silent = new Map<Socket, number>();
   /** Connections between two requests, longest idle first, with the monotonic time of their last request. */
   readonly #idle = new Map<Socket, number>();
+  /** Connections that carry requests, with the monotonic time since which they do, oldest first. */
+  readonly #busy = new Map<HttpSocket, number>();
   /** Connections of event subscribers. They are never evicted, and do not count as load to balance. */
   readonly #upgraded = new Set<Socket>();
   readonly #onOtherThreads: () => number;
@@ -38,7 +44,7 @@ export class ConnectionPool {
   admit(socket: Socket): void {
     if (this.isFull()) {
       this.#warnOfLimit();
-      const [longest = this.#longIdle()] = this.#silent.keys();
+      const longest = this.#stalled() ?? this.#silent.keys().next().value ?? this.#longIdle();
       if (longest === undefined) {
         socket.destroy();
         return;
@@ -55,21 +61,22 @@ export class ConnectionPool {
     this.#add(secure);
   }
 
-  /** Records that a request has begun on `socket`, which protects it from eviction. */
+  /** Records that a request has begun on `socket`, which protects it from eviction while the server owes the next step. */
   busy(socket: Socket): void {
-    this.#silent.delete(socket);
-    this.#idle.delete(socket);
+    if (this.#silent.delete(socket) || this.#idle.delete(socket))
+      this.#busy.set(socket, this.#clock.monotonic());
   }
 
   /** Records that `socket` has become a WebSocket. */
   upgraded(socket: Socket): void {
-    this.busy(socket);
+    this.#forget(socket);
     if (this.#open.has(socket)) this.#upgraded.add(socket);
   }
 
   /** Records that `socket` has finished its requests. */
   idle(socket: Socket): void {
     this.#answered += 1;
+    this.#busy.delete(socket);
     if (this.#open.has(socket) && !this.#upgraded.has(socket))
       this.#idle.set(socket, this.#clock.monotonic());
   }
@@ -97,10 +104,10 @@ export class ConnectionPool {
     return this.#open.size - this.#upgraded.size - before(this.#silent) - before(this.#idle);
   }
 
-  /** Closes up to `count` connections that have been idle for long, to free capacity on another thread. */
+  /** Closes up to `count` connections that are stalled or have been idle for long, to free capacity on another thread. */
   closeIdle(count: number): void {
     for (let closed = 0; closed < count; closed++) {
-      const socket = this.#longIdle();
+      const socket = this.#stalled() ?? this.#longIdle();
       if (socket === undefined) return;
       this.#leave(socket);
       socket.destroy();
@@ -119,6 +126,18 @@ export class ConnectionPool {
     return true;
   }
 
+  /** The oldest connection that waits for its client. The transfer of a snapshot takes long, and has its own limit. */
+  #stalled(): Socket | undefined {
+    const before = this.#clock.monotonic() - STALLED_MS;
+    for (const [socket, since] of this.#busy) {
+      if (since > before) break;
+      const request = socket._httpMessage?.req;
+      if (request === undefined || SNAPSHOT_PATHS.has(request.url ?? '')) continue;
+      if (!request.complete || socket.writableLength > 0) return socket;
+    }
+    return undefined;
+  }
+
   #longIdle(): Socket | undefined {
     const [first] = this.#idle;
     return first !== undefined && this.#clock.monotonic() - first[1] >= IDLE_MS ? first[0] : undefined;
@@ -131,9 +150,13 @@ export class ConnectionPool {
   }
 
   #leave(socket: Socket): void {
-    this.busy(socket);
+    this.#forget(socket);
     this.#open.delete(socket);
     this.#upgraded.delete(socket);
+  }
+
+  #forget(socket: Socket): void {
+    for (const times of [this.#silent, this.#idle, this.#busy]) times.delete(socket);
   }
 
   #warnOfLimit(): void {

@@ -183,16 +183,6 @@ test('a body of megabytes arrives whole, with a length or in chunks', async () =
   );
 });
 
-test('all bodies together have a limit too', async () => {
-  await using edge = await openEdge({ front: { bodyBytes: new Budget(sharedBudget(1000)) } });
-  const big = JSON.stringify({ a: 'x'.repeat(1000) });
-  const got = await exchange(edge.port, 'POST', '/v1/a', { body: big });
-  assert.equal(got?.status, 503);
-  const small = JSON.stringify({ a: 'x'.repeat(900) });
-  for (let i = 0; i < 3; i++)
-    assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body: small }))?.status, 200);
-});
-
 test('a refused request with Expect: 100-continue gets no 100 Continue', async () => {
   await using edge = await openEdge({ settings: { max_request_size: 10 } });
   using large = new RawClient(edge.port);
@@ -284,19 +274,6 @@ test('pipelined requests are answered in their order', async () => {
   const bodies = [];
   for (let i = 0; i < 3; i++) bodies.push((await client.answer())?.body);
   assert.deepEqual(bodies, ['first', 'second', 'third']);
-});
-
-test('a client that disconnects in the middle of its body affects no other', async () => {
-  await using edge = await openEdge({ front: { bodyBytes: new Budget(sharedBudget(1000)) } });
-  for (let i = 0; i < 10; i++) {
-    using client = new RawClient(edge.port);
-    client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Content-Length: 900', ''], 'x'.repeat(500));
-    client.socket.end();
-    await client.ended();
-  }
-  const body = JSON.stringify({ a: 'x'.repeat(900) });
-  assert.equal((await exchange(edge.port, 'POST', '/v1/a', { body }))?.status, 200);
-  assert.equal(edge.requests.length, 1);
 });
 
 test('a full node serves only probes and operators, and a client that disconnects frees its slot', async () => {

@@ -10,6 +10,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { Agent, type ClientRequest, type IncomingMessage, request as open } from 'node:http';
 import { type ConnectionOptions, connect, type PeerCertificate, TLSSocket } from 'node:tls';
+import { FREE_BYTES } from '@holdfast/core/base/charge';
 import type { Log } from '@holdfast/core/base/env';
 import { FairQueue } from '@holdfast/core/base/fair-queue';
 import { Refusal } from '@holdfast/core/base/refusal';
@@ -398,7 +399,7 @@ export async function relay(
   // A response without a length may be a log stream that is silent for long, so send its headers now.
   if (answer.headers['content-length'] === undefined) response.flushHeaders();
   // The active node aborts a stalled download too, but its close waits behind the data that this node does not read.
-  if (answer.headers['content-type'] === 'application/gzip') response.setTimeout(FILE_SILENCE_MS_MAX);
+  if (Number(answer.headers['content-length']) > FREE_BYTES) response.setTimeout(FILE_SILENCE_MS_MAX);
   if (answer.complete && !answer.destroyed) {
     // Most responses arrive in one piece, and need no pipe.
     const body = answer.read(answer.readableLength);

@@ -6,14 +6,23 @@
  * `subscription` for events, or `feed` for lines such as the log.
  */
 
+import { anonymous, Charge, type Charges } from '@holdfast/core/base/charge';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
+import { OverShare, type Owner } from '@holdfast/core/base/shares';
 import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
-import { internalError } from '@holdfast/core/requests/kernel/response/respond';
+import { errorResult, internalError } from '@holdfast/core/requests/kernel/response/respond';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { packSnapshot } from '../snapshot/pack.ts';
-import { type ApiCall, type ApiCalls, type Client, createApiCalls, type Declined } from './api-call.ts';
+import {
+  type ApiCall,
+  type ApiCalls,
+  type Client,
+  createApiCalls,
+  type Declined,
+  relayedBytes,
+} from './api-call.ts';
 import { BodyAborted } from './body.ts';
 import type { Budget } from './budget.ts';
 import { decideCors } from './cors.ts';
@@ -24,7 +33,7 @@ import { EventStreams } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
 import { CLOSE_HEADER, type Ingress, type ListenerRules } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
-import type { HttpRequest, HttpResponse } from './messages.ts';
+import { type HttpRequest, type HttpResponse, headBytes } from './messages.ts';
 import { readTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
 import { reserveFor } from './reserve.ts';
@@ -34,6 +43,7 @@ import { type Ui, uiDisabled } from './ui.ts';
 import {
   type ResponseContext,
   refusalResult,
+  unsentBytes,
   writeFeedResponse,
   writeFileResponse,
   writeResponse,
@@ -63,8 +73,10 @@ export type FrontDeps = Start & {
   /** The folder in which a snapshot waits for its client. Defaults to the system's temporary folder. */
   readonly scratchFolder?: string;
   readonly requestsInFlight: Budget;
-  /** The budget for all request bodies in memory. */
-  readonly bodyBytes: Budget;
+  /** This thread's budgets for the memory and the steps of requests. */
+  readonly charges: Charges;
+  /** The owner of a valid token. Absent on a request worker, which hands over a body that anonymous callers have no room for. */
+  readonly ownerOf?: (token: string) => Promise<Owner | undefined>;
   /** Event subscriptions on this node's listeners. Absent on a request worker, which hands them over. */
   readonly subscribersMax?: number;
   /** Present on a request worker. */
@@ -83,6 +95,7 @@ export type FrontDeps = Start & {
 export type Front = {
   /** Serves one request. Never throws or rejects. */
   serve(request: HttpRequest, response: HttpResponse, rules: ListenerRules, ingress: Ingress): void;
+  readonly charges: Charges;
   /** From now on every response closes its connection. */
   closeConnections(): void;
   /** The number of requests in flight on all threads. */
@@ -93,13 +106,13 @@ const METRICS = `${API_PREFIX}sys/metrics`;
 
 /** Creates the front end. It applies the in-flight limit, CORS and the listener's rules, and then serves the web UI or the API. */
 export function createFront(deps: FrontDeps): Front {
-  const { requestsInFlight } = deps;
+  const { requestsInFlight, charges } = deps;
   const api = createApiCalls({
     isStarting: () => deps.handler() === undefined,
     entropy: deps.entropy,
     pace: deps.pace,
     requestMsMax: deps.requestMsMax,
-    budget: deps.bodyBytes,
+    ownerOf: deps.ownerOf,
     forwarder: measuredForwarder(createForwarder(deps.log, deps.multiplier), deps.metrics),
     toSuccessor: createForwarder(deps.log),
     forwards: deps.forwards ?? true,
@@ -135,7 +148,11 @@ export function createFront(deps: FrontDeps): Front {
   const serve: Front['serve'] = (request, response, rules, ingress) => {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostHeaderError(request);
-    const releaseInFlight = (): void => requestsInFlight.give(1);
+    const charge = new Charge(charges, ingress.client.address);
+    const releaseInFlight = (): void => {
+      requestsInFlight.give(1);
+      charge.release();
+    };
     const releaseInFlightEarly = (): void => {
       if (response.destroyed) return;
       response.off('close', releaseInFlight);
@@ -157,6 +174,7 @@ export function createFront(deps: FrontDeps): Front {
         if (refusal !== undefined) return send(refusal);
         releaseInFlightEarly();
       }
+      charge.settle('relayed' in answer ? relayedBytes(answer.relayed) : unsentBytes(answer));
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
       else if (answer.archive === undefined) countStatus(answer.status, request.url);
@@ -191,27 +209,37 @@ export function createFront(deps: FrontDeps): Front {
         response.destroy();
         return;
       }
-      const answer = failureResponse(error, request, deps.log);
+      const answer = failureResponse(error, request, deps);
       if (answer !== undefined) send(answer);
     };
     // Never shed a request that a worker has begun: it may be in the audit log already, and then needs a response entry.
     if (ingress.handedOver !== undefined) requestsInFlight.add(1);
-    else if (
-      !requestsInFlight.take(1) &&
-      !requestsInFlight.take(1, reserveFor(request, rules.chroot).requests)
-    ) {
+    else if (!requestsInFlight.take(1) && !requestsInFlight.take(1, reserveFor(request, rules.chroot))) {
       extra['retry-after'] = '1';
       deps.metrics.increment('vault.core.requests_shed');
       send(refusalResult(new Refusal(503, 'too many requests in flight, try again')));
       return;
     }
+    charge.hold();
     response.on('close', releaseInFlight);
+    charge.raise('head', headBytes(request));
     if (mistake !== undefined) {
       send(refusalResult(badRequest(mistake)));
       return;
     }
-    respondTo({ request, response, ingress, rules, extra }, deps, api)
-      .then(send)
+    // The work goes on if its client disconnects.
+    charge.hold();
+    respondTo({ request, response, ingress, rules, extra, charge }, deps, api)
+      .then(
+        (answer) => {
+          charge.release();
+          return send(answer);
+        },
+        (error: unknown) => {
+          charge.release();
+          throw error;
+        },
+      )
       .catch(failed)
       .catch((error: unknown) => {
         deps.log.write('error', 'could not send a response', { error: errorText(error) });
@@ -220,6 +248,7 @@ export function createFront(deps: FrontDeps): Front {
   };
   return {
     serve,
+    charges,
     closeConnections: () => {
       closing = true;
       // End the endless streams, which would otherwise continue for as long as their clients listen.
@@ -229,13 +258,13 @@ export function createFront(deps: FrontDeps): Front {
   };
 }
 
-type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'ingress'> & {
+type Exchange = Pick<ApiCall, 'request' | 'response' | 'rules' | 'ingress' | 'charge'> & {
   /** Headers that the front end adds to the response. */
   readonly extra: Record<string, string>;
 };
 
 async function respondTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): ReturnType<ApiCalls> {
-  const { request, response, ingress, rules, extra } = exchange;
+  const { request, response, ingress, rules, extra, charge } = exchange;
   const headers = request.headersDistinct;
   // A probe of the server as a whole (RFC 9110, 9.3.7). Go responds in the same way.
   if (request.method === 'OPTIONS' && request.url === '*') {
@@ -253,7 +282,10 @@ async function respondTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Re
   if (!target.path.startsWith(API_PREFIX)) {
     if (rules.metrics === 'alone') throw notFound();
     if (deps.ui === undefined) throw uiDisabled(target.path);
-    return deps.ui.answer(target.path, request.method ?? 'GET', request.headers);
+    const file = await deps.ui.answer(target.path, request.method ?? 'GET', request.headers);
+    charge.identify(anonymous(client.address));
+    charge.raise('response', unsentBytes(file));
+    return file;
   }
   const namespace = request.headers['x-vault-namespace'];
   if (typeof namespace === 'string') extra['x-vault-namespace'] = namespace;
@@ -277,7 +309,7 @@ async function respondTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Re
   const ofMetrics = target.path === METRICS;
   if (rules.metrics === (ofMetrics ? 'hidden' : 'alone')) throw notFound();
   if (target.path === API_PREFIX) throw notFound();
-  return await api({ request, response, ingress, rules, target, handler, client });
+  return await api({ request, response, ingress, rules, target, handler, client, charge });
 }
 
 /** Stops a snapshot when its client disconnects. A client that times out and retries would otherwise have several written at once. */
@@ -314,10 +346,23 @@ function hostHeaderError({ httpVersion, headersDistinct }: HttpRequest): string 
   return host.length > 1 ? 'too many Host headers' : undefined;
 }
 
-function failureResponse(error: unknown, request: HttpRequest, log: Log): HttpResult | undefined {
+function failureResponse(
+  error: unknown,
+  request: HttpRequest,
+  { log, metrics }: FrontDeps,
+): HttpResult | undefined {
   if (error instanceof BodyAborted) {
     request.socket.destroy();
     return undefined;
+  }
+  if (error instanceof OverShare) {
+    // The request was not routed yet.
+    metrics.increment('holdfast.share.refused', 1, {
+      resource: error.resource,
+      namespace: '',
+      mount_point: '',
+    });
+    return errorResult(error);
   }
   if (error instanceof Refusal) return refusalResult(error);
   log.write('error', 'could not handle a request', { method: request.method ?? '', error: errorText(error) });

@@ -26,6 +26,7 @@ import type { Front } from './front.ts';
 import { canParseAgain, parseWithoutUpgrade, stopAtUpgrade } from './ignored-upgrade.ts';
 import { destroyAfter, LINGER_SILENCE_MS_MAX, lingerAfterEarlyResponse } from './linger.ts';
 import { continueWithList, type HttpSocket, restoreMethod, socketOf } from './list-method.ts';
+import { takeTurns } from './pipelined.ts';
 import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
 import { refusalResult } from './write-response.ts';
@@ -40,7 +41,7 @@ export type HttpSettings = {
 };
 
 export type HttpServerDeps = {
-  readonly front: Pick<Front, 'serve'>;
+  readonly front: Pick<Front, 'serve' | 'charges'>;
   readonly log: Log;
   readonly clock: Clock;
   readonly metrics?: Pick<Metrics, 'gauge'>;
@@ -85,6 +86,12 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
     restoreMethod(request);
     if (lastOfParser.has(request)) response.shouldKeepAlive = false;
     connections.busy(request.socket, response);
+    inTurn(request, response);
+  };
+  const inTurn = takeTurns(front.charges, (request, response) => {
+    if (request.socket.writableEnded) return;
+    // With `Expect: 100-continue`, the client need not send a body that would be refused.
+    if (expecting.delete(request) && !declaresTooMuch(request, current)) response.writeContinue();
     lingerAfterEarlyResponse(request, response);
     limitBody(request, response, current.readTimeoutMs, () => {
       const error = Object.assign(new Error('the request body was sent too slowly'), {
@@ -93,7 +100,8 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       handleClientError(error, request.socket);
     });
     front.serve(request, response, current, ingressOf(request));
-  };
+  });
+  const expecting = new WeakSet<IncomingMessage>();
   const onHandshake = async (request: IncomingMessage, early: Buffer): Promise<void> => {
     const { SocketResponse } = await import('./events/socket-response.ts');
     if (request.socket.destroyed) return;
@@ -138,8 +146,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
   server.maxHeadersCount = HTTP_HEADERS_MAX;
   server.timeout = config.writeTimeoutMs;
   server.on('checkContinue', (request: IncomingMessage, response: ServerResponse) => {
-    // With `Expect: 100-continue`, the client need not send a body that would be refused.
-    if (!declaresTooMuch(request, current)) response.writeContinue();
+    expecting.add(request);
     onRequest(request, response);
   });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, early: Buffer) => {

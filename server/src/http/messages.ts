@@ -23,3 +23,14 @@ export type HttpResponse = Writable & {
   /** Closes the connection once it has been silent for `ms`; 0 is no limit. */
   setTimeout(ms: number): unknown;
 };
+
+/** Node's objects for a request and its response, and for each header name or value in their tables. */
+const MESSAGE_BYTES = 4096;
+const HEADER_BYTES = 100;
+
+/** The memory of a request without its body. */
+export function headBytes({ url = '', rawHeaders }: HttpRequest): number {
+  let bytes = MESSAGE_BYTES + 2 * url.length;
+  for (const text of rawHeaders) bytes += HEADER_BYTES + 2 * text.length;
+  return bytes;
+}

@@ -4,6 +4,7 @@ import type { OperationName } from '@holdfast/api';
 import { RECOVER_SOURCE_HEADER } from '@holdfast/api/loaded-snapshot';
 import { pastedText } from '@holdfast/api/text';
 import { parseBool } from '@holdfast/api/values';
+import type { Charge } from '@holdfast/core/base/charge';
 import type { Entropy } from '@holdfast/core/base/env';
 import { uuid } from '@holdfast/core/base/ids';
 import type { Steps } from '@holdfast/core/base/pace';
@@ -23,6 +24,7 @@ export type Incoming = {
   /** Lower-case names, with every value that was sent. */
   readonly headers: Readonly<Record<string, readonly string[] | undefined>>;
   readonly body: Uint8Array;
+  readonly charge?: Charge;
   readonly remoteAddress: string;
   readonly remotePort: number;
   readonly connectedMs?: number | undefined;
@@ -58,7 +60,7 @@ export function takesBody(method: string): boolean {
 
 /** Builds core's request. Throws Refusal: 405 for an unknown method, 415 for a PATCH of another type, 400 for the rest. */
 export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Request> {
-  const { method, query } = incoming;
+  const { method, query, charge } = incoming;
   const known = METHODS.get(method);
   // No message, as in Vault. OPTIONS gets here when CORS is not configured.
   if (known === undefined) throw new Refusal(405, []);
@@ -69,7 +71,7 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
   const wrapTtlMs = wrapTtl(header(incoming, 'x-vault-wrap-ttl'));
   const warnings: string[] = [];
   const body = known.body
-    ? yield* parseBody(incoming.body, contentType, path, warnings)
+    ? yield* parseBody(incoming.body, contentType, path, warnings, (bytes) => charge?.raise('values', bytes))
     : Object.create(null);
   return {
     id: uuid(entropy),
@@ -77,10 +79,10 @@ export function* readRequest(incoming: Incoming, entropy: Entropy): Steps<Reques
     method,
     path: operation === 'list' && !path.endsWith('/') ? `${path}/` : path,
     body,
-    bodyBytes: incoming.body.length,
+    charge,
     warnings,
     query: rest,
-    token: token(incoming),
+    token: tokenOf(incoming),
     mfa: mfaValues(incoming),
     basicCredentials: header(incoming, 'authorization')?.match(/^basic +(\S+)$/i)?.[1],
     wrapTtlMs,
@@ -134,11 +136,12 @@ function isTrue(query: Query, name: string): boolean {
   return asked;
 }
 
-function header(incoming: Incoming, name: string): string | undefined {
+function header(incoming: Pick<Incoming, 'headers'>, name: string): string | undefined {
   return incoming.headers[name]?.[0];
 }
 
-function token(incoming: Incoming): string | undefined {
+/** X-Vault-Token, or else the bearer token. */
+export function tokenOf(incoming: Pick<Incoming, 'headers'>): string | undefined {
   const sent = header(incoming, 'x-vault-token') ?? '';
   const own = /^[\w.-]*$/.test(sent) ? sent : pastedText(sent);
   if (own !== '') return own;

@@ -3,6 +3,7 @@ import { STATUS_CODES } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { utf8 } from '@holdfast/core/base/bytes';
+import { FREE_BYTES } from '@holdfast/core/base/charge';
 import { NotServing, type Refusal } from '@holdfast/core/base/refusal';
 import type { Feed } from '@holdfast/core/model/logical/request';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
@@ -55,13 +56,24 @@ export function writeResponse(
 ): Promise<void> | void {
   const isBodiless = answer.status === 204 || answer.status === 304;
   writeHead(response, answer, context, isBodiless ? undefined : answer.body.length);
-  if (answer.body.length > STEP_BYTES) return pipeline(stepsOf(answer.body), response);
+  if (answer.body.length > FREE_BYTES) {
+    // A client that reads nothing would keep its share for ever.
+    const stall = setTimeout(() => response.destroy(), FILE_SILENCE_MS_MAX).unref();
+    response.once('close', () => clearTimeout(stall));
+    if (answer.body.length > STEP_BYTES) return pipeline(stepsOf(answer.body, stall), response);
+  }
   response.end(answer.body);
 }
 
-async function* stepsOf(body: Uint8Array): AsyncGenerator<Uint8Array> {
+/** The memory of a response until it is sent: its body, and the step that TLS has encrypted. */
+export function unsentBytes({ body }: HttpResult): number {
+  return body.length + Math.min(body.length, STEP_BYTES);
+}
+
+async function* stepsOf(body: Uint8Array, stall: NodeJS.Timeout): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < body.length; at += STEP_BYTES) {
     yield body.subarray(at, at + STEP_BYTES);
+    stall.refresh();
     // Yield, because the kernel may accept every step without blocking.
     await yieldToEventLoop();
   }

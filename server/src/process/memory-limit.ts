@@ -7,9 +7,12 @@ export function memoryBytes(): number {
   return Math.min(totalmem(), memoryLimit() || Number.POSITIVE_INFINITY);
 }
 
-/** The lowest cgroup or container memory limit in bytes, or 0 if there is none. */
+/** The lowest memory limit of the cgroups, the container and `ulimit -d` in bytes, or 0 if there is none. */
 export function memoryLimit(): number {
-  const limits = [process.constrainedMemory(), ...cgroupLimits(readOrEmpty)].filter((bytes) => bytes > 0);
+  const ofData = Number(/^Max data size\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'))?.[1]);
+  const limits = [process.constrainedMemory(), ofData, ...cgroupLimits(readOrEmpty)].filter(
+    (bytes) => bytes > 0,
+  );
   return limits.length === 0 ? 0 : Math.min(...limits);
 }
 

@@ -5,6 +5,8 @@
  */
 import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { Readable, Writable } from 'node:stream';
+import { EMPTY } from '@holdfast/core/base/bytes';
+import { FREE_BYTES } from '@holdfast/core/base/charge';
 import type { HttpRequest, HttpResponse } from '../http/messages.ts';
 import type { BodyPart, HandedHead, Outbox, RequestMessage, ResponseMessage } from './protocol.ts';
 
@@ -139,9 +141,16 @@ class HandedResponse extends Writable implements HttpResponse {
     else done();
   }
 
+  /** The worker holds what it has not sent yet, so a large response stays open, and charged, until it is drained. */
   override _final(done: () => void): void {
-    this.#outbox.add({ kind: 'end', id: this.#id });
-    done();
+    const end = (): void => {
+      this.#outbox.add({ kind: 'end', id: this.#id });
+      done();
+    };
+    if (this.#undrainedBytes > FREE_BYTES) {
+      this.#onDrained = end;
+      this.#outbox.add({ kind: 'write', id: this.#id, bytes: EMPTY, wantsDrained: true });
+    } else end();
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {

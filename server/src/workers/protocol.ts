@@ -9,18 +9,19 @@ import type { SharedBudget } from '../http/budget.ts';
 import type { PresentedChain } from '../http/client-certificates.ts';
 import type { Ingress } from '../http/forward-protocol.ts';
 import type { HttpSettings } from '../http/http-server.ts';
+import type { RequestMemory } from '../process/capacity.ts';
 import type { LogFields } from '../process/log-line.ts';
 import type { Load } from './load-meter.ts';
 import type { MetricsChannel } from './metrics-ring.ts';
 import type { Offloaded, Outcome } from './offload.ts';
 
 export type WorkerStart = {
-  /** The worker's index, from 1, in the budgets below, which are limits that all threads share. */
+  /** The worker's index, from 1, in `requestsInFlight`, which all threads share. */
   readonly thread: number;
   readonly listeners: readonly HttpSettings[];
   readonly requestMsMax: number;
   readonly requestsInFlight: SharedBudget;
-  readonly bodyBytes: SharedBudget;
+  readonly memory: RequestMemory;
   /** The worker counts connections here, so that the main thread knows them at any moment, and after its death. */
   readonly counts: Int32Array;
   readonly metrics: MetricsChannel;

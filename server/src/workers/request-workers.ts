@@ -26,7 +26,7 @@ import type { Tick, WorkerStart } from './protocol.ts';
 import { SharedChains } from './shared-chains.ts';
 import { WorkerThread } from './worker-thread.ts';
 
-export type RequestWorkersDeps = Pick<WorkerStart, 'requestMsMax' | 'requestsInFlight' | 'bodyBytes'> & {
+export type RequestWorkersDeps = Pick<WorkerStart, 'requestMsMax' | 'requestsInFlight' | 'memory'> & {
   readonly env: Env;
   readonly registry: MetricsRegistry;
   readonly front: Front;
@@ -297,13 +297,13 @@ export class RequestWorkers {
   }
 
   #add(): void {
-    const { env, front, listeners, requestMsMax, requestsInFlight, bodyBytes } = this.#deps;
+    const { env, front, listeners, requestMsMax, requestsInFlight, memory } = this.#deps;
     const usedIndexes = [...this.#workers].map(({ thread }) => thread);
     let thread = 1;
     while (usedIndexes.includes(thread)) thread += 1;
     const settings = listeners.map((listener) => listener.settings());
     const worker = new WorkerThread(
-      { thread, listeners: settings, requestMsMax, requestsInFlight, bodyBytes },
+      { thread, listeners: settings, requestMsMax, requestsInFlight, memory },
       {
         env,
         writer: this.writer,

@@ -9,6 +9,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { assert } from '@holdfast/core/base/assert';
 import { BackgroundBudget } from '@holdfast/core/base/budget';
+import { Charges } from '@holdfast/core/base/charge';
 import type { Env, Log } from '@holdfast/core/base/env';
 import { paceOf } from '@holdfast/core/base/pace';
 import { createRequestWorker, type RequestWorker } from '@holdfast/core/requests/workers/worker';
@@ -82,15 +83,18 @@ export class WorkerEdge {
       loadRegex,
       fileOf: borrowedFile,
     });
-    this.#listeners = start.listeners.map((settings, listener) => this.#serve(listener, settings, env, core));
+    const charges = new Charges(env.clock, start.memory.nodeBytes, start.memory.workerBytes);
+    this.#listeners = start.listeners.map((settings, listener) =>
+      this.#serve(listener, settings, env, core, charges),
+    );
     port.on('message', (messages: readonly ToWorker[]) => {
       for (const message of messages) this.#receive(message);
     });
     this.#outbox.send({ kind: 'ready' });
   }
 
-  #serve(listener: number, settings: HttpSettings, env: Env, core: RequestWorker): Served {
-    const { thread, requestMsMax, requestsInFlight, bodyBytes } = this.#start;
+  #serve(listener: number, settings: HttpSettings, env: Env, core: RequestWorker, charges: Charges): Served {
+    const { thread, requestMsMax, requestsInFlight } = this.#start;
     const log = env.log.named('http');
     const front = createFront({
       entropy: env.entropy,
@@ -103,7 +107,7 @@ export class WorkerEdge {
       nodeHeaders: () => this.#nodeHeaders,
       requestMsMax,
       requestsInFlight: new Budget(requestsInFlight, thread),
-      bodyBytes: new Budget(bodyBytes, thread),
+      charges,
       worker: {
         // `tries` decides whether this worker attempts a request itself. Requests with an Origin header go to the main thread,
         // which has the CORS rules. So do large bodies, to keep the heaps of workers small.

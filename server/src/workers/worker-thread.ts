@@ -205,7 +205,7 @@ export class WorkerThread {
     this.#ready.resolve();
   }
 
-  #release({ requestsInFlight, bodyBytes }: WorkerStart): void {
+  #release({ requestsInFlight }: WorkerStart): void {
     const state = this.#state;
     this.#state = { kind: 'exited' };
     this.#core.close();
@@ -214,7 +214,7 @@ export class WorkerThread {
     this.#handed.close();
     for (const descriptor of this.#recent.slice(this.#recent.length - this.#unadopted()))
       closeSync(descriptor);
-    for (const budget of [requestsInFlight, bodyBytes]) new Budget(budget, this.thread).clear();
+    new Budget(requestsInFlight, this.thread).clear();
     this.#ready.resolve();
     this.#idle.resolve();
   }

@@ -3,11 +3,12 @@
 import { isObject } from '@holdfast/api/values';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
-import { exactNumberText, readJsonExact } from '../../base/json.ts';
+import { exactNumberText, readJsonExact, type ValueMeter } from '../../base/json.ts';
 import { jsonText } from '../../base/json-text.ts';
 import { DOCUMENT_FIELDS_MAX, ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { paceOf, runPaced, type Steps } from '../../base/pace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
+import type { Context } from '../../model/logical/context.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 
@@ -57,15 +58,20 @@ function* measured(
 }
 
 /** Parses a stored document, keeping its numbers as they were written. Returns null if the client stored null. */
-export function* readDocument(bytes: Bytes): Steps<Json | null> {
-  const value = yield* readJsonExact(text(bytes));
+export function* readDocument(bytes: Bytes, meter?: ValueMeter): Steps<Json | null> {
+  const value = yield* readJsonExact(text(bytes), meter);
   return isObject(value) || value === null ? value : {};
 }
 
 /** The document at `key`, or undefined. */
-export async function getDocument(env: Env, view: ReadTx, key: string): Promise<Json | null | undefined> {
+export async function getDocument(
+  { env, request }: Pick<Context, 'env' | 'request'>,
+  view: ReadTx,
+  key: string,
+): Promise<Json | null | undefined> {
   const bytes = await view.get(key);
-  return bytes === undefined ? undefined : runPaced(readDocument(bytes), paceOf(env));
+  const meter: ValueMeter = (size) => request.charge?.raise('document', size);
+  return bytes === undefined ? undefined : runPaced(readDocument(bytes, meter), paceOf(env));
 }
 
 /** `path` as the prefix of a listing: empty for the root, else with a trailing slash. */

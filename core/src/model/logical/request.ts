@@ -3,6 +3,7 @@
 import type { Endpoint, OperationName } from '@holdfast/api';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import type { Bytes } from '../../base/bytes.ts';
+import type { Charge } from '../../base/charge.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Refusal } from '../../base/refusal.ts';
 import type { Archive, ArchiveFile } from '../../storage/archive/archive.ts';
@@ -38,8 +39,8 @@ export type Request = {
   readonly isRedirected?: true;
   /** Parsed JSON body, an empty object when there was none. */
   readonly body: Json;
-  /** The size of the body as it was sent. */
-  readonly bodyBytes?: number;
+  /** What it costs its caller. Absent unless it came from a client's connection. */
+  readonly charge?: Charge | undefined;
   /** Warnings from parsing the request, which are added to those of the response. */
   readonly warnings?: readonly string[];
   /** The body of a snapshot upload. It is not JSON, and may have any size. */

@@ -39,7 +39,7 @@ import type { ExportControl } from './exports.ts';
 import type { LeaseQuotas } from './quotas/lease-quotas.ts';
 
 /** The limits on concurrent requests, external calls and request body bytes that all tenants of one thread share. */
-export type Capacity = { readonly requests: number; readonly calls: number; readonly bodyBytes: number };
+export type Capacity = { readonly requests: number; readonly calls: number };
 
 export type CoreConfig = {
   /** `api_addr`, '' when none. */

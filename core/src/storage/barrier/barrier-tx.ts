@@ -11,6 +11,7 @@ import type { Namespace } from '../../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { slabUtf8 } from '../../base/slab.ts';
+import type { Entry, Range } from '../engine/engine.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
@@ -54,6 +55,8 @@ export class BarrierTx implements Tx {
   #derivedBytes = 0;
   #unconfirmed: Derived[] | undefined;
   #cacheHits = 0;
+  #meter: ((bytes: number) => void) | undefined;
+  #readBytes = 0;
   #ended = false;
 
   constructor(parts: TxParts) {
@@ -70,7 +73,9 @@ export class BarrierTx implements Tx {
     this.#assertOpen(key);
     if (this.writes.has(key)) return this.writes.get(key);
     const cached = this.#cached(key);
-    return cached === undefined ? await this.#stored(key, reader, isKept) : cached.value?.slice();
+    if (cached === undefined) return await this.#stored(key, reader, isKept);
+    this.#count(cached.value?.length ?? 0);
+    return cached.value?.slice();
   }
 
   async parsed<T>(key: string, parse: Parse<T>, reader?: Namespace, isKept = true): Promise<T | undefined> {
@@ -86,6 +91,21 @@ export class BarrierTx implements Tx {
     const parsed = value === undefined ? undefined : parse(value);
     if (!isWritten) this.#missed = { key, parse, parsed };
     return parsed;
+  }
+
+  measure(meter: (bytes: number) => void): void {
+    this.#meter = meter;
+  }
+
+  #count(bytes: number): void {
+    this.#readBytes += bytes;
+    this.#meter?.(this.#readBytes);
+  }
+
+  async #keys(range: Range): Promise<readonly Entry[]> {
+    const entries = await this.#parts.ledgerTx.range(range);
+    this.#count(entries.reduce((sum, { key }) => sum + key.length, 0));
+    return entries;
   }
 
   #cached(key: string): CachedEntry | undefined {
@@ -104,6 +124,7 @@ export class BarrierTx implements Tx {
     this.reads += 1;
     const begun = env.clock.monotonic();
     const stored = await ledgerTx.get(key);
+    this.#count(stored?.length ?? 0);
     // The ledger has hashed it, and the caller will parse it.
     if ((stored?.length ?? 0) > LARGE_BYTES) await paceOf(env, begun)();
     const value = stored === undefined ? undefined : this.#decrypt(key, stored);
@@ -137,10 +158,10 @@ export class BarrierTx implements Tx {
     isKept = true,
   ): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
-    const { ledgerTx, env } = this.#parts;
+    const { env } = this.#parts;
     const begun = env.clock.monotonic();
     this.reads += 2;
-    const read = () => listNames((range) => ledgerTx.range(range), prefix, page);
+    const read = () => listNames((range) => this.#keys(range), prefix, page);
     const form = `list ${page?.limit} ${JSON.stringify(page?.after)}`;
     const names = await (isKept ? this.#listing(prefix, form, reader, read) : read());
     env.metrics.sample('vault.barrier.list', env.clock.monotonic() - begun);
@@ -150,7 +171,7 @@ export class BarrierTx implements Tx {
   async scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
     this.reads += 2;
-    const read = () => scanKeys((range) => this.#parts.ledgerTx.range(range), prefix, limit, after);
+    const read = () => scanKeys((range) => this.#keys(range), prefix, limit, after);
     // Only the first page is cached: later pages belong to a scan over much data.
     return after === undefined ? this.#listing(prefix, `scan ${limit}`, reader, read) : read();
   }

@@ -74,6 +74,8 @@ export interface ReadTx {
    * that changes or watches what is read omits this method.
    */
   derived?<T>(derivation: Derivation<T>): Promise<T> | undefined;
+  /** From now on, tells `meter` the bytes that the transaction has read into memory so far. A read fails if it throws. */
+  measure?(meter: (bytes: number) => void): void;
 }
 
 export interface Tx extends ReadTx {

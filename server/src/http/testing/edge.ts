@@ -2,7 +2,8 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContextOptions } from 'node:tls';
 import { utf8 } from '@holdfast/core/base/bytes';
-import { HTTP_BODIES_BYTES_MAX, HTTP_REQUESTS_IN_FLIGHT_MAX } from '@holdfast/core/base/limits';
+import { Charges } from '@holdfast/core/base/charge';
+import { HTTP_REQUESTS_IN_FLIGHT_MAX, REQUEST_MEMORY_BYTES_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import type { Request } from '@holdfast/core/model/logical/request';
 import type { CorsRules, HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
@@ -74,7 +75,7 @@ export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
     nodeHeaders: () => ({}),
     requestMsMax: 60_000,
     requestsInFlight: new Budget(sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX)),
-    bodyBytes: new Budget(sharedBudget(HTTP_BODIES_BYTES_MAX)),
+    charges: new Charges(env.clock, REQUEST_MEMORY_BYTES_MAX),
     subscribersMax: 1000,
     ...options.front,
   });

@@ -26,7 +26,7 @@ function callerStorage({ tx, caller }: Call): Tx {
 async function read(call: Call): Promise<Response> {
   const space = callerStorage(call);
   if (call.fields.path === '') throw badRequest('missing path');
-  const document = await getDocument(call.env, space, call.fields.path);
+  const document = await getDocument(call, space, call.fields.path);
   if (document === undefined) throw notFound();
   return { data: document };
 }

@@ -14,8 +14,9 @@ export const V1_PREFIX = 'v1/';
 
 type Call = Context<typeof kvV1Secret>;
 
-async function read({ env, view, fields, defaultLeaseTtlMs }: Call): Promise<Response> {
-  const document = await getDocument(env, view, V1_PREFIX + fields.path);
+async function read(call: Call): Promise<Response> {
+  const { view, fields, defaultLeaseTtlMs } = call;
+  const document = await getDocument(call, view, V1_PREFIX + fields.path);
   if (document === undefined || document === null) throw notFound();
   const ttlMs = hintedTtlMs(document) ?? defaultLeaseTtlMs;
   return { data: document, leaseDurationSeconds: seconds(ttlMs) };

@@ -8,8 +8,8 @@
  */
 
 import type { Bytes } from '../../../base/bytes.ts';
-import type { Env } from '../../../base/env.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import type { Context } from '../../../model/logical/context.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
@@ -68,15 +68,16 @@ export function storeHistory(
 
 /** The document of a version that is neither deleted nor destroyed. */
 export async function loadVersion(
-  { env, view, mount }: MountStorage & { readonly env: Env },
+  call: MountStorage & Pick<Context, 'env' | 'request'>,
   path: string,
   number: number,
 ): Promise<Json | null> {
-  const document = await getDocument(env, view, versionKey(path, number));
+  const { view, mount } = call;
+  const document = await getDocument(call, view, versionKey(path, number));
   if (document !== undefined) return document;
   const old =
     number === 1 && mount.versionedSince !== undefined
-      ? await getDocument(env, view, V1_PREFIX + path)
+      ? await getDocument(call, view, V1_PREFIX + path)
       : undefined;
   // Metadata lacks its version only if storage was damaged and an operator accepted the loss.
   if (old === undefined) throw new Refusal(500, 'could not find version data');

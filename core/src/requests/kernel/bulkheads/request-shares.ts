@@ -1,20 +1,13 @@
 /**
- * Per-tenant concurrency limits. Each tenant gets a share of three resources: request slots, memory for request bodies, and
- * calls, which are requests that wait for an external system or for long work. A `Pass` is the state of one request.
+ * Per-tenant concurrency limits. Each tenant gets a share of the request slots, and of the calls, which are requests that wait
+ * for an external system or for long work. `request-charge.ts` has its memory. A `Pass` is the state of one request.
  */
 
 import type { Env } from '../../../base/env.ts';
-import { CALLS_MAX, HTTP_BODIES_BYTES_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';
+import { CALLS_MAX, MAIN_REQUESTS_MAX } from '../../../base/limits.ts';
 import type { Slot } from '../../../base/memory.ts';
 import { namespaceLabel, namespacePath, sameNamespace } from '../../../base/namespace.ts';
-import {
-  NESTED_FRACTION,
-  OverShare,
-  type Owner,
-  ownerOf,
-  type Release,
-  Shares,
-} from '../../../base/shares.ts';
+import { OverShare, type Owner, ownerOf, type Release, Shares } from '../../../base/shares.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { findMountInCluster } from '../../../model/mounts/table.ts';
@@ -25,7 +18,6 @@ import { Stalls, type Wait } from './stalls.ts';
 
 const RESOURCE_NAMES = {
   requests: 'requests in flight',
-  request_bodies: 'memory for request bodies',
   calls: 'requests that wait for an external system or for long work',
 } as const;
 
@@ -49,25 +41,20 @@ type Pools = Readonly<Record<keyof typeof RESOURCE_NAMES, Shares>> & {
   readonly stalls: Stalls;
 };
 
-const DEFAULT: Capacity = { requests: MAIN_REQUESTS_MAX, calls: CALLS_MAX, bodyBytes: HTTP_BODIES_BYTES_MAX };
+const DEFAULT: Capacity = { requests: MAIN_REQUESTS_MAX, calls: CALLS_MAX };
 const UNOWNED_FRACTION = 1 / 16;
-/** The slots bound the memory of bodies up to this size. */
-const SMALL_BODY_BYTES_MAX = 4096;
 
 const POOLS: Slot<{ pools?: Pools }> = { create: () => ({}) };
 
 /** Takes a request slot, or throws OverShare. The caller must call `releaseShares` in either case. */
 export function takeSlot(pass: Pass): void {
   const pools = poolsOf(pass.core);
-  const { bodyBytes = 0 } = pass.request;
   if (pools.unowned > 0) {
     pools.unowned -= 1;
     pass.slot = pools.releaseUnowned;
   } else {
     pass.slot = take(pass, 'requests', [pass.target.mount.uuid]);
   }
-  if (bodyBytes > SMALL_BODY_BYTES_MAX)
-    pass.bodyShare = take(pass, 'request_bodies', [pass.target.mount.uuid], bodyBytes);
 }
 
 /**
@@ -97,9 +84,8 @@ export async function awaitTurn({ core, target, attempt }: Pass): Promise<void> 
   if (!mayCall) throw STALLED;
 }
 
-export function releaseShares({ slot, bodyShare, callShare, attempt }: Pass): void {
+export function releaseShares({ slot, callShare, attempt }: Pass): void {
   slot?.();
-  bodyShare?.();
   callShare?.();
   attempt?.leave();
 }
@@ -120,15 +106,13 @@ function take(
   { core, request }: Pass,
   resource: keyof typeof RESOURCE_NAMES,
   inNamespace: Owner,
-  amount = 1,
 ): Release | undefined {
   if (request.namespace === undefined && isOperatorPath(request.path)) return undefined;
-  const release = poolsOf(core)[resource].take(ownerOf(request.namespace, ...inNamespace), amount);
+  const release = poolsOf(core)[resource].take(ownerOf(request.namespace, ...inNamespace));
   if (release !== undefined) return release;
   throw new OverShare(
     resource,
-    // Released versions answer a burst of large bodies with 503, which clients retry.
-    resource === 'request_bodies' ? 503 : 429,
+    429,
     `this mount or its namespace has used its share of ${RESOURCE_NAMES[resource]}; try again`,
   );
 }
@@ -166,11 +150,10 @@ function poolsOf({ memory, config, env }: Core): Pools {
   return kept.pools;
 }
 
-function createPools({ requests, calls, bodyBytes }: Capacity, env: Env): Pools {
+function createPools({ requests, calls }: Capacity, env: Env): Pools {
   const unowned = Math.floor(requests * UNOWNED_FRACTION);
   const pools: Pools = {
     requests: new Shares(requests - unowned),
-    request_bodies: new Shares(bodyBytes, NESTED_FRACTION),
     calls: new Shares(calls),
     stalls: new Stalls(env),
     unowned,

@@ -56,6 +56,10 @@ class StandbyTx implements Tx {
     return this.#tx.derived?.(derivation);
   }
 
+  measure(meter: (bytes: number) => void): void {
+    this.#tx.measure?.(meter);
+  }
+
   put(): never {
     return this.#decline();
   }

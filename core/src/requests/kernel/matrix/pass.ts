@@ -147,9 +147,8 @@ export type Pass = Site & {
   newTokens: TokenEntry[];
   /** Its reservations under the lease count quotas. */
   reserved: readonly NewLease[] | undefined;
-  /** Functions that release what the request holds of its tenant's limits: on concurrent requests, body bytes and external calls. */
+  /** Functions that release what the request holds of its tenant's limits: on concurrent requests and on external calls. */
   slot: Release | undefined;
-  bodyShare: Release | undefined;
   callShare: Release | undefined;
   attempt: Attempt | undefined;
   /** The response envelope, or undefined for bare and raw responses. */
@@ -211,7 +210,6 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     newTokens: [],
     reserved: undefined,
     slot: undefined,
-    bodyShare: undefined,
     callShare: undefined,
     attempt: undefined,
     envelope: undefined,

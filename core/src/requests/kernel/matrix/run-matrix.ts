@@ -16,6 +16,7 @@ import { ExternalCallNeeded, type ExternalContext } from '../../../model/logical
 import { isRead } from '../../../model/logical/request.ts';
 import { type Tx, withoutWrites } from '../../../storage/barrier/store.ts';
 import { STALE_STORE } from '../../../storage/ledger/member/view.ts';
+import { chargeReads, chargeResponse } from '../bulkheads/request-charge.ts';
 import { awaitTurn, countOverShare, HELD } from '../bulkheads/request-shares.ts';
 import { clusterState } from '../core.ts';
 import { trackedExternalContext } from '../durability/await-keys.ts';
@@ -176,6 +177,7 @@ async function runSteps(pass: Pass, steps: readonly Step[]): Promise<void> {
 
 function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<void> {
   return async (tx) => {
+    chargeReads(pass, tx);
     if (pass.forwarding?.kind === 'answered') {
       // The caller was authorized before the call. The request itself may have ended its token, or its policy.
       enterTransaction(pass, tx);
@@ -186,6 +188,7 @@ function transactionOf(pass: Pass, steps: readonly Step[]): (tx: Tx) => Promise<
       await confirmMount(pass, tx);
     }
     await runSteps(pass, steps);
+    chargeResponse(pass);
   };
 }
 

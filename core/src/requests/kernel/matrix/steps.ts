@@ -43,6 +43,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { accessQuestion } from '../authorization/access-question.ts';
 import { handleStream } from '../authorization/streams.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../bulkheads/external-runner.ts';
+import { chargeAnonymous, ownerOfToken } from '../bulkheads/request-charge.ts';
 import { takeCall } from '../bulkheads/request-shares.ts';
 import { confirmRead, confirmSharedData } from '../consistency/standby-read.ts';
 import { clusterState } from '../core.ts';
@@ -81,7 +82,7 @@ function txOf(pass: Pass): Tx {
 
 async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const { token, remoteAddress } = pass.request;
-  if (token === undefined) return undefined;
+  if (token === undefined) return chargeAnonymous(pass.request);
   const tx = txOf(pass);
   const { clock, metrics } = pass.core.env;
   const begun = clock.monotonic();
@@ -89,8 +90,9 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
   const found = clock.monotonic();
   metrics.sample('vault.token.lookup', found - begun);
-  if (entry === undefined) return undefined;
-  if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return undefined;
+  if (entry === undefined || (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)))
+    return chargeAnonymous(pass.request);
+  pass.request.charge?.identify(ownerOfToken(entry));
   const caller = await callerOf(tx, pass.core.memory, entry, token, pass.core.env);
   const loaded = clock.monotonic();
   // Policies are loaded together, so each gets an equal share of the time.

@@ -1,0 +1,56 @@
+/**
+ * Charges a request to its caller (base/charge.ts). A share of memory belongs to the caller and not to the mount that it names, or
+ * anybody could use up a tenant's share with requests that are denied.
+ */
+import { anonymous, COPIES } from '../../../base/charge.ts';
+import { jsonLength } from '../../../base/json-text.ts';
+import { withDeadline } from '../../../base/scope.ts';
+import { type Owner, ownerOf } from '../../../base/shares.ts';
+import type { Request } from '../../../model/logical/request.ts';
+import { lookupToken } from '../../../model/tokens/lookup.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Core } from '../core.ts';
+import { hasEffect, type Pass } from '../matrix/pass.ts';
+import { isOperatorPath } from './operator-paths.ts';
+
+/** A transaction that reads more is a scan, and keeps little of it. What it keeps for its response is charged with that. */
+const READ_BYTES_MAX = 8 * 1024 * 1024;
+/** A node must also read bodies while its storage hangs. */
+const LOOKUP_MS_MAX = 1000;
+/** Requests without a token that operators send, such as a scrape of the metrics. */
+const OPERATORS: Owner = ['operators'];
+
+/** Returns the owner of a token before its request is read, or undefined if this node cannot tell that it is valid. */
+export async function findOwner(core: Core, token: string): Promise<Owner | undefined> {
+  const entry = await withDeadline(core.env.timers, LOOKUP_MS_MAX, 'the token lookup took too long', () =>
+    core.store.read((tx) => lookupToken(tx, { env: core.env, cipher: core.barrier.cipher }, token)),
+  ).catch(() => undefined);
+  return entry && ownerOfToken(entry);
+}
+
+/** Charges a request without a valid token. */
+export function chargeAnonymous({ charge, namespace, path, remoteAddress }: Request): undefined {
+  if (charge === undefined || charge.isIdentified) return;
+  charge.identify(namespace === undefined && isOperatorPath(path) ? OPERATORS : anonymous(remoteAddress));
+}
+
+/** Charges what `tx` reads. */
+export function chargeReads(pass: Pass, tx: ReadTx): void {
+  const { charge } = pass.request;
+  if (charge === undefined) return;
+  if (hasEffect(pass)) charge.commit();
+  tx.measure?.((bytes) => charge.raise('reads', COPIES * Math.min(bytes, READ_BYTES_MAX)));
+}
+
+/** Charges the response before its transaction commits, so that a refusal changes nothing. */
+export function chargeResponse({ request: { charge }, envelope, response }: Pass): void {
+  if (charge === undefined) return;
+  charge.confirm();
+  charge.raise('response', COPIES * (response?.raw?.bytes.length ?? jsonLength(envelope ?? response?.bare)));
+}
+
+/** All tokens of an entity are one caller, and so are the children of a token. In the root namespace, each caller is a tenant. */
+export function ownerOfToken({ namespace, entityId, parent, id, path }: TokenEntry): Owner {
+  return ownerOf(namespace, entityId || parent || id || path);
+}

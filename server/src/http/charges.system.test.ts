@@ -1,0 +1,138 @@
+/** What the front end charges a caller for: bodies, their values, unsent responses and pipelined requests. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Charges } from '@holdfast/core/base/charge';
+import { type EdgeOptions, exchange, OK, openEdge, RawClient } from './testing/edge.ts';
+
+const MIB = 1024 * 1024;
+const VALID = 'X-Vault-Token: valid';
+/** More than the kernel buffers for a client that does not read. */
+const LARGE = { ...OK, body: new Uint8Array(16 * MIB) };
+
+async function chargedEdge(bytes: number, options: EdgeOptions = {}) {
+  const charges = new Charges({ monotonic: () => 0 }, bytes);
+  const ownerOf = async (token: string) => (token === 'valid' ? ['app'] : undefined);
+  return { ...(await openEdge({ ...options, front: { charges, ownerOf } })), memory: charges.memory };
+}
+
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await pause(5);
+}
+
+function post(port: number, body: string, ...headers: string[]) {
+  return exchange(port, 'POST', '/v1/a', { body, headers });
+}
+
+function beginBody(port: number, length: number, ...headers: string[]): RawClient {
+  const client = new RawClient(port);
+  client.send(['POST /v1/a HTTP/1.1', 'Host: x', ...headers, `Content-Length: ${length}`, ''], '{');
+  return client;
+}
+
+test('callers without a valid token share one part of the memory, which returns when they leave', async () => {
+  await using edge = await chargedEdge(16 * MIB);
+  const body = JSON.stringify({ a: 'x'.repeat(900_000) });
+  {
+    using _first = beginBody(edge.port, 900_000);
+    using _second = beginBody(edge.port, 900_000, 'X-Vault-Token: invented');
+    await until(() => edge.memory.held() > 6 * MIB);
+    const refused = await post(edge.port, body, 'X-Vault-Token: another');
+    assert.deepEqual([refused?.status, refused?.headers['retry-after']], [503, '1']);
+    assert.match(refused?.body ?? '', /has used its share of memory/);
+    assert.equal((await post(edge.port, body, VALID))?.status, 200);
+    assert.equal((await post(edge.port, '{"small":true}'))?.status, 200);
+  }
+  await until(() => edge.memory.held() === 0);
+  assert.equal((await post(edge.port, body))?.status, 200);
+  assert.equal(edge.requests.length, 3);
+});
+
+test('a body is charged for its values, also when it is chunked', async () => {
+  await using edge = await chargedEdge(16 * MIB);
+  const objects = `{"a":[${Array.from({ length: 20_000 }, () => '{}')}]}`;
+  assert.equal((await post(edge.port, JSON.stringify({ a: 'x'.repeat(objects.length) })))?.status, 200);
+  const refused = await post(edge.port, objects, VALID);
+  assert.equal(refused?.status, 413);
+  assert.match(refused?.body ?? '', /more than the 4 MiB of memory/);
+  using chunked = new RawClient(edge.port);
+  chunked.send(
+    ['POST /v1/a HTTP/1.1', 'Host: x', 'Transfer-Encoding: chunked', ''],
+    `${objects.length.toString(16)}\r\n${objects}\r\n0\r\n\r\n`,
+  );
+  assert.equal((await chunked.answer())?.status, 413);
+  assert.equal(edge.requests.length, 1);
+});
+
+test('a request stays charged while it runs, although its client has left', async () => {
+  const finish = Promise.withResolvers<typeof OK>();
+  await using edge = await chargedEdge(16 * MIB, { handle: () => finish.promise });
+  {
+    using client = beginBody(edge.port, 100_002, VALID);
+    client.write(`${' '.repeat(100_000)}}`);
+    await until(() => edge.requests.length === 1);
+  }
+  await until(() => edge.front.inFlight() === 0);
+  assert.ok(edge.memory.held(['app']) > 100_000);
+  finish.resolve(OK);
+  await until(() => edge.memory.held() === 0);
+});
+
+test('a response is charged until it is sent, and a pipelined request waits for that', async () => {
+  await using edge = await chargedEdge(256 * MIB, {
+    handle: async ({ path }) => (path === 'large' ? LARGE : OK),
+  });
+  using client = new RawClient(edge.port);
+  client.socket.pause();
+  client.write('GET /v1/large HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/next HTTP/1.1\r\nHost: x\r\n\r\n');
+  await until(() => edge.memory.held() > 15 * MIB);
+  await exchange(edge.port, 'GET', '/v1/other');
+  assert.deepEqual(
+    edge.requests.map(({ path }) => path),
+    ['large', 'other'],
+  );
+  client.socket.resume();
+  await until(() => edge.requests.length === 3 && edge.memory.held() === 0);
+});
+
+test('a connection is not read while its requests wait, so a client may pipeline more than fit into its share', async () => {
+  await using edge = await chargedEdge(64 * MIB);
+  const count = 12_000;
+  using client = new RawClient(edge.port);
+  client.write('GET /v1/a HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(count));
+  for (let n = 0; n < count; n++) assert.equal((await client.answer())?.status, 200);
+  await until(() => edge.memory.held() === 0);
+});
+
+test('a connection whose waiting requests exceed the share is closed', async () => {
+  await using edge = await chargedEdge(MIB);
+  using client = new RawClient(edge.port);
+  client.write('GET /v1/a HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(1000));
+  await client.ended();
+  await until(() => edge.memory.held() === 0 && edge.front.inFlight() === 0);
+  assert.ok(edge.requests.length <= 1);
+});
+
+test('a full listener closes a connection whose client neither sends nor reads, and none that waits for the server', async () => {
+  const finish = Promise.withResolvers<typeof OK>();
+  await using edge = await chargedEdge(256 * MIB, {
+    connectionsMax: 3,
+    handle: async ({ path }) => (path === 'slow' ? finish.promise : path === 'large' ? LARGE : OK),
+  });
+  using waiting = new RawClient(edge.port);
+  waiting.send(['GET /v1/slow HTTP/1.1', 'Host: x', '']);
+  using _sending = beginBody(edge.port, 100);
+  using reading = new RawClient(edge.port);
+  reading.socket.pause();
+  reading.send(['GET /v1/large HTTP/1.1', 'Host: x', '']);
+  await until(() => edge.front.inFlight() === 3);
+  using admitted = new DisposableStack();
+  for (let count = 0; count < 2; await pause(100)) {
+    const client = admitted.use(new RawClient(edge.port));
+    client.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
+    if ((await client.answer()) !== undefined) count += 1;
+  }
+  await until(() => edge.front.inFlight() === 1);
+  finish.resolve(OK);
+  assert.equal((await waiting.answer())?.status, 200);
+});
