@@ -1,4 +1,5 @@
 /** The value of `-exclude`, for `operator import` and for the restore of a Vault snapshot. */
+import { trimSlashes } from './text.ts';
 
 export type Exclusion = {
   /** The excluded path, with a trailing slash. It covers the item of that name, and all below it. */
@@ -10,6 +11,6 @@ export type Exclusion = {
 const EVERY_NAMESPACE = /^\*\/(?=.)/;
 
 export function parseExclusion(given: string): Exclusion {
-  const folder = `${given.trim().replace(/^\/+|\/+$/g, '')}/`;
+  const folder = `${trimSlashes(given.trim())}/`;
   return { folder: folder.replace(EVERY_NAMESPACE, ''), isEverywhere: EVERY_NAMESPACE.test(folder) };
 }

@@ -5,7 +5,8 @@ declare function atob(base64: string): string;
 declare function btoa(bytes: string): string;
 
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
-const ARMOUR = /-----BEGIN PGP PUBLIC KEY BLOCK-----([\s\S]*?)-----END PGP PUBLIC KEY BLOCK-----/;
+const BEGIN = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
+const END = '-----END PGP PUBLIC KEY BLOCK-----';
 
 /**
  * Returns the base64 that the API expects, from armoured text (RFC 9580 section 6) or from base64. Never empty, which the API
@@ -13,7 +14,9 @@ const ARMOUR = /-----BEGIN PGP PUBLIC KEY BLOCK-----([\s\S]*?)-----END PGP PUBLI
  */
 export function pgpKeyFromText(text: string): string {
   if (text.trim() === '') throw new Error('This is not an OpenPGP public key: it is empty.');
-  const armoured = ARMOUR.exec(text)?.[1];
+  const begin = text.indexOf(BEGIN);
+  const end = begin < 0 ? -1 : text.indexOf(END, begin + BEGIN.length);
+  const armoured = end < 0 ? undefined : text.slice(begin + BEGIN.length, end);
   // Headers have a colon; the checksum begins with "=".
   const body = armoured?.split(/[\r\n]+/).filter((line) => !line.includes(':') && !/^\s*=.{4}/.test(line));
   const base64 = (body?.join('') ?? text).replace(/\s/g, '');

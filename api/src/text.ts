@@ -103,6 +103,18 @@ export function pastedText(text: string): string {
   return bare.startsWith('eyJ') ? bare.replace(/\s/g, '') : bare;
 }
 
+/** A regular expression for this would take quadratic time on a long run of slashes that is not at the end. */
+export function withoutTrailingSlashes(path: string): string {
+  let end = path.length;
+  while (path[end - 1] === '/') end -= 1;
+  return path.slice(0, end);
+}
+
+/** Removes the slashes at both ends. */
+export function trimSlashes(path: string): string {
+  return withoutTrailingSlashes(path).replace(/^\/+/, '');
+}
+
 function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return 'utf-16le';

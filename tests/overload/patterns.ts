@@ -13,6 +13,8 @@ type Expensive = { method: string; path: string; body?: unknown; token?: string 
 
 export type Pattern = {
   readonly name: string;
+  /** The status of the request on an idle node, or of the step of its setup that is refused. The default is 413. */
+  readonly status?: number;
   readonly setup: (call: Call) => Promise<Expensive>;
 };
 
@@ -124,7 +126,7 @@ const OF_POLICIES: readonly Pattern[] = [
         'cubbyhole/x',
         `denied_parameters = { a = [${filled((n) => `"x${n}"`, ',')}] }`,
       );
-      return post('cubbyhole/x', { a: 'a,'.repeat(LONG / 4) }, await tokenWith(call, [policy]));
+      return post('cubbyhole/x', { a: many(100_000, String).join() }, await tokenWith(call, [policy]));
     },
   },
   {
@@ -164,6 +166,7 @@ const OF_POLICIES: readonly Pattern[] = [
   },
   {
     name: 'a policy repeats one path with other constraints',
+    status: 204,
     setup: async () =>
       post('sys/policies/acl/p', {
         policy: filled((n) => `path "a" { allowed_parameters = { k${n} = [] } }`),
@@ -171,18 +174,21 @@ const OF_POLICIES: readonly Pattern[] = [
   },
   {
     name: 'a policy repeats one parameter',
+    status: 204,
     setup: async () =>
       post('sys/policies/acl/p', {
-        policy: constrained('a', `allowed_parameters { ${filled(() => 'a=1', ' ')} }`),
+        policy: constrained('a', `allowed_parameters { ${filled(() => 'a{}', ' ')} }`),
       }),
   },
   {
     name: 'a policy of half a million values is checked',
+    status: 200,
     setup: async () =>
       post('sys/policies/check', { path: 'a', policy: `name = [${filled(() => '1', ',')}]` }),
   },
   {
     name: 'a token has more large policies than the cache holds',
+    status: 400,
     async setup(call) {
       const token = await tokenWith(
         call,
@@ -232,6 +238,7 @@ const OF_POLICIES: readonly Pattern[] = [
   },
   {
     name: 'a search under rules with thousands of folders',
+    status: 200,
     async setup(call) {
       await call('POST', 'sys/mounts/kv', { type: 'kv' });
       const token = await tokenWith(call, [ALL, manyRules(0, (n) => `${n}${'/'.repeat(8000)}`)]);
@@ -240,6 +247,7 @@ const OF_POLICIES: readonly Pattern[] = [
   },
   {
     name: 'a password policy of 100,000 attributes',
+    status: 400,
     async setup(call) {
       const policy = `${filled(() => 'length=8')}\nrule "charset" { charset = "ab" }`;
       await call('PUT', 'sys/policies/password/p', { policy });
@@ -251,10 +259,12 @@ const OF_POLICIES: readonly Pattern[] = [
 const OF_FIELDS: readonly Pattern[] = [
   {
     name: 'capabilities of a path with a million slashes',
+    status: 200,
     setup: async (call) => post('sys/capabilities-self', { paths: [SLASHES] }, await tokenWith(call, [])),
   },
   {
     name: 'capabilities in a namespace with a million slashes',
+    status: 200,
     setup: async (call) =>
       post('sys/capabilities-self', { paths: ['a'], namespace: SLASHES }, await tokenWith(call, [])),
   },
@@ -268,6 +278,39 @@ const OF_FIELDS: readonly Pattern[] = [
 ];
 
 const OF_AUTH_METHODS: readonly Pattern[] = [
+  {
+    name: 'the groups of an entity name 200,000 policies',
+    status: 400,
+    async setup(call) {
+      const token = await tokenOfEntity(call, []);
+      const id = textAt(await call('GET', 'identity/entity/name/ann'), 'data', 'id');
+      for (let group = 0; group < 20; group++) {
+        const policies = many(VALUES, (n) => `p${group}-${n}`);
+        await call('POST', 'identity/group', { policies, member_entity_ids: [id] });
+      }
+      return { method: 'GET', path: 'auth/token/lookup-self', token };
+    },
+  },
+  {
+    name: 'the mappings of a role spell one long claim in thousands of ways',
+    setup(call) {
+      const pointer = (n: number) => `/${many(14, (at) => ((n >> at) & 1 ? '~0' : '~')).join('')}`;
+      const claim_mappings = Object.fromEntries(many(VALUES, (n) => [pointer(n), `m${n}`]));
+      return jwtLogin(
+        call,
+        { bound_subject: 'ann', claim_mappings },
+        { ['~'.repeat(14)]: 'a'.repeat(LONG / 2) },
+      );
+    },
+  },
+  {
+    name: 'a GitHub team maps to 100,000 policies',
+    status: 400,
+    async setup(call) {
+      await enable(call, 'github');
+      return post('auth/github/map/teams/t', { value: filled((n) => `p${n}`, ',') });
+    },
+  },
   {
     name: "a token role's globs times the requested policies",
     async setup(call) {
@@ -284,6 +327,7 @@ const OF_AUTH_METHODS: readonly Pattern[] = [
   },
   {
     name: "an AppRole's ranges times those of a secret ID",
+    status: 200,
     async setup(call) {
       await enable(call, 'approle');
       const ranges = many(VALUES, (n) => `10.${n >> 8}.${n & 255}.0/24`);
@@ -293,6 +337,7 @@ const OF_AUTH_METHODS: readonly Pattern[] = [
   },
   {
     name: 'the metadata of a secret ID has 100,000 pairs',
+    status: 400,
     async setup(call) {
       await enable(call, 'approle');
       await call('POST', 'auth/approle/role/r', {});
@@ -310,6 +355,7 @@ const OF_AUTH_METHODS: readonly Pattern[] = [
   },
   {
     name: 'bound audiences times the audiences of a token',
+    status: 400,
     setup: (call) =>
       jwtLogin(
         call,
@@ -349,11 +395,13 @@ const OF_ENGINES: readonly Pattern[] = [
   },
   {
     name: 'a common name of 60,000 dots',
+    status: 200,
     setup: (call) =>
       pkiIssue(call, { cn_validations: 'disabled' }, { common_name: `${'.'.repeat(60_000)}/` }),
   },
   {
     name: 'the URLs of an issuer repeat a template',
+    status: 400,
     async setup(call) {
       const issue = await pkiIssue(call, { allow_any_name: true }, { common_name: 'a.test' });
       await call('POST', 'pki/config/cluster', { path: `http://a.test/${'a'.repeat(2000)}` });
@@ -364,6 +412,7 @@ const OF_ENGINES: readonly Pattern[] = [
   },
   {
     name: "an SSH role's domains times the requested hosts",
+    status: 200,
     setup: (call) =>
       sshIssue(
         call,
@@ -373,15 +422,17 @@ const OF_ENGINES: readonly Pattern[] = [
   },
   {
     name: "an SSH role's extensions times the requested ones",
+    status: 400,
     setup: (call) =>
       sshIssue(
         call,
         { allowed_extensions: filled((n) => `e${n}`, ',') },
-        { extensions: Object.fromEntries(many(VALUES, (n) => [`x${n}`, ''])) },
+        { extensions: Object.fromEntries(many(256, (n) => [`x${n}`, ''])) },
       ),
   },
   {
     name: 'the key ID of an SSH role repeats a long display name',
+    status: 400,
     async setup(call) {
       const policies = await writePolicies(call, [ALL]);
       await call('POST', 'auth/token/roles/r', { allowed_policies: policies });
@@ -401,7 +452,27 @@ const OF_ENGINES: readonly Pattern[] = [
     },
   },
   {
+    name: 'an LDIF template repeats a long variable',
+    status: 400,
+    async setup(call) {
+      await mount(call, 'ldap');
+      const ldif = `dn: cn=a{{$a := "${'a'.repeat(50_000)}"}}{{$b := len (print${' $a'.repeat(2000)})}}`;
+      return post('ldap/role/r', { creation_ldif: ldif, deletion_ldif: ldif });
+    },
+  },
+  {
+    name: 'the chain of an issuer repeats a large certificate',
+    status: 400,
+    async setup(call) {
+      await mount(call, 'pki');
+      const alt_names = many(999, (n) => `${'a'.repeat(50)}.h${n}.test`);
+      await call('POST', 'pki/root/generate/internal', { common_name: 'Root', key_type: 'ec', alt_names });
+      return post('pki/issuer/default', { manual_chain: ['self', ...many(999, () => 'default')] });
+    },
+  },
+  {
     name: 'an LDIF template multiplies its text',
+    status: 400,
     async setup(call) {
       await mount(call, 'ldap');
       const ldif = `{{$a := "${'a'.repeat(20_000)}"}}{{replace "a" $a $a}}`;

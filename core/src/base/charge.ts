@@ -173,7 +173,7 @@ function counted(bytes: number): number {
   return Math.max(0, Math.ceil(bytes) - FREE_BYTES);
 }
 
-const TOO_MANY_STEPS =
+export const TOO_MANY_STEPS =
   'the request needs too many steps of evaluation: send fewer values, or use fewer patterns in its policies and roles';
 
 function tooLarge(bytesMax: number): string {

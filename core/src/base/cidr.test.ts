@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inRanges, isCidr, isWithin, shortRange } from './cidr.ts';
+import { inRanges, isCidr, shortRange, withinAny } from './cidr.ts';
 
 test('an address matches exactly the ranges that hold it', () => {
   const rows: [string, string, boolean][] = [
@@ -51,7 +51,7 @@ test('a range lies within others when they hold all of it', () => {
     ['10.0.0.0/8', ['nonsense'], false],
     ['10.0.0.0/8', [], false],
   ] as const) {
-    assert.equal(isWithin(range, within), expected, `${range} in ${within.join(', ')}`);
+    assert.equal(withinAny(within)(range), expected, `${range} in ${within.join(', ')}`);
   }
 });
 
@@ -59,4 +59,23 @@ test('a single address is shown without its length', () => {
   const ranges = ['10.0.0.0/8', '10.1.2.3/32', '10.1.2.3', '::1/128', '2001:db8::/32', 'nonsense/32'];
   const shown = ['10.0.0.0/8', '10.1.2.3', '10.1.2.3', '::1', '2001:db8::/32', 'nonsense/32'];
   assert.deepEqual(ranges.map(shortRange), shown);
+});
+
+test('a range is within a list exactly when one range of the list has both of its ends', () => {
+  const all = [29, 30, 31, 32].flatMap((length) =>
+    Array.from({ length: 8 }, (_, n) => {
+      const hosts = 2 ** (32 - length) - 1;
+      return { text: `0.0.0.${n}/${length}`, ends: [`0.0.0.${n & ~hosts}`, `0.0.0.${n | hosts}`] };
+    }),
+  );
+  for (const one of all) {
+    for (const other of all) {
+      const list = [one.text, '::/0', other.text, 'invalid'];
+      const isWithin = withinAny(list);
+      for (const { text, ends } of all) {
+        const expected = list.some((range) => ends.every((end) => inRanges(end, [range])));
+        assert.equal(isWithin(text), expected, `${text} in ${list}`);
+      }
+    }
+  }
 });

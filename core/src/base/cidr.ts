@@ -1,4 +1,5 @@
 /** Address ranges (RFC 4632, RFC 4291), for tokens that are bound to client addresses. */
+import type { StepMeter } from './step-meter.ts';
 
 /** Parses an address into its value and width; undefined if it is invalid. An IPv4-mapped address (::ffff:a.b.c.d) counts as IPv4. */
 function parseAddress(text: string): { readonly value: bigint; readonly bits: 32 | 128 } | undefined {
@@ -12,9 +13,9 @@ function parseAddress(text: string): { readonly value: bigint; readonly bits: 32
     }
     return { value, bits: 32 };
   }
-  const halves = text.split('%', 1)[0]?.split('::') ?? [];
+  const halves = text.split('%', 1)[0]?.split('::', 3) ?? [];
   if (halves.length > 2) return undefined;
-  const groups = halves.map((half) => (half === '' ? [] : half.split(':')));
+  const groups = halves.map((half) => (half === '' ? [] : half.split(':', 9)));
   const written = groups.flat();
   if (written.some((group) => !/^[0-9a-f]{1,4}$/i.test(group))) return undefined;
   if (halves.length === 2 ? written.length > 7 : written.length !== 8) return undefined;
@@ -26,7 +27,7 @@ function parseAddress(text: string): { readonly value: bigint; readonly bits: 32
 function parseRange(
   cidr: string,
 ): { readonly value: bigint; readonly bits: 32 | 128; readonly length: number } | undefined {
-  const [address = '', length, ...more] = cidr.split('/');
+  const [address = '', length, ...more] = cidr.split('/', 3);
   const parsed = parseAddress(address);
   if (parsed === undefined || more.length > 0) return undefined;
   if (length === undefined) return { ...parsed, length: parsed.bits };
@@ -85,22 +86,45 @@ export function networkOf(range: string): string {
   return `${groups.join(separator)}/${length}`;
 }
 
-/** Whether all of `range` lies in one of `ranges`. An invalid range never matches. */
-export function isWithin(range: string, ranges: readonly string[]): boolean {
-  const inner = parseRange(range);
-  if (inner === undefined) return false;
-  return ranges.some(
-    (cidr) =>
-      (parseRange(withoutPort(cidr))?.length ?? inner.length + 1) <= inner.length &&
-      inRanges(range.split('/', 1)[0] as string, [cidr]),
-  );
+/** Steps of evaluation for parsing one range. */
+export const RANGE_STEPS = 40;
+
+/** Returns whether all of a range, or an address, lies in one of `ranges`. An invalid range never matches. */
+export function withinAny(ranges: readonly string[]): (range: string) => boolean {
+  const sorted = ranges
+    .flatMap((range) => boundsOf(withoutPort(range)) ?? [])
+    .sort((a, b) => Number(a.first - b.first || b.last - a.last));
+  // Two ranges are either disjoint or nested, so only the outermost ones count.
+  const outer: typeof sorted = [];
+  for (const range of sorted) if (range.last > (outer.at(-1)?.last ?? -1n)) outer.push(range);
+  return (range) => {
+    const inner = boundsOf(range);
+    if (inner === undefined) return false;
+    let [low, high] = [0, outer.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((outer[middle]?.first ?? 0n) <= inner.first) low = middle + 1;
+      else high = middle;
+    }
+    return inner.last <= (outer[low - 1]?.last ?? -1n);
+  };
+}
+
+/** The first and last address of a range, on a line on which IPv6 follows IPv4. */
+function boundsOf(range: string): { readonly first: bigint; readonly last: bigint } | undefined {
+  const parsed = parseRange(range);
+  if (parsed === undefined) return undefined;
+  const hosts = (1n << BigInt(parsed.bits - parsed.length)) - 1n;
+  const last = (parsed.value | hosts) + (parsed.bits === 128 ? 1n << 32n : 0n);
+  return { first: last - hosts, last };
 }
 
 /** Whether `address` lies in one of `ranges`. An invalid address or range never matches. */
-export function inRanges(address: string, ranges: readonly string[]): boolean {
+export function inRanges(address: string, ranges: readonly string[], spend?: StepMeter): boolean {
   const parsed = parseAddress(address);
   if (parsed === undefined) return false;
   return ranges.some((cidr) => {
+    spend?.(RANGE_STEPS);
     const range = parseRange(withoutPort(cidr));
     if (range === undefined || range.bits !== parsed.bits) return false;
     const shift = BigInt(range.bits - range.length);

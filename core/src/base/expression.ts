@@ -16,9 +16,7 @@ import { messageOf } from '@holdfast/api/values';
 import { exactNumberText } from './json.ts';
 import { pointerPath, valueAt } from './json-pointer.ts';
 import { badRequest } from './refusal.ts';
-
-/** Receives the cost of a match in steps, and throws to abort it. */
-export type StepMeter = (steps: number) => void;
+import type { StepMeter } from './step-meter.ts';
 
 /** Compiles a regular expression in Go's syntax, which runs in linear time: clients choose the paths that it gets. */
 export type CompileRegex = (source: string, spend?: StepMeter) => (text: string) => boolean;

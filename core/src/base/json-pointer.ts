@@ -1,11 +1,15 @@
 /** Paths into a JSON document. */
+import { JSON_DEPTH_MAX } from './limits.ts';
+
+/** No document is this deep, so further keys would change nothing. */
+const KEYS_MAX = 2 * JSON_DEPTH_MAX;
 
 /** Splits a JSON pointer (RFC 6901) into its keys. Returns undefined if it is invalid or refers to the whole document. */
 export function pointerPath(pointer: string): readonly string[] | undefined {
   if (!pointer.startsWith('/')) return undefined;
   return pointer
     .slice(1)
-    .split('/')
+    .split('/', KEYS_MAX)
     .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 

@@ -2,10 +2,11 @@
 
 import { inRanges, isTokenRange, shortRange } from '../../base/cidr.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
+import { stepMeter } from '../../base/step-meter.ts';
 import { seconds } from '../../base/time.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
-import type { Grant } from '../../model/logical/request.ts';
+import type { Grant, Request } from '../../model/logical/request.ts';
 import type { DocumentFormat } from '../../storage/barrier/json-entry.ts';
 
 export type TokenParameters = {
@@ -85,9 +86,13 @@ export function withTokenFields(before: TokenParameters, given: GivenTokenFields
   return after;
 }
 
+/** Who asks for a login. */
+export type Client = Pick<Request, 'remoteAddress' | 'charge'>;
+
 /** Throws Refusal 403 for a login from an address that its token could not be used from. */
-export function checkBoundCidrs({ boundCidrs }: TokenParameters, address: string): void {
-  if (boundCidrs.length > 0 && !inRanges(address, boundCidrs)) throw permissionDenied();
+export function checkBoundCidrs({ boundCidrs }: TokenParameters, { remoteAddress, charge }: Client): void {
+  if (boundCidrs.length > 0 && !inRanges(remoteAddress, boundCidrs, stepMeter(charge)))
+    throw permissionDenied();
 }
 
 function check(parameters: TokenParameters): void {

@@ -1,5 +1,7 @@
 /** The access level that a path of a plugin requires. */
+
 import type { Access } from '@holdfast/api';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import type { SpecialPaths } from '../../base/plugins.ts';
 import type { Request } from '../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../model/mounts/mount.ts';
@@ -46,5 +48,5 @@ function matches(pattern: string, path: string): boolean {
 }
 
 function withoutSlashes(path: string): string {
-  return path.replace(/\/+$/, '');
+  return withoutTrailingSlashes(path);
 }

@@ -2,11 +2,13 @@
  * Finds the valid paths from a certificate to trust anchors. OpenSSL validates each (RFC 5280, section 6). It tries only one
  * issuer for each certificate, so the candidates of a cross-signed hierarchy are listed here.
  */
+
 import { equalConstantTime, toBase64 } from '../bytes.ts';
 import { EXTENDED_KEY_USAGES } from '../certificate-profile.ts';
 import type { Env } from '../env.ts';
 import type { PathFailure, PathRules } from '../libraries.ts';
 import type { Cache } from '../recently-used.ts';
+import type { StepMeter } from '../step-meter.ts';
 import type { Certificate } from './certificate.ts';
 import { excludedName } from './exclusions.ts';
 
@@ -17,6 +19,8 @@ export type Chain = readonly Certificate[];
 export type CertificatePool = {
   readonly others: readonly Certificate[];
   readonly trusted: readonly Certificate[];
+  /** Receives the cost of each search among them. */
+  readonly spend?: StepMeter;
 };
 
 export type ChainResult = {
@@ -82,19 +86,22 @@ async function validChains(
 }
 
 /** The candidate paths, shortest first. */
-function candidatePaths(leaf: Certificate, { others, trusted }: CertificatePool): readonly Chain[] {
+function candidatePaths(leaf: Certificate, { others, trusted, spend }: CertificatePool): readonly Chain[] {
   if (trusted.some((one) => isSameCertificate(one, leaf))) return [[leaf]];
   const paths: Chain[] = [];
   const open: Chain[] = [[leaf]];
   for (const below of open) {
+    spend?.(4 * (trusted.length + others.length));
     for (const anchor of issuersAmong(trusted, below)) paths.push([...below, anchor]);
     if (paths.length >= PATHS_MAX || below.length + 1 >= CHAIN_LENGTH_MAX) break;
     for (const above of issuersAmong(others, below)) {
+      if (open.length >= LINKS_MAX) break;
+      spend?.(trusted.length);
       const isTop =
-        trusted.some((one) => isSameCertificate(one, above)) &&
-        equalConstantTime(above.subject, above.issuer);
+        equalConstantTime(above.subject, above.issuer) &&
+        trusted.some((one) => isSameCertificate(one, above));
       const isLoop = below.slice(1).some((one) => hasSameSubjectAndKey(one, above));
-      if (!isTop && !isLoop && open.length < LINKS_MAX) open.push([...below, above]);
+      if (!isTop && !isLoop) open.push([...below, above]);
     }
   }
   return paths.slice(0, PATHS_MAX);
@@ -115,6 +122,7 @@ function issuersAmong(candidates: readonly Certificate[], below: Chain): readonl
         : equalConstantTime(one.subject, issuer);
     if (isNamed && one.isAuthority && ![...below, ...found].some((known) => isSameCertificate(known, one)))
       found.push(one);
+    if (found.length >= LINKS_MAX) break;
   }
   return found;
 }

@@ -1,5 +1,6 @@
 /** The audit table: `shared/core/audit`, and `local/core/audit` for devices of this cluster alone. */
 
+import { trimSlashes } from '@holdfast/api/text';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { AUDIT_DEVICES_MAX } from '../../base/limits.ts';
@@ -63,7 +64,7 @@ export async function auditEntryAt(tx: ReadTx, path: string): Promise<AuditEntry
 
 /** `path` in the form of the table. */
 export function auditPath(path: string): string {
-  return `${path.replace(/^\/+|\/+$/g, '')}/`;
+  return `${trimSlashes(path)}/`;
 }
 
 /** A new row, not stored yet. */

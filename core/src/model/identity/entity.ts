@@ -176,8 +176,9 @@ async function saveShared(tx: Tx, entity: Entity, before: Entity | undefined): P
 
   // Among many entities, each index entry is a read from the disk.
   if (entity.name !== before?.name || entity.aliases !== before.aliases) await reindex(tx, entity, before);
+  const mergedBefore = new Set(before?.mergedEntityIds);
   for (const id of entity.mergedEntityIds ?? []) {
-    if (!before?.mergedEntityIds?.includes(id)) putJson(tx, mergedKey(id), entity.id);
+    if (!mergedBefore.has(id)) putJson(tx, mergedKey(id), entity.id);
   }
   putJson(tx, entityKey(entity.id), { ...entity, policies });
 }
@@ -237,7 +238,12 @@ export async function policiesOf(tx: ReadTx, entity: Entity): Promise<readonly s
   return allPolicies(entity, [...direct, ...inherited]);
 }
 
+/** The policy names of all groups of an entity are sorted in one step. A name counts once for each group. */
+const GROUP_POLICIES_MAX = 100_000;
+
 function allPolicies(entity: Entity, groups: readonly GroupHead[]): readonly string[] {
+  if (groups.reduce((sum, { policies }) => sum + policies.length, 0) > GROUP_POLICIES_MAX)
+    throw badRequest(`the groups of the entity name more than ${GROUP_POLICIES_MAX} policies together`);
   return policyNames([...entity.policies, ...groups.flatMap((group) => group.policies)]);
 }
 

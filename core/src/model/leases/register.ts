@@ -1,5 +1,6 @@
 /** Creates leases for the secrets that secrets engines issue. */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { assert } from '../../base/assert.ts';
 import type { Env } from '../../base/env.ts';
 import { base62 } from '../../base/ids.ts';
@@ -39,7 +40,7 @@ function namesOf(
   inNamespace: string,
 ): Pick<SecretLease, 'id' | 'path' | 'namespace'> {
   const path = namespacePath(namespace) + inNamespace;
-  const id = `${path.replace(/\/+$/, '')}/${base62(env.entropy, RANDOM_LENGTH)}`;
+  const id = `${withoutTrailingSlashes(path)}/${base62(env.entropy, RANDOM_LENGTH)}`;
   return { id: withNamespaceSuffix(id, namespace), path, ...(namespace && { namespace }) };
 }
 

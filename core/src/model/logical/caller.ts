@@ -5,6 +5,7 @@
  * user. Templates see the metadata of the token's own login instead. Tokens of every version hold it already.
  */
 
+import type { Charge } from '../../base/charge.ts';
 import { dataBytes, textsBytes } from '../../base/footprint.ts';
 import { TOKEN_DEPTH_MAX } from '../../base/limits.ts';
 import type { Memory } from '../../base/memory.ts';
@@ -62,7 +63,8 @@ const RIGHTS: DerivedKind<Rights> = {
 /**
  * Builds the caller of a valid token: its policies, those of its entity, and their compiled Acl. Policies are read in the token's
  * namespace, and the Acl takes paths in the namespace of `tx`. They grant nothing outside the token's namespace and its
- * descendants. The policies of the entity's groups in other namespaces are added (identity/request-groups.ts).
+ * descendants. The policies of the entity's groups in other namespaces are added (identity/request-groups.ts). `charge`
+ * pays for loading the Acl, and for each of its evaluations.
  */
 export async function callerOf(
   tx: ReadTx,
@@ -70,6 +72,7 @@ export async function callerOf(
   entry: TokenEntry,
   tokenText: string,
   env: Timing,
+  charge?: Charge,
 ): Promise<Caller> {
   if (entry.entityId === '' && entry.parent !== '' && (await creatorEntityState(tx, entry)) === 'refused')
     throw permissionDenied();
@@ -80,7 +83,7 @@ export async function callerOf(
     facts: { namespace, entityId, parent, mountPath, metadata, internal },
     read: identityOfLogin,
   };
-  return await callerWith(tx, memory, { token: entry, tokenText }, identity, env);
+  return await callerWith(tx, memory, { token: entry, tokenText }, identity, env, charge);
 }
 
 /**
@@ -105,9 +108,10 @@ export function callerWith<Facts>(
   holder: Pick<Caller, 'token' | 'tokenText'>,
   identity: IdentitySource<Facts>,
   env: Timing,
+  charge?: Charge,
 ): Promise<Caller> {
   const pace = paceOf(env);
-  return withoutExpired(env, (asOf) => callerAsOf(tx, memory, holder, identity, pace, asOf));
+  return withoutExpired(env, (asOf) => callerAsOf(tx, memory, holder, identity, pace, asOf, charge));
 }
 
 /**
@@ -130,6 +134,7 @@ async function callerAsOf<Facts>(
   { facts, read }: IdentitySource<Facts>,
   pace: Pace,
   asOf: number | undefined,
+  charge: Charge | undefined,
 ): Promise<Caller> {
   const { namespace, policies: own, noIdentityPolicies } = token;
   if (token.entityId === '') {
@@ -140,8 +145,9 @@ async function callerAsOf<Facts>(
       [],
       pace,
       asOf,
+      charge,
     );
-    return { token, tokenText, policies: own, acl };
+    return { token, tokenText, policies: own, acl: charge ? acl.chargedTo(charge) : acl };
   }
   const name = JSON.stringify([facts, namespace, own, noIdentityPolicies, asOf]);
   const rights = await derive(outer, RIGHTS, name, async (tx) => {
@@ -152,9 +158,10 @@ async function callerAsOf<Facts>(
       ? []
       : await applicableMemberships(tx, { ...identity, namespace }, pace);
     const all = { namespace, policies: policies ?? own, template: identity.template };
-    return { policies, memberships, acl: await aclWith(tx, memory, all, memberships, pace, asOf) };
+    return { policies, memberships, acl: await aclWith(tx, memory, all, memberships, pace, asOf, charge) };
   });
-  const { policies = own, memberships, acl } = rights;
+  const { policies = own, memberships } = rights;
+  const acl = charge ? rights.acl.chargedTo(charge) : rights.acl;
   return { token, tokenText, policies, acl, ...(memberships.length > 0 && { memberships }) };
 }
 
@@ -171,6 +178,7 @@ export async function aclWith(
   memberships: readonly Membership[],
   pace: Pace,
   asOf: number | undefined,
+  charge?: Charge,
 ): Promise<Acl> {
   const { namespace, policies, template } = own;
   const isInside = isWithin(tx.namespace, namespace);
@@ -183,7 +191,16 @@ export async function aclWith(
       }))
     : [];
   if (isInside && memberships.every((one) => isWithin(one.namespace, namespace))) {
-    const acl = await loadAcl(inNamespace(tx, namespace), memory, policies, template, pace, ofGroups, asOf);
+    const acl = await loadAcl(
+      inNamespace(tx, namespace),
+      memory,
+      policies,
+      template,
+      pace,
+      ofGroups,
+      asOf,
+      charge,
+    );
     return aclBelow(acl, relativeTo(namespace, namespacePath(tx.namespace)));
   }
   // Some groups are in ancestor or sibling namespaces of the token, so all paths are relative to the root.
@@ -197,6 +214,7 @@ export async function aclWith(
     pace,
     [...ofToken, ...ofGroups],
     asOf,
+    charge,
   );
   return aclBelow(acl, namespacePath(tx.namespace));
 }

@@ -3,6 +3,7 @@
  * may not know and cannot read. That is allowed, as in Vault, but never silent: the response and the server's log name the
  * address.
  */
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import type { Env } from '../../base/env.ts';
 import { redactedUrl } from '../../base/outside.ts';
 import { Refusal } from '../../base/refusal.ts';
@@ -53,7 +54,7 @@ export function newAddressWarnings({ secrets, before, after }: AddressChange): r
 export function httpDestinations(urls: readonly string[], ca = ''): readonly Destination[] {
   return urls.filter(Boolean).map((url) => ({
     shown: redactedUrl(url.trim()),
-    address: url.trim().replace(/\/+$/, '').toLowerCase(),
+    address: withoutTrailingSlashes(url.trim()).toLowerCase(),
     tls: /^\s*http:/i.test(url) ? 'optional' : 'verified',
     trust: [ca],
   }));

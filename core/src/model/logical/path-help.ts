@@ -1,5 +1,7 @@
 /** Builds the output of `vault path-help` and `?help=1`: text for users and OpenAPI for programs. */
+
 import type { Endpoint, FieldType } from '@holdfast/api';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { type MountEntry, pathInNamespace } from '../mounts/mount.ts';
 import type { Route } from './context.ts';
 import { documentedMount, endpointsOf } from './documented-mount.ts';
@@ -78,7 +80,7 @@ export function pathHelp(
   requestPath: string,
   version: string,
 ): Json {
-  const rest = requestPath.slice(pathInNamespace(mount).length).replace(/\/+$/, '');
+  const rest = withoutTrailingSlashes(requestPath.slice(pathInNamespace(mount).length));
   const documented = documentedMount(routes, mount, false);
   if (route === undefined || rest === '') {
     return {

@@ -2,41 +2,102 @@
  * Adapts an Acl to requests in a descendant namespace. For the descendant `team/`, a rule on `team/secret/a` then applies to a
  * request for `secret/a`.
  */
-import type { AccessPath, Acl, ResultantAcl } from './acl.ts';
+
+import type { Charge } from '../../base/charge.ts';
+import type { Namespace } from '../../base/namespace.ts';
+import type { AccessPath, AccessRequest, Acl, ResultantAcl } from './acl.ts';
 
 type Rules = ResultantAcl['exact_paths'];
 
-const CLOSURES_BYTES = 1200;
+const VIEW_BYTES = 300;
 
 /**
  * Returns `acl` as it applies in a descendant namespace. `prefix` is the descendant's path from the Acl's namespace, with a
  * trailing slash.
  */
 export function aclBelow(acl: Acl, prefix: string): Acl {
-  if (prefix === '' || acl.root) return acl;
-  const names = prefix.split('/').slice(0, -1);
-  const full = (path: string) => prefix + path.replace(/^\/+/, '');
-  const request = <T extends AccessPath>(asked: T): T => inAncestorPaths(asked, prefix);
-  return {
-    root: false,
-    ownBytes: (acl.ownBytes ?? 0) + CLOSURES_BYTES,
-    expiries: acl.expiries,
-    decide: (asked) => acl.decide(request(asked)),
-    grantingPolicies: (asked) => acl.grantingPolicies(request(asked)),
-    denies: (asked) => acl.denies(request(asked)),
-    rulePath(path) {
-      const rule = acl.rulePath(full(path));
-      return rule === undefined ? undefined : patternBelow(rule, names);
-    },
-    permissions: (asked) => acl.permissions(request(asked)),
-    rulePaths: () => acl.rulePaths().flatMap((pattern) => patternBelow(pattern, names) ?? []),
-    capabilities: (path) => acl.capabilities(request(typeof path === 'string' ? { path } : path)),
-    reaches: (mount) => acl.reaches(full(mount)),
-    allowsEvent: (path, type) => acl.allowsEvent(full(path), type),
-    subscribable: () => acl.subscribable().flatMap((pattern) => patternBelow(pattern, names) ?? []),
-    grantedFrom: (namespace) => aclBelow(acl.grantedFrom(namespace), prefix),
-    resultant: () => resultantBelow(acl.resultant(), names),
-  };
+  return prefix === '' || acl.root ? acl : new AclBelow(acl, prefix);
+}
+
+class AclBelow implements Acl {
+  readonly root = false;
+  readonly ownBytes: number;
+  readonly expiries: readonly number[] | undefined;
+  readonly #acl: Acl;
+  readonly #prefix: string;
+
+  constructor(acl: Acl, prefix: string) {
+    this.ownBytes = (acl.ownBytes ?? 0) + VIEW_BYTES + prefix.length;
+    this.expiries = acl.expiries;
+    this.#acl = acl;
+    this.#prefix = prefix;
+  }
+
+  decide(request: AccessRequest) {
+    return this.#acl.decide(inAncestorPaths(request, this.#prefix));
+  }
+
+  grantingPolicies(request: AccessPath & Pick<AccessRequest, 'operation'>) {
+    return this.#acl.grantingPolicies(inAncestorPaths(request, this.#prefix));
+  }
+
+  denies(path: AccessPath) {
+    return this.#acl.denies(inAncestorPaths(path, this.#prefix));
+  }
+
+  rulePath(path: string) {
+    const rule = this.#acl.rulePath(this.#full(path));
+    return rule === undefined ? undefined : patternBelow(rule, this.#names());
+  }
+
+  permissions(path: AccessPath) {
+    return this.#acl.permissions(inAncestorPaths(path, this.#prefix));
+  }
+
+  rulePaths() {
+    return this.#below(this.#acl.rulePaths());
+  }
+
+  capabilities(path: string | AccessPath) {
+    return this.#acl.capabilities(inAncestorPaths(typeof path === 'string' ? { path } : path, this.#prefix));
+  }
+
+  reaches(mount: string) {
+    return this.#acl.reaches(this.#full(mount));
+  }
+
+  allowsEvent(path: string, type: string) {
+    return this.#acl.allowsEvent(this.#full(path), type);
+  }
+
+  subscribable() {
+    return this.#below(this.#acl.subscribable());
+  }
+
+  grantedFrom(namespace: Namespace | undefined) {
+    return aclBelow(this.#acl.grantedFrom(namespace), this.#prefix);
+  }
+
+  chargedTo(charge: Charge) {
+    return aclBelow(this.#acl.chargedTo(charge), this.#prefix);
+  }
+
+  resultant() {
+    return resultantBelow(this.#acl.resultant(), this.#names());
+  }
+
+  #full(path: string): string {
+    return this.#prefix + path.replace(/^\/+/, '');
+  }
+
+  #names(): readonly string[] {
+    return this.#prefix.split('/').slice(0, -1);
+  }
+
+  #below(patterns: readonly string[]): readonly string[] {
+    const names = this.#names();
+    return patterns.flatMap((pattern) => patternBelow(pattern, names) ?? []);
+  }
 }
 
 /** Translates a request in the descendant at `prefix` to the paths of its ancestor. */
@@ -78,9 +139,10 @@ function resultantBelow({ exact_paths, glob_paths }: ResultantAcl, names: readon
   const exact: Record<string, Rules[string]> = Object.create(null);
   const glob: Record<string, Rules[string]> = Object.create(null);
   // Of two rules that become the same, the one whose first wildcard comes later decides.
-  const literal = (path: string) => `${path}*`.search(/[+*]/);
-  const all = [...Object.entries(exact_paths), ...globs].sort(([a], [b]) => literal(a) - literal(b));
-  for (const [pattern, rule] of all) {
+  const all = [...Object.entries(exact_paths), ...globs]
+    .map(([pattern, rule]) => ({ pattern, rule, literal: `${pattern}*`.search(/[+*]/) }))
+    .sort((a, b) => a.literal - b.literal);
+  for (const { pattern, rule } of all) {
     const path = patternBelow(pattern, names);
     if (path === undefined) continue;
     if (hasPlus(path)) glob[path] = rule;

@@ -1,6 +1,7 @@
 /** The compiled policies of one caller. `policy/compile.ts` builds it. */
 
 import type { OperationName } from '@holdfast/api';
+import type { Charge } from '../../base/charge.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import type { Parameter } from './parameters.ts';
 import type { Permissions } from './permissions.ts';
@@ -57,6 +58,7 @@ export type AccessDecision = {
 /** `namespace` is absent for a policy of the Acl's own namespace. */
 export type GrantingPolicy = { readonly name: string; readonly namespace?: Namespace };
 
+/** Each method is one metered evaluation, and throws a Refusal if it takes too many steps. Only `grantingPolicies` never does. */
 export interface Acl {
   readonly root: boolean;
   /** Memory that it does not share with other callers. */
@@ -88,6 +90,8 @@ export interface Acl {
    * namespace stay.
    */
   grantedFrom(namespace: Namespace | undefined): Acl;
+  /** This Acl for one request, which is charged for its evaluations. */
+  chargedTo(charge: Charge): Acl;
   /** Every rule as sys/internal/ui/resultant-acl shows them: prefixes without their `*`. */
   resultant(): ResultantAcl;
 }

@@ -17,8 +17,10 @@ import {
   reachesBelow,
 } from '@holdfast/api/policy-pattern';
 import { isOfVault, type PolicySemantics } from '@holdfast/api/policy-semantics';
+import type { Charge } from '../../base/charge.ts';
 import { isWithin, type Namespace } from '../../base/namespace.ts';
 import { runSync } from '../../base/pace.ts';
+import { type StepMeter, stepMeter, UNMETERED } from '../../base/step-meter.ts';
 import type {
   AccessDecision,
   AccessPath,
@@ -31,6 +33,9 @@ import type {
 import { DENY, isListing, mergePermissions, type Permissions, permits } from './permissions.ts';
 import {
   compileRules,
+  entriesNear,
+  entryFor,
+  entrySteps,
   findExact,
   findPattern,
   isExact,
@@ -47,6 +52,10 @@ const REFUSED: AccessDecision = { allowed: false, sudo: false };
 /** The opposite of `isExact`, for a path that is not parsed. */
 const HAS_WILDCARD = /\*$|(?:^|\/)\+(?:\/|$)/;
 
+/** Steps of evaluation for a search in one part, and for merging or showing one rule. */
+const PART_STEPS = 8;
+const RULE_STEPS = 20;
+
 /** The policy `root`: everything. */
 export const ROOT_ACL: Acl = {
   root: true,
@@ -61,6 +70,7 @@ export const ROOT_ACL: Acl = {
   allowsEvent: () => true,
   subscribable: () => ['*'],
   grantedFrom: () => ROOT_ACL,
+  chargedTo: () => ROOT_ACL,
   resultant: () => ({ root: true, exact_paths: {}, glob_paths: {} }),
 };
 
@@ -89,8 +99,8 @@ export type Explanation = {
 };
 
 /** Explains what the rules of `index` grant on a path, and why. */
-export function explain(index: RuleIndex, target: AccessPath): Explanation {
-  const acl = new CompiledAcl([{ index }], 0);
+export function explain(index: RuleIndex, target: AccessPath, charge?: Charge): Explanation {
+  const acl = new CompiledAcl([{ index }], 0, undefined, charge);
   const sum = acl.deciding(target);
   const written = sum?.sources[0]?.[1];
   return {
@@ -106,16 +116,27 @@ type MergedRule = {
   readonly sources: (readonly [AclPart, RuleEntry])[];
 };
 
-function mergeMatch(sum: MergedRule | undefined, part: AclPart, { pattern, entry }: Match): MergedRule {
+function mergeMatch(
+  sum: MergedRule | undefined,
+  part: AclPart,
+  { pattern, entry }: Match,
+  spend: StepMeter,
+): MergedRule {
+  spend(RULE_STEPS + (typeof entry.origin === 'object' ? entry.origin.length : 0));
   if (sum === undefined) return { pattern, value: entry.value, sources: [[part, entry]] };
-  sum.value = mergePermissions(sum.value, entry.value);
+  sum.value = mergePermissions(sum.value, entry.value, spend);
   sum.sources.push([part, entry]);
   return sum;
 }
 
-function keepMostSpecific(best: MergedRule | undefined, part: AclPart, match: Match): MergedRule | undefined {
+function keepMostSpecific(
+  best: MergedRule | undefined,
+  part: AclPart,
+  match: Match,
+  spend: StepMeter,
+): MergedRule | undefined {
   const order = best === undefined ? 1 : moreSpecific(match.pattern, best.pattern);
-  return order < 0 ? best : mergeMatch(order === 0 ? best : undefined, part, match);
+  return order < 0 ? best : mergeMatch(order === 0 ? best : undefined, part, match, spend);
 }
 
 class CompiledAcl implements Acl {
@@ -123,47 +144,56 @@ class CompiledAcl implements Acl {
   readonly ownBytes: number;
   readonly expiries: readonly number[] | undefined;
   readonly #parts: readonly AclPart[];
+  readonly #charge: Charge | undefined;
 
-  constructor(parts: readonly AclPart[], ownBytes: number, expiries?: readonly number[]) {
+  constructor(parts: readonly AclPart[], ownBytes: number, expiries?: readonly number[], charge?: Charge) {
+    this.#charge = charge;
     this.expiries = expiries;
     this.#parts = parts;
     this.ownBytes = ownBytes;
   }
 
   decide(request: AccessRequest): AccessDecision {
+    const spend = stepMeter(this.#charge);
     const list = isListing(request.operation);
-    const rule = this.#find(request, list);
-    if (rule === undefined || this.#equivalentDenial(request, list)) return REFUSED;
+    const rule = this.#find(request, list, spend);
+    if (rule === undefined || this.#equivalentDenial(request, list, spend)) return REFUSED;
     if (request.patchesPolicy && !coversPolicyPatch(rule)) return REFUSED;
     const permissions = rule.value;
     return {
-      allowed: permits(permissions, request),
+      allowed: permits(permissions, request, spend),
       sudo: permissions.capabilities.has('sudo'),
     };
   }
 
   denies(target: AccessPath): boolean {
+    const spend = stepMeter(this.#charge);
     return (
-      this.#find(target, true)?.value.capabilities.has('deny') ||
-      this.#equivalentDenial(target, true) !== undefined
+      this.#find(target, true, spend)?.value.capabilities.has('deny') ||
+      this.#equivalentDenial(target, true, spend) !== undefined
     );
   }
 
   rulePath(path: string): string | undefined {
-    return this.#find({ path }, false)?.pattern.text;
+    return this.#find({ path }, false, stepMeter(this.#charge))?.pattern.text;
   }
 
   permissions(target: AccessPath): Permissions | undefined {
-    return (this.#equivalentDenial(target, true) ?? this.#find(target, true, folderRule))?.value;
+    const spend = stepMeter(this.#charge);
+    return (this.#equivalentDenial(target, true, spend) ?? this.#find(target, true, spend, folderRule))
+      ?.value;
   }
 
   rulePaths(): readonly string[] {
+    const spend = stepMeter(this.#charge);
+    for (const { index } of this.#parts) spend(RULE_STEPS * index.sorted.length);
     return this.#parts.flatMap(({ index }) => index.written.flat().map(({ text }) => text));
   }
 
   grantingPolicies(target: AccessPath & Pick<AccessRequest, 'operation'>): readonly GrantingPolicy[] {
     const { operation } = target;
-    const sources = this.#find(target, isListing(operation))?.sources ?? [];
+    // `decide` has paid for the same search, and an audit entry must not fail.
+    const sources = this.#find(target, isListing(operation), UNMETERED)?.sources ?? [];
     const granting: GrantingPolicy[] = [];
     for (const alike of sources.length === 1
       ? [sources]
@@ -188,32 +218,48 @@ class CompiledAcl implements Acl {
 
   /** Finds the rule that decides. Like Vault it matches as for a LIST, so that the result holds for folders too. */
   deciding(target: AccessPath): MergedRule | undefined {
-    return this.#equivalentDenial(target, true) ?? this.#find(target, true);
+    const spend = stepMeter(this.#charge);
+    return this.#equivalentDenial(target, true, spend) ?? this.#find(target, true, spend);
   }
 
   reaches(prefix: string): boolean {
     const parts = prefix.replace(/\/$/, '').split('/');
     const bare = prefix.slice(0, -1);
-    const near = (entry: RuleEntry) =>
-      mayBeginWith(entry.text, bare) && (entry.text === bare || reachesBelow(patternOf(entry), parts));
-    return this.#sums((index) => index.sorted.filter(near)).some(({ value }) => grants(value));
+    const spend = stepMeter(this.#charge);
+    const isDenied = ({ text }: RuleEntry) => {
+      spend((PART_STEPS + (text.length >> 4)) * this.#parts.length);
+      return this.#parts.some(({ index }) => entryFor(index, text)?.value.capabilities.has('deny'));
+    };
+    for (const { index } of this.#parts) {
+      for (const entry of entriesNear(index, bare, spend)) {
+        spend(entrySteps(entry));
+        if (!grants(entry.value)) continue;
+        if ((entry.text === bare || reachesBelow(patternOf(entry), parts)) && !isDenied(entry)) return true;
+      }
+    }
+    return false;
+  }
+
+  chargedTo(charge: Charge): Acl {
+    return new CompiledAcl(this.#parts, 0, this.expiries, charge);
   }
 
   grantedFrom(namespace: Namespace | undefined): Acl {
     const kept = this.#parts.filter((part) => isWithin(namespace, part.namespace));
-    return new CompiledAcl(kept, 0, this.expiries);
+    return new CompiledAcl(kept, 0, this.expiries, this.#charge);
   }
 
   allowsEvent(path: string, type: string): boolean {
-    const rule = this.#find({ path }, false);
-    if (rule === undefined || !subscribesTo(rule.value, type)) return false;
+    const spend = stepMeter(this.#charge);
+    const rule = this.#find({ path }, false, spend);
+    if (rule === undefined || !subscribesTo(rule.value, type, spend)) return false;
     if (type.startsWith('lease/') && namesLeases(rule, type)) return true;
     // It reveals the ID of a live lease, with which the default policy lets anyone extend or shorten that lease.
     if (type === 'lease/renewed') return false;
     // Vault needs no `list`. Version 0.3.0 did, and its policies keep their meaning.
     if (rule.value.capabilities.has('list')) return true;
     return rule.sources.some(([, entry]) =>
-      rulesOf(entry).some(({ semantics, value }) => isOfVault(semantics) && subscribesTo(value, type)),
+      rulesOf(entry).some(({ semantics, value }) => isOfVault(semantics) && subscribesTo(value, type, spend)),
     );
   }
 
@@ -237,12 +283,14 @@ class CompiledAcl implements Acl {
   /** The rules for each `wanted` pattern, added up over the parts. */
   #sums(wanted: (index: RuleIndex) => readonly RuleEntry[]): readonly MergedRule[] {
     const byText = new Map<string, MergedRule>();
+    const spend = stepMeter(this.#charge);
     for (const part of this.#parts) {
-      for (const entry of wanted(part.index))
-        byText.set(
-          entry.text,
-          mergeMatch(byText.get(entry.text), part, { pattern: patternOf(entry), entry }),
-        );
+      spend(part.index.sorted.length);
+      for (const entry of wanted(part.index)) {
+        spend(entrySteps(entry));
+        const match = { pattern: patternOf(entry), entry };
+        byText.set(entry.text, mergeMatch(byText.get(entry.text), part, match, spend));
+      }
     }
     return [...byText.values()];
   }
@@ -251,10 +299,14 @@ class CompiledAcl implements Acl {
    * Returns a rule that denies one of the request's equivalent paths. A denial that also matches the requested path is skipped,
    * because it has already lost to a more specific rule there.
    */
-  #equivalentDenial({ path, equivalents }: AccessPath, list: boolean): MergedRule | undefined {
+  #equivalentDenial(
+    { path, equivalents }: AccessPath,
+    list: boolean,
+    spend: StepMeter,
+  ): MergedRule | undefined {
     if (equivalents === undefined) return undefined;
     for (const other of equivalents) {
-      const rule = this.#find(other, list);
+      const rule = this.#find(other, list, spend);
       if (!rule?.value.capabilities.has('deny')) continue;
       const inside = other.depth
         ? parsePattern(rule.pattern.text.split('/').slice(other.depth).join('/'))
@@ -265,17 +317,27 @@ class CompiledAcl implements Acl {
   }
 
   /** The most specific match of all parts. Each part that has this pattern finds it as its own best one. */
-  #best(kind: 'exact' | 'pattern', path: string, spelling: AccessPath['spelling']): MergedRule | undefined {
+  #best(
+    kind: 'exact' | 'pattern',
+    path: string,
+    spelling: AccessPath['spelling'],
+    spend: StepMeter,
+  ): MergedRule | undefined {
     let best: MergedRule | undefined;
     for (const part of this.#parts) {
-      const match = kind === 'exact' ? findExact(part.index, path) : findPattern(part.index, path);
-      if (match !== undefined) best = keepMostSpecific(best, part, match);
+      spend(PART_STEPS + (path.length >> 4));
+      const match = kind === 'exact' ? findExact(part.index, path) : findPattern(part.index, path, spend);
+      if (match !== undefined) best = keepMostSpecific(best, part, match, spend);
       if (spelling === undefined) continue;
       for (const entry of part.index.capitalized) {
+        spend(2 + (entry.text.length >> 4));
         if (HAS_WILDCARD.test(entry.text) === (kind === 'exact')) continue;
+        spend(entrySteps(entry));
         const text = entry.text.split('/').map(spelling).join('/');
         const pattern = text === entry.text ? undefined : parsePattern(text);
-        if (pattern && matchesPath(pattern, path)) best = keepMostSpecific(best, part, { pattern, entry });
+        if (pattern === undefined) continue;
+        spend(path.length);
+        if (matchesPath(pattern, path)) best = keepMostSpecific(best, part, { pattern, entry }, spend);
       }
     }
     return best;
@@ -284,24 +346,25 @@ class CompiledAcl implements Acl {
   #find(
     { path: requested, spelling, hasSlash }: AccessPath,
     list: boolean,
+    spend: StepMeter,
     choose = listRule,
   ): MergedRule | undefined {
     const path = requested.replace(/^\/+/, '');
     if (hasSlash) {
-      const bare = this.#find({ path, spelling }, false);
-      const typed = this.#find({ path: `${path}/`, spelling }, false);
+      const bare = this.#find({ path, spelling }, false, spend);
+      const typed = this.#find({ path: `${path}/`, spelling }, false, spend);
       if (bare === undefined || typed === undefined) return bare ?? typed;
       const isBare = bare.value.capabilities.has('deny') && isExact(bare.pattern);
       return isBare || moreSpecific(bare.pattern, typed.pattern) >= 0 ? bare : typed;
     }
-    const exact = this.#best('exact', path, spelling);
+    const exact = this.#best('exact', path, spelling, spend);
     if (exact !== undefined) return exact;
-    if (!list || !path.endsWith('/')) return this.#best('pattern', path, spelling);
+    if (!list || !path.endsWith('/')) return this.#best('pattern', path, spelling, spend);
 
     const bare = path.slice(0, -1);
-    const exactBare = this.#best('exact', bare, spelling);
+    const exactBare = this.#best('exact', bare, spelling, spend);
     if (exactBare !== undefined) return exactBare;
-    return choose(this.#best('pattern', path, spelling), this.#best('pattern', bare, spelling));
+    return choose(this.#best('pattern', path, spelling, spend), this.#best('pattern', bare, spelling, spend));
   }
 }
 
@@ -333,8 +396,8 @@ function unlessDenied(preferred: MergedRule, other: MergedRule): MergedRule {
     : preferred;
 }
 
-function subscribesTo({ capabilities, eventTypes }: Permissions, type: string): boolean {
-  return capabilities.has('subscribe') && matchesAny(eventTypes, type);
+function subscribesTo({ capabilities, eventTypes }: Permissions, type: string, spend: StepMeter): boolean {
+  return capabilities.has('subscribe') && matchesAny(eventTypes, type, spend);
 }
 
 /** Whether a rule was written for lease events, and does not just cover them by wildcards. */
@@ -356,13 +419,6 @@ function coversPolicyPatch({ pattern, value, sources }: MergedRule): boolean {
 
 function semanticsOf({ sources }: MergedRule): readonly PolicySemantics[] {
   return sources.flatMap(([, entry]) => rulesOf(entry).map(({ semantics = 'holdfast' }) => semantics));
-}
-
-/** False when a rule's path differs from `start` before its first wildcard. */
-function mayBeginWith(text: string, start: string): boolean {
-  for (let at = 0; at < start.length && text[at] !== '+' && text[at] !== '*'; at++)
-    if (text[at] !== start[at]) return false;
-  return true;
 }
 
 function sorted(permissions: Permissions): readonly Capability[] {

@@ -1,5 +1,7 @@
 /** Compiles policies and caches them by their text, so that a write, its first use and concurrent requests share one compilation. */
 
+import type { Charge } from '../../base/charge.ts';
+import { FairQueue } from '../../base/fair-queue.ts';
 import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/footprint.ts';
 import { POLICY_TEXT_CACHE_BYTES_MAX } from '../../base/limits.ts';
 import type { Memory, Slot } from '../../base/memory.ts';
@@ -43,17 +45,39 @@ const BY_TEXT: Slot<SharedCache<Promise<CompiledPolicy>>> = {
 /** One for each combination of capabilities, so 1025 at most. */
 const PLAIN_PERMISSIONS: Slot<Map<string, Permissions>> = { create: () => new Map() };
 
+const LONG_TEXTS: Slot<FairQueue> = { create: () => new FairQueue(1) };
+const SHORT_TEXT_LENGTH_MAX = 16 * 1024;
+
 /** Memory of a policy besides its rules, and of its slot in the cache. */
 const POLICY_BYTES = 150;
 const CACHE_SLOT_BYTES = 500;
 const STEP_RULES = 500;
 
-/** Returns the compiled form of `source`, from the cache if possible. Rejects with Refusal 400 for an invalid text. */
+/**
+ * Runs `work`, which parses the policy `text`. Its syntax tree may take a hundred times the text's memory, so long texts are
+ * parsed one at a time, and namespaces take turns.
+ */
+export function parseInTurn<T>(
+  memory: Memory,
+  namespace: Namespace | undefined,
+  text: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  return text.length <= SHORT_TEXT_LENGTH_MAX
+    ? work()
+    : memory.of(LONG_TEXTS).run(ownerOf(namespace, ''), work);
+}
+
+/**
+ * Returns the compiled form of `source`, from the cache if possible. Rejects with Refusal 400 for an invalid text. Of the requests
+ * that share a compilation, the one that began it is charged for its memory.
+ */
 export function compiledPolicy(
   memory: Memory,
   namespace: Namespace | undefined,
   source: PolicySource,
   pace: Pace,
+  charge?: Charge,
 ): Promise<CompiledPolicy> {
   const byText = memory.of(BY_TEXT);
   const { name, prefix, semantics, allowsSlashes, allowsWildcards, isClosed, asOf } = source;
@@ -61,7 +85,9 @@ export function compiledPolicy(
   const key = JSON.stringify(settings) + source.text;
   const known = byText.get(key);
   if (known !== undefined) return known;
-  const policy = runPaced(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace);
+  const policy = parseInTurn(memory, namespace, source.text, () =>
+    runPaced(compilePolicy(source, memory.of(PLAIN_PERMISSIONS)), pace),
+  );
   const keep = (bytes: number) =>
     byText.set(ownerOf(namespace, ''), key, policy, CACHE_SLOT_BYTES + textBytes(key) + bytes);
   keep(0);
@@ -69,7 +95,10 @@ export function compiledPolicy(
     ({ bytes }) => keep(bytes),
     () => byText.delete(key),
   );
-  return policy;
+  return policy.then((compiled) => {
+    charge?.add(compiled.bytes);
+    return compiled;
+  });
 }
 
 /** Merges expiry times: each once, ascending; undefined for none. */

@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { matchesPath, moreSpecific, parsePattern } from '@holdfast/api/policy-pattern';
+import { matchesPath, moreSpecific, parsePattern, reachesBelow } from '@holdfast/api/policy-pattern';
 import { Memory } from '../../base/memory.ts';
 import { runSync, UNPACED } from '../../base/pace.ts';
+import { UNMETERED } from '../../base/step-meter.ts';
 import type { Capability } from './acl.ts';
 import { aclOf, compileAcl } from './compile.ts';
 import { compiledPolicy } from './compiled-policy.ts';
@@ -113,11 +114,22 @@ test('50,000 random queries get the result of the slow matcher, however the rule
     const policies = Array.from({ length: count }, (_, n) => parsed.filter((_, i) => i % count === n));
     const named = policies.map((own, n) => own.map((rule) => ({ ...rule, policy: `p${n}` })));
     const indexes = named.map((own) => runSync(compileRules(own, undefined)));
-    const joined = runSync(joinIndexes(indexes.splice(questions % 3)));
+    const joined = runSync(joinIndexes(indexes.splice(questions % 3), UNMETERED));
     const acl = aclOf([joined, ...indexes].map((index) => ({ index })));
     const whole = compileAcl(named.flat(), undefined);
     assert.deepEqual(acl.resultant(), whole.resultant());
-    assert.equal(acl.reaches('a/'), whole.reaches('a/'));
+    const granting = whole.rulePaths().filter((text) => {
+      const named = rules
+        .filter((rule) => parsePattern(rule.path).text === text)
+        .flatMap((rule) => rule.capabilities);
+      return named.length > 0 && !named.includes('deny');
+    });
+    for (const folder of ['a', 'b/a', 'ab']) {
+      const expected = granting.some(
+        (text) => text === folder || reachesBelow(parsePattern(text), folder.split('/')),
+      );
+      assert.equal(acl.reaches(`${folder}/`), expected, `${folder}\n${source.join('\n')}`);
+    }
     for (let i = 0; i < 25; i++, questions++) {
       const asked = random(4) === 0 ? `${path(false)}/`.replace(/^\/+/, '') : path(false);
       const operation = pick(OPERATIONS);
@@ -187,7 +199,7 @@ test('an index finds the best match for every short path, also with wildcard cha
     for (const path of texts) {
       const matching = patterns.filter((pattern) => matchesPath(pattern, path));
       assert.deepEqual(
-        [findExact(index, path)?.pattern, findPattern(index, path)?.pattern],
+        [findExact(index, path)?.pattern, findPattern(index, path, UNMETERED)?.pattern],
         [matching.find(({ text }) => isExact(text)), matching.find(({ text }) => !isExact(text))],
         path,
       );

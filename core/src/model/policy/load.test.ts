@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Charge, Charges } from '../../base/charge.ts';
 import { Memory } from '../../base/memory.ts';
+import { UNPACED } from '../../base/pace.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { parseInTurn } from './compiled-policy.ts';
 import { DEFAULT_POLICY } from './default-policies.ts';
 import { loadAcl } from './load.ts';
 import { createDefaultPolicies, deletePolicy, getPolicy, listPolicies, putPolicy } from './policies.ts';
@@ -187,4 +190,39 @@ test('a closed policy that cannot be parsed refuses everything to its holders', 
   });
   const acl = await store.read((tx) => loadAcl(tx, memory, ['grant', 'odd'], undefined));
   assert.equal(acl.decide(read('a')).allowed, false);
+});
+
+test('long policies are parsed one at a time, and a short one does not wait for them', async () => {
+  const begun: string[] = [];
+  const first = Promise.withResolvers<void>();
+  const parse = (name: string, length: number, work?: Promise<void>) =>
+    parseInTurn(memory, undefined, ' '.repeat(length), async () => {
+      begun.push(name);
+      await work;
+    });
+  const long = [parse('first', 100_000, first.promise), parse('second', 100_000)];
+  await parse('short', 1000);
+  assert.deepEqual(begun, ['first', 'short']);
+  first.resolve();
+  await Promise.all(long);
+  assert.deepEqual(begun, ['first', 'short', 'second']);
+});
+
+test('a request is charged for the policies that it compiles, and for its lookups only under huge ones', async () => {
+  const store = mapStore();
+  const rules = Array.from({ length: 5000 }, (_, n) => `path "team-${n}/*" { capabilities = ["read"] }`);
+  await store.transact((tx) => putPolicy(tx, 'p', rules.join('\n')));
+  const charges = new Charges({ monotonic: () => 0 }, 2 ** 30);
+  const charge = new Charge(charges, '127.0.0.1');
+  charge.hold();
+  const loaded = await store.read((tx) =>
+    loadAcl(tx, new Memory(), ['p'], undefined, UNPACED, [], undefined, charge),
+  );
+  assert.ok(charges.memory.held() > 5000 * 50);
+  const acl = loaded.chargedTo(charge);
+  for (let n = 0; n < 5000; n++)
+    assert.ok(acl.decide(read(`team-${n}/a`)).allowed && acl.reaches(`team-${n}/`));
+  assert.equal(charges.steps().held(), 0);
+  acl.resultant();
+  assert.ok(charges.steps().held() > 5000);
 });

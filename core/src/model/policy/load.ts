@@ -9,10 +9,13 @@
  * caller loads the Acl `asOf` that time, which is another derived value.
  */
 
+import type { Charge } from '../../base/charge.ts';
 import { REFERENCE_BYTES } from '../../base/footprint.ts';
 import type { Memory } from '../../base/memory.ts';
 import { type Namespace, namespaceId, namespacePath, relativeTo } from '../../base/namespace.ts';
 import { type Pace, runPaced, UNPACED } from '../../base/pace.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { stepMeter } from '../../base/step-meter.ts';
 import { derive } from '../../storage/barrier/derive.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { DerivedKind, ReadTx } from '../../storage/barrier/store.ts';
@@ -39,8 +42,12 @@ type PolicySet = {
   readonly templated: readonly (readonly NamedRule[])[];
   /** One of its policies was migrated and cannot be parsed, so its holders may do nothing. */
   readonly isUnreadable?: true;
+  /** The memory of its policies, which other sets may share. */
+  readonly policyBytes?: number;
   readonly bytes: number;
 };
+
+type Loader = { readonly memory: Memory; readonly pace: Pace; readonly charge: Charge | undefined };
 
 const POLICY: DerivedKind<CompiledPolicy | undefined> = {
   name: 'policy',
@@ -55,10 +62,15 @@ const SEPARATE_POLICIES_MAX = 4;
 const JOINED_RULES_MAX = 256;
 const ACL_BYTES = 200;
 const PART_BYTES = 48;
+/** Memory that loading a policy takes, even if there is none of that name. */
+const NAME_BYTES = 600;
+/** The memory of all policies of one caller: about half a million rules. The cache of derived values holds no more for one. */
+export const CALLER_POLICIES_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone, as a root token
  * carries it, and only in the root namespace. The rules of `below` join them, each prefixed with the path of its namespace.
+ * Throws Refusal 400 if the policies are too large together. What is not cached is charged to `charge`.
  */
 export async function loadAcl(
   tx: ReadTx,
@@ -68,9 +80,11 @@ export async function loadAcl(
   pace: Pace = UNPACED,
   below: readonly DescendantPolicies[] = [],
   asOf?: number,
+  charge?: Charge,
 ): Promise<Acl> {
   if (isRoot(tx, names)) return ROOT_ACL;
-  const own = await loadSet(tx, memory, names, '', pace, asOf);
+  const loader = { memory, pace, charge };
+  const own = await loadSet(tx, loader, names, '', asOf);
   if (
     own.acl.root ||
     own.isUnreadable ||
@@ -79,18 +93,22 @@ export async function loadAcl(
     return own.acl;
   const parts: AclPart[] = [];
   let bytes = ACL_BYTES;
+  let policyBytes = 0;
   let { expiries } = own.acl;
+  const spend = stepMeter(charge);
   const add = async (set: PolicySet, seen: TemplateIdentity | undefined, namespace?: Namespace) => {
+    policyBytes = checkedSize(policyBytes + (set.policyBytes ?? 0));
     for (const part of set.parts) parts.push(namespace ? { ...part, namespace } : part);
     if (seen === undefined || set.templated.length === 0) return;
-    const index = await runPaced(compileRules(set.templated.flat(), seen), pace);
+    const index = await runPaced(compileRules(set.templated.flat(), seen, spend), pace);
+    charge?.add(index.bytes);
     parts.push(namespace ? { index, namespace } : { index });
     bytes += index.bytes;
   };
   await add(own, identity);
   for (const { namespace, ...one } of below) {
     const prefix = relativeTo(tx.namespace, namespacePath(namespace));
-    const set = await loadSet(inNamespace(tx, namespace), memory, one.names, prefix, pace, asOf);
+    const set = await loadSet(inNamespace(tx, namespace), loader, one.names, prefix, asOf);
     if (set.isUnreadable) return set.acl;
     if (set.acl.expiries) expiries = joinExpiries([expiries, set.acl.expiries]);
     // A part without a namespace is the token's own, so the root is named too.
@@ -108,6 +126,13 @@ export function lastExpiry({ expiries }: Pick<Acl, 'expiries'>, now: number): nu
   return expiries?.findLast((time) => time <= now);
 }
 
+function checkedSize(policyBytes: number): number {
+  if (policyBytes <= CALLER_POLICIES_BYTES_MAX) return policyBytes;
+  throw badRequest(
+    `the policies of this token need more than ${CALLER_POLICIES_BYTES_MAX / 2 ** 20} MiB of memory together: give the token, its entity and its groups fewer or shorter policies`,
+  );
+}
+
 function isRoot(tx: ReadTx, names: readonly string[]): boolean {
   return names.length === 1 && names[0] === 'root' && tx.namespace === undefined;
 }
@@ -115,51 +140,55 @@ function isRoot(tx: ReadTx, names: readonly string[]): boolean {
 /** `prefix` is prepended to the path of each rule. */
 function loadSet(
   outer: ReadTx,
-  memory: Memory,
+  loader: Loader,
   names: readonly string[],
   prefix: string,
-  pace: Pace,
   asOf: number | undefined,
 ): Promise<PolicySet> {
   return derive(outer, POLICY_SET, JSON.stringify([prefix, names, asOf]), async (tx) => {
     const wanted = policyNames(names);
     if (isRoot(tx, wanted)) return { parts: [], acl: ROOT_ACL, templated: [], bytes: ACL_BYTES };
     const policies: CompiledPolicy[] = [];
+    let policyBytes = checkedSize(NAME_BYTES * wanted.length);
+    loader.charge?.add(policyBytes);
     for (const [at, name] of wanted.entries()) {
-      const whole = await loadPolicy(tx, memory, name, prefix, pace, undefined);
+      const whole = await loadPolicy(tx, loader, name, prefix, undefined);
       const since = asOf === undefined ? undefined : whole && lastExpiry(whole, asOf);
-      const policy = since === undefined ? whole : await loadPolicy(tx, memory, name, prefix, pace, since);
+      const policy = since === undefined ? whole : await loadPolicy(tx, loader, name, prefix, since);
       if (policy?.isUnreadable)
         return { parts: [], acl: emptyAcl(), templated: [], isUnreadable: true, bytes: ACL_BYTES };
       if (policy !== undefined) policies.push(policy);
-      if (at >= SEPARATE_POLICIES_MAX) await pace();
+      policyBytes = checkedSize(policyBytes + (policy?.bytes ?? 0));
+      if (at >= SEPARATE_POLICIES_MAX) await loader.pace();
     }
-    return await setOf(policies, pace);
+    return { ...(await setOf(policies, loader)), policyBytes };
   });
 }
 
 function loadPolicy(
   outer: ReadTx,
-  memory: Memory,
+  { memory, pace, charge }: Loader,
   name: string,
   prefix: string,
-  pace: Pace,
   asOf: number | undefined,
 ): Promise<CompiledPolicy | undefined> {
   return derive(outer, POLICY, JSON.stringify([prefix, name, asOf]), async (tx) => {
     const stored = await getPolicy(tx, name, asOf);
     if (stored === undefined) return undefined;
-    const policy = await compiledPolicy(memory, tx.namespace, { ...stored, prefix, asOf }, pace);
+    const policy = await compiledPolicy(memory, tx.namespace, { ...stored, prefix, asOf }, pace, charge);
     const end = expireTimeOf(stored);
     return end === Infinity ? policy : { ...policy, expiries: joinExpiries([policy.expiries, end]) };
   });
 }
 
-async function setOf(policies: readonly CompiledPolicy[], pace: Pace): Promise<PolicySet> {
+async function setOf(policies: readonly CompiledPolicy[], { pace, charge }: Loader): Promise<PolicySet> {
   const fixed = policies.map((policy) => policy.fixed);
   const short = fixed.filter(({ sorted }) => sorted.length <= JOINED_RULES_MAX);
   const long = fixed.filter(({ sorted }) => sorted.length > JOINED_RULES_MAX);
-  const joined = short.length > SEPARATE_POLICIES_MAX ? await runPaced(joinIndexes(short), pace) : undefined;
+  const joined =
+    short.length > SEPARATE_POLICIES_MAX
+      ? await runPaced(joinIndexes(short, stepMeter(charge)), pace)
+      : undefined;
   const parts = (joined ? [joined, ...long] : fixed).map((index) => ({ index }));
   const templated = policies.filter((one) => one.templated.length > 0).map((one) => one.templated);
   const expiries = joinExpiries(policies.map((one) => one.expiries));
@@ -168,5 +197,6 @@ async function setOf(policies: readonly CompiledPolicy[], pace: Pace): Promise<P
     (joined?.bytes ?? 0) +
     PART_BYTES * parts.length +
     REFERENCE_BYTES * (templated.length + (expiries?.length ?? 0));
+  charge?.add(bytes);
   return { parts, acl: aclOf(parts, 0, expiries), templated, bytes };
 }

@@ -1,4 +1,5 @@
 /** The permissions of a policy path, how they merge across policies, and the check of a request against them. */
+import type { StepMeter } from '../../base/step-meter.ts';
 import type { AccessRequest, Capability } from './acl.ts';
 import {
   namesPermitted,
@@ -18,6 +19,8 @@ export type Permissions = ParameterConstraints & {
   readonly maxWrappingTtlMs: number;
 };
 
+const NAME_STEPS = 4;
+
 export const DENY: Permissions = {
   capabilities: new Set(['deny']),
   allowedParameters: undefined,
@@ -32,9 +35,10 @@ export const DENY: Permissions = {
  * The sum of two rules for one path, as Vault documents it: a denial wins over all; capabilities add up; value
  * lists add up, an empty one (any value) winning; of two bounds of the wrapping TTL the smaller one holds.
  */
-export function mergePermissions(a: Permissions, b: Permissions): Permissions {
+export function mergePermissions(a: Permissions, b: Permissions, spend: StepMeter): Permissions {
   if (a.capabilities.has('deny') || b.capabilities.has('deny')) return DENY;
   if (a === b && !limitsParameters(a)) return a;
+  spend(mergeSteps(a) + mergeSteps(b));
   return {
     capabilities: new Set([...a.capabilities, ...b.capabilities]),
     allowedParameters: mergeParameters(a.allowedParameters, b.allowedParameters),
@@ -44,6 +48,19 @@ export function mergePermissions(a: Permissions, b: Permissions): Permissions {
     minWrappingTtlMs: smallerBound(a.minWrappingTtlMs, b.minWrappingTtlMs),
     maxWrappingTtlMs: smallerBound(a.maxWrappingTtlMs, b.maxWrappingTtlMs),
   };
+}
+
+/** The cost of copying the constraints. A name goes into a hash table, and a value only into a list. */
+function mergeSteps({
+  allowedParameters,
+  deniedParameters,
+  requiredParameters,
+  eventTypes,
+}: Permissions): number {
+  let steps = NAME_STEPS * (requiredParameters.length + eventTypes.length);
+  for (const lists of [allowedParameters, deniedParameters])
+    for (const values of lists?.values() ?? []) steps += NAME_STEPS + (values.length >> 2);
+  return steps;
 }
 
 function smallerBound(a: number, b: number): number {
@@ -81,7 +98,7 @@ export function isListing(operation: AccessRequest['operation']): boolean {
 }
 
 /** Whether the request is within these permissions. */
-export function permits(permissions: Permissions, request: AccessRequest): boolean {
+export function permits(permissions: Permissions, request: AccessRequest, spend: StepMeter): boolean {
   const { operation, wrapTtlMs } = request;
   if (!permissions.capabilities.has(operation)) return false;
   const { minWrappingTtlMs: min, maxWrappingTtlMs: max } = permissions;
@@ -91,6 +108,6 @@ export function permits(permissions: Permissions, request: AccessRequest): boole
   const given = request.parameters?.() ?? plainParameters(request.body);
   // Vault checks no parameters of these operations. Here a constraint applies to the parameters that it names.
   return operation === 'delete' || isListing(operation) || operation === 'recover'
-    ? valuesPermitted(permissions, given)
-    : namesPermitted(permissions, given) && valuesPermitted(permissions, given);
+    ? valuesPermitted(permissions, given, spend)
+    : namesPermitted(permissions, given, spend) && valuesPermitted(permissions, given, spend);
 }

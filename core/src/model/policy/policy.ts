@@ -261,13 +261,16 @@ function listed(value: HclValue): readonly HclValue[] {
 function parameters(body: HclObject, name: string): ParameterValues | undefined {
   const found = itemsNamed(body, name);
   if (found.length === 0) return undefined;
-  const values = new Map<string, readonly unknown[]>();
+  const values = new Map<string, unknown[]>();
   for (const object of found.flatMap(({ value }) => listed(value))) {
     if (object.kind !== 'object') throw new PolicyError(`"${name}" must be a map of lists`);
     for (const item of object.items) {
       if (item.keys.length !== 1) throw new PolicyError(`"${name}" must be a map of lists`);
       const parameter = (item.keys[0]?.text ?? '').toLowerCase();
-      values.set(parameter, [...(values.get(parameter) ?? []), ...listed(item.value).map(toPlainJson)]);
+      const more = listed(item.value).map(toPlainJson);
+      const earlier = values.get(parameter);
+      if (earlier === undefined) values.set(parameter, more);
+      else for (const value of more) earlier.push(value);
     }
   }
   return values;

@@ -8,6 +8,7 @@ import { moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-p
 import type { PolicySemantics } from '@holdfast/api/policy-semantics';
 import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/footprint.ts';
 import type { Steps } from '../../base/pace.ts';
+import { type StepMeter, UNMETERED } from '../../base/step-meter.ts';
 import { mergePermissions, type Permissions } from './permissions.ts';
 import type { PathRule } from './policy.ts';
 import { type Rendered, renderTemplate, type TemplateIdentity } from './template.ts';
@@ -58,6 +59,9 @@ const STEP_RULES = 500;
 const STEP_MERGED = 8192;
 const INDEX_BYTES = 220;
 const ENTRY_BYTES = 56;
+/** Steps of evaluation for following one character of a path, and for one entry besides its text. */
+const CHARACTER_STEPS = 2;
+const ENTRY_STEPS = 10;
 
 const [STAR, PLUS, SLASH] = [0x2a, 0x2b, 0x2f];
 
@@ -65,6 +69,7 @@ const [STAR, PLUS, SLASH] = [0x2a, 0x2b, 0x2f];
 export function* compileRules(
   rules: Iterable<NamedRule>,
   identity: TemplateIdentity | undefined,
+  spend: StepMeter = UNMETERED,
 ): Steps<RuleIndex> {
   const byText = new Map<string, [RuleEntry, ...RuleEntry[]]>();
   let bytes = INDEX_BYTES;
@@ -72,7 +77,7 @@ export function* compileRules(
   for (const { path, permissions, policy, matching } of rules) {
     if (++seen % STEP_RULES === 0) yield;
     const semantics = matching?.semantics;
-    const rendered = renderTemplate(path, identity, semantics !== undefined);
+    const rendered = renderTemplate(path, identity, spend, semantics !== undefined);
     if (rendered === undefined) continue;
     // A value with wildcards must not widen what is granted; a denial may only get wider.
     if (widensPath(rendered, matching) && !permissions.capabilities.has('deny')) continue;
@@ -86,7 +91,7 @@ export function* compileRules(
   }
   const entries: RuleEntry[] = [];
   for (const alike of byText.values()) {
-    const sum = alike.length === 1 ? undefined : yield* mergeEntries(alike);
+    const sum = alike.length === 1 ? undefined : yield* mergeEntries(alike, spend);
     bytes += sum?.bytes ?? 0;
     if (entries.push(sum?.entry ?? alike[0]) % STEP_RULES === 0) yield;
   }
@@ -105,7 +110,7 @@ export function* compileRules(
 }
 
 /** One index for the rules of all `indexes`, at the cost of a reference for each. */
-export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
+export function* joinIndexes(indexes: readonly RuleIndex[], spend: StepMeter): Steps<RuleIndex> {
   const all = yield* mergeRuns(indexes.map(({ sorted }) => sorted));
   const sorted: RuleEntry[] = [];
   let bytes = INDEX_BYTES;
@@ -113,7 +118,7 @@ export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
   for (let first = all[0]; first !== undefined; first = all[to]) {
     const next = ++to;
     while (all[to]?.text === first.text) to += 1;
-    const sum = to === next ? undefined : yield* mergeEntries([first, ...all.slice(next, to)]);
+    const sum = to === next ? undefined : yield* mergeEntries([first, ...all.slice(next, to)], spend);
     bytes += sum?.bytes ?? 0;
     if (sorted.push(sum?.entry ?? first) % STEP_RULES === 0) yield;
   }
@@ -124,27 +129,52 @@ export function* joinIndexes(indexes: readonly RuleIndex[]): Steps<RuleIndex> {
 }
 
 /** The rule without wildcards for `path`. */
-export function findExact({ sorted }: RuleIndex, path: string): Match | undefined {
+export function findExact(index: RuleIndex, path: string): Match | undefined {
+  const entry = entryFor(index, path);
+  if (entry === undefined) return undefined;
+  const pattern = patternOf(entry);
+  return isExact(pattern) ? { pattern, entry } : undefined;
+}
+
+/** The entry whose text is `path`. */
+export function entryFor({ sorted }: RuleIndex, path: string): RuleEntry | undefined {
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((sorted[middle]?.text ?? '') < path) low = middle + 1;
     else high = middle;
   }
-  const entry = sorted[low];
-  if (entry?.text !== path) return undefined;
-  const pattern = patternOf(entry);
-  return isExact(pattern) ? { pattern, entry } : undefined;
+  return sorted[low]?.text === path ? sorted[low] : undefined;
+}
+
+/** The entries whose text does not differ from `start` before its first `+` or `*`. */
+export function* entriesNear({ sorted }: RuleIndex, start: string, spend: StepMeter): Generator<RuleEntry> {
+  const near: (Span | undefined)[] = [];
+  let span: Span | undefined = { low: 0, high: sorted.length, offset: 0, at: 0 };
+  for (let at = 0; span !== undefined && at < start.length; at++) {
+    spend(2 * CHARACTER_STEPS);
+    near.push(narrowed(sorted, span, STAR, at), narrowed(sorted, span, PLUS, at));
+    const code = start.charCodeAt(at);
+    span = code === STAR || code === PLUS ? undefined : narrowed(sorted, span, code, at);
+  }
+  for (const { low, high } of [span, ...near].filter((one) => one !== undefined))
+    for (let at = low; at < high; at++) yield sorted[at] as RuleEntry;
+}
+
+/** The cost of parsing the path of a rule, and of what a lookup then does with it. */
+export function entrySteps({ text }: RuleEntry): number {
+  return ENTRY_STEPS + (text.length >> 1);
 }
 
 /** The most specific rule with wildcards that matches `path`. */
-export function findPattern({ sorted }: RuleIndex, path: string): Match | undefined {
+export function findPattern({ sorted }: RuleIndex, path: string, spend: StepMeter): Match | undefined {
   const found: RuleEntry[] = [];
   const spans: Span[] = [{ low: 0, high: sorted.length, offset: 0, at: 0 }];
   for (let span = spans.pop(); span !== undefined; span = spans.pop()) {
     const slash = path.indexOf('/', span.at);
     const end = slash < 0 ? path.length : slash;
-    const literal = alongSegment(sorted, span, path, end, found);
+    spend(2 * CHARACTER_STEPS + ((end - span.at) >> 8));
+    const literal = alongSegment(sorted, span, path, end, found, spend);
     // For a segment that is a plus sign, both are the same span.
     const isPlus = end === span.at + 1 && path.charCodeAt(span.at) === PLUS;
     for (const matched of [literal, isPlus ? undefined : narrowed(sorted, span, PLUS, end)]) {
@@ -154,7 +184,7 @@ export function findPattern({ sorted }: RuleIndex, path: string): Match | undefi
       if (slash < 0) addEnded(sorted, matched, found);
     }
   }
-  return mostSpecific(found);
+  return mostSpecific(found, spend);
 }
 
 export function patternOf({ text }: RuleEntry): Pattern {
@@ -172,18 +202,19 @@ export function rulesOf(entry: RuleEntry): readonly RuleEntry[] {
 
 /** Whether a template value makes the path match more than its author wrote or allowed (GHSA-59w7-v8rr-pr4p). */
 function widensPath({ path, values }: Rendered, matching: Matching | undefined): boolean {
+  if (values.length > 0 && path.includes('+*')) return true;
   return values.some(
     (value) =>
       /\p{Cc}/u.test(value) ||
-      path.includes('+*') ||
       (!matching?.allowsSlashes && value.includes('/')) ||
       (!matching?.allowsWildcards && /[*+]/.test(value)),
   );
 }
 
-function mostSpecific(entries: readonly RuleEntry[]): Match | undefined {
+function mostSpecific(entries: readonly RuleEntry[], spend: StepMeter): Match | undefined {
   let best: Match | undefined;
   for (const entry of entries) {
+    spend(entrySteps(entry));
     const pattern = patternOf(entry);
     if (!isExact(pattern) && (best === undefined || moreSpecific(pattern, best.pattern) > 0))
       best = { pattern, entry };
@@ -198,9 +229,11 @@ function alongSegment(
   path: string,
   end: number,
   found: RuleEntry[],
+  spend: StepMeter,
 ): Span | undefined {
   let span: Span | undefined = from;
   while (span !== undefined) {
+    spend(CHARACTER_STEPS);
     const glob = narrowed(sorted, span, STAR, path.length);
     if (glob !== undefined) addEnded(sorted, glob, found);
     if (span.at === end) break;
@@ -238,15 +271,24 @@ function codeAt(entry: RuleEntry | undefined, offset: number): number {
   return entry !== undefined && offset < entry.text.length ? entry.text.charCodeAt(offset) : -1;
 }
 
+/** Merges neighbours in rounds. One by one, the constraints so far would be copied for each further rule. */
 function* mergeEntries(
   alike: readonly [RuleEntry, ...RuleEntry[]],
+  spend: StepMeter,
 ): Steps<{ readonly entry: RuleEntry; readonly bytes: number }> {
-  const [first, ...others] = alike;
-  let { value } = first;
-  for (const [at, other] of others.entries()) {
-    value = mergePermissions(value, other.value);
-    if (at % STEP_RULES === STEP_RULES - 1) yield;
+  const [first] = alike;
+  const values = alike.map((entry) => entry.value);
+  let merges = 0;
+  for (let width = 1; width < values.length; width *= 2) {
+    for (let at = 0; at + width < values.length; at += 2 * width) {
+      values[at] = mergePermissions(values[at] as Permissions, values[at + width] as Permissions, spend);
+      merges += width;
+      if (merges < STEP_RULES) continue;
+      merges = 0;
+      yield;
+    }
   }
+  const [value = first.value] = values;
   const origin = alike.flatMap(rulesOf).slice();
   return {
     entry: { text: first.text, hasSlash: first.hasSlash, value, origin },

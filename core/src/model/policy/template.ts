@@ -1,4 +1,5 @@
 /** `{{identity.…}}` in the paths of a policy. */
+import type { StepMeter } from '../../base/step-meter.ts';
 
 export type TemplateAlias = {
   readonly id: string;
@@ -52,10 +53,17 @@ export type Rendered = {
   readonly values: readonly string[];
 };
 
-/** `template` with the identity's values. Undefined when a value is missing, or empty unless it `allowsEmpty`. */
+/** Steps for finding the value of a directive, besides its length. */
+const DIRECTIVE_STEPS = 16;
+
+/**
+ * `template` with the identity's values. Undefined when a value is missing, or empty unless it `allowsEmpty`. Each character of a
+ * value costs a step, which also bounds the memory of a template that repeats it.
+ */
 export function renderTemplate(
   template: Template,
   identity: TemplateIdentity | undefined,
+  spend: StepMeter,
   allowsEmpty = false,
 ): Rendered | undefined {
   let path = '';
@@ -65,19 +73,21 @@ export function renderTemplate(
       path += part.text;
       continue;
     }
-    const value = identity === undefined ? undefined : directiveValue(part.text, identity);
+    const value = identity === undefined ? undefined : directiveValue(part.text, identity, spend);
     if (value === undefined || (value === '' && !allowsEmpty)) return undefined;
+    spend(value.length);
     values.push(value);
     path += value;
   }
   return { path, values };
 }
 
-function directiveValue(directive: string, identity: TemplateIdentity): string | undefined {
+function directiveValue(directive: string, identity: TemplateIdentity, spend: StepMeter): string | undefined {
+  spend(DIRECTIVE_STEPS + directive.length + identity.entity.aliases.length);
   const [root, kind, ...rest] = directive.split('.');
   if (root !== 'identity') return undefined;
   if (kind === 'entity') return entityValue(rest, identity.entity);
-  if (kind === 'groups') return groupValue(rest, identity.groups);
+  if (kind === 'groups') return groupValue(rest, identity.groups, spend);
   return undefined;
 }
 
@@ -94,13 +104,21 @@ function entityValue(selector: readonly string[], entity: TemplateIdentity['enti
 }
 
 /** `ids.<id>.name`, `names.<name>.metadata.<key>`; the name of a group may itself hold dots. */
-function groupValue(selector: readonly string[], groups: TemplateIdentity['groups']): string | undefined {
+function groupValue(
+  selector: readonly string[],
+  groups: TemplateIdentity['groups'],
+  spend: StepMeter,
+): string | undefined {
   const [by, ...rest] = selector;
   if (by !== 'ids' && by !== 'names') return undefined;
   const text = rest.join('.');
+  spend(groups.length >> 2);
   for (const group of groups) {
     const key = by === 'ids' ? group.id : group.isForeign ? '' : group.name;
-    if (key === '' || !text.startsWith(`${key}.`)) continue;
+    if (key === '' || text[key.length] !== '.') continue;
+    spend(key.length >> 5);
+    if (!text.startsWith(key)) continue;
+    spend(text.length);
     const value = fieldValue(group, text.slice(key.length + 1).split('.'));
     // Otherwise it may be the name of another group, which continues after this dot.
     if (value !== undefined) return value;

@@ -18,6 +18,7 @@
  *   local/lease/expires/<ms>/<lease id>     the order in which leases end; read from its start, never scanned
  *   local/cubbyhole/<token id>/...          the token's own secrets (engines/cubbyhole)
  */
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { namespaceSuffixOf, withNamespaceSuffix } from '../../base/namespace.ts';
 import type { TokenEntry } from './token.ts';
 
@@ -105,7 +106,7 @@ export function wrapInfoKey(tokenId: string): string {
 
 /** Id of the lease a service token lives under, in Vault's form: creation path, then "h" and the storage id. */
 export function authLeaseId(entry: TokenEntry): string {
-  return withNamespaceSuffix(`${entry.path.replace(/\/+$/, '')}/h${entry.id}`, entry.namespace);
+  return withNamespaceSuffix(`${withoutTrailingSlashes(entry.path)}/h${entry.id}`, entry.namespace);
 }
 
 /** Matches the lease ID of a token, and captures its storage id. The lease ID of a secret ends in random characters instead. */

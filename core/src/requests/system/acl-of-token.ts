@@ -1,5 +1,6 @@
 /** Looks up a token other than the caller's and builds its ACL, for the sys/capabilities endpoints. */
 
+import type { Charge } from '../../base/charge.ts';
 import { isWithin, namespacePath, relativeTo } from '../../base/namespace.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
@@ -34,10 +35,11 @@ export async function aclOfToken(
   tx: ReadTx,
   core: Core,
   entry: TokenEntry,
+  charge?: Charge,
 ): Promise<Pick<Acl, 'capabilities'>> {
   try {
     const home = isWithin(entry.namespace, tx.namespace) ? inNamespace(tx, entry.namespace) : tx;
-    const { acl } = await callerOf(home, core.memory, entry, '', core.env);
+    const { acl } = await callerOf(home, core.memory, entry, '', core.env, charge);
     const prefix = relativeTo(tx.namespace, namespacePath(home.namespace));
     if (prefix === '') return acl;
     return {

@@ -1,5 +1,6 @@
 /** Builds the response of the three capabilities endpoints. */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { CAPABILITY_PATHS_MAX } from '../../base/limits.ts';
 import type { Slot } from '../../base/memory.ts';
 import { namespaceId, sameNamespace } from '../../base/namespace.ts';
@@ -17,7 +18,7 @@ import { accessPath } from '../kernel/authorization/access-question.ts';
 import type { SystemContext } from '../kernel/core.ts';
 import { createRouter, type Match, type Router } from '../kernel/routing/path-router.ts';
 
-type Call = Pick<SystemContext, 'tx' | 'core'> & {
+type Call = Pick<SystemContext, 'tx' | 'core' | 'request'> & {
   readonly fields: {
     readonly paths: readonly string[] | undefined;
     readonly path: readonly string[] | undefined;
@@ -66,7 +67,9 @@ async function throughGroups(
   const namespace = chain.at(-1) ?? call.tx.namespace;
   if (sameNamespace(namespace, token.namespace) && chain.length === 0) return undefined;
   const tx = inNamespace(call.tx, namespace);
-  const acl = acls.get(namespaceId(namespace)) ?? (await callerOf(tx, core.memory, token, '', core.env)).acl;
+  const acl =
+    acls.get(namespaceId(namespace)) ??
+    (await callerOf(tx, core.memory, token, '', core.env, call.request.charge)).acl;
   acls.set(namespaceId(namespace), acl);
   return acl.capabilities(await policyPathOf({ ...call, tx }, rest));
 }
@@ -95,7 +98,7 @@ export async function routeAt(
 ): Promise<Match | undefined> {
   const known = core.memory.of(ROUTER);
   known.router ??= createRouter(core.routes);
-  const bare = path.replace(/\/+$/, '');
+  const bare = withoutTrailingSlashes(path);
   if (bare.startsWith('sys/')) return known.router.find('sys', bare.slice(4));
   const found = await findMount(tx, bare);
   return found && known.router.find(backendOf(found.mount), found.rest);

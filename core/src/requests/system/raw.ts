@@ -1,5 +1,7 @@
 /** sys/raw: direct access to decrypted storage entries, if the configuration enables it. */
+
 import { sysRaw } from '@holdfast/api/endpoints/sys-raw';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { text as decode, fromBase64Lines, toBase64, utf8 } from '../../base/bytes.ts';
 import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import { pageOf } from '../../model/logical/page.ts';
@@ -17,7 +19,7 @@ const CLASSES: readonly string[] = ['local/', 'shared/'];
  */
 function keyOf({ core, fields }: Call): string {
   if (!core.config.rawStorageEndpoint) throw new Refusal(404, 'unsupported path');
-  const key = fields.path.replace(/\/+$/, '');
+  const key = withoutTrailingSlashes(fields.path);
   if (UNENCRYPTED_KEYS.has(key) || key === 'own' || key.startsWith('own/')) {
     throw badRequest(`cannot access "${key}"`);
   }

@@ -1,4 +1,5 @@
 /** The API server of a Kubernetes cluster, as a pod or a kubeconfig file reaches it. */
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import type { Signal } from '@holdfast/core/base/env';
 import { statusFault } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -51,7 +52,7 @@ export async function callKubernetes(
   { path, query, patch }: ApiRequest,
   signal: Signal,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const url = URL.parse(`${server.replace(/\/+$/, '')}${path}?${new URLSearchParams(query)}`);
+  const url = URL.parse(`${withoutTrailingSlashes(server)}${path}?${new URLSearchParams(query)}`);
   if (url === null) throw new Fault('the address of the Kubernetes API server is not a URL');
   const headers = {
     accept: 'application/json',

@@ -19,6 +19,8 @@ export type TemplateInput = {
 
 /** The maximum length of every intermediate string. No database accepts a name a tenth as long. */
 const TEXT_LENGTH_MAX = 2048;
+/** The length of all strings that a template uses and produces. It bounds the time and memory of one that repeats a long string. */
+const TOTAL_LENGTH_MAX = 1024 * 1024;
 const HASH_LENGTH = 8;
 
 export type Functions = Readonly<Record<string, (...values: Value[]) => Value>>;
@@ -30,7 +32,15 @@ export function render(source: string, input: TemplateInput): string {
   const variables = new Map(Object.entries(input.variables).map(([name, value]) => [`.${name}`, value]));
   const known = [...variables.keys()].join(', ').replace(/, (?=\S+$)/, ' and ');
 
+  let total = 0;
+
   function evaluate(operand: Operand): Value {
+    const value = resultOf(operand);
+    total += String(value).length;
+    return total <= TOTAL_LENGTH_MAX ? value : fail(`it processes more than ${TOTAL_LENGTH_MAX} characters`);
+  }
+
+  function resultOf(operand: Operand): Value {
     if (operand.kind === 'constant') return operand.value;
     const { name } = operand;
     if (operand.kind === 'variable')
@@ -103,7 +113,8 @@ function vaultFunctions(input: () => TemplateInput): Functions {
     },
     uppercase: (text) => String(text).toUpperCase(),
     lowercase: (text) => String(text).toLowerCase(),
-    replace: (old, by, text) => String(text).replaceAll(String(old), () => String(by)),
+    replace: (old, by, text) =>
+      replaced(String(text), String(old), String(by), input().lengthMax ?? TEXT_LENGTH_MAX),
     sha256,
     base64: (text) => toBase64(utf8(String(text))),
     hex: (text) => toHex(utf8(String(text))),
@@ -111,6 +122,14 @@ function vaultFunctions(input: () => TemplateInput): Functions {
     unix_time_millis: () => String(Math.floor(input().now)),
     timestamp: (layout) => goTime(String(layout), input().now),
   };
+}
+
+function replaced(text: string, old: string, by: string, lengthMax: number): string {
+  let { length } = text;
+  return text.replaceAll(old, () => {
+    length += by.length - old.length;
+    return by.length <= old.length || length <= lengthMax ? by : tooLong(lengthMax);
+  });
 }
 
 function printf(format: Value, ...values: Value[]): string {
@@ -136,7 +155,11 @@ function lengthOf(value: Value, least = 1): number {
 }
 
 function bounded<T extends Value>(value: T, lengthMax: number): T {
-  return String(value).length <= lengthMax ? value : fail(`it produces more than ${lengthMax} characters`);
+  return String(value).length <= lengthMax ? value : tooLong(lengthMax);
+}
+
+function tooLong(lengthMax: number): never {
+  return fail(`it produces more than ${lengthMax} characters`);
 }
 
 function fail(why: string): never {

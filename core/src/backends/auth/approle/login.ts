@@ -9,10 +9,12 @@
 import { approleLogin } from '@holdfast/api/endpoints/approle';
 import { inRanges, shortRange } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { type Context, type RoleCall, route, withRole, withSubject } from '../../../model/logical/context.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import { WrongCredentials } from '../lockout/wrong-credentials.ts';
+import type { Client } from '../token-parameters.ts';
 import { checkWithin } from './options.ts';
 import { type Role, roleOfId } from './role.ts';
 import { findSecretId, type SecretId, secretIdsOf, spendSecretId, subjectOfSecretIds } from './secret-id.ts';
@@ -27,7 +29,7 @@ const login = route(approleLogin, {
     const role = await roleOfId(view, env, roleId);
     if (role === undefined) throw badRequest('invalid role or secret ID');
     const secretId = role.bindSecretId ? await spend(call, role) : undefined;
-    checkAddress(request.remoteAddress, role.secretIdBoundCidrs, 'role');
+    checkAddress(request, role.secretIdBoundCidrs, 'role');
 
     const { token } = role;
     // `role_name` comes last, so that a secret ID's metadata cannot override it.
@@ -65,8 +67,8 @@ async function spend(call: Call, role: Role): Promise<SecretId> {
   if (found === undefined) throw new WrongCredentials('invalid role or secret ID', true);
   const { cidrList } = found.secretId;
   // The role's CIDR ranges may have been narrowed since the secret ID was issued.
-  checkWithin(cidrList, role.secretIdBoundCidrs);
-  checkAddress(request.remoteAddress, cidrList, 'secret ID');
+  checkWithin(cidrList, role.secretIdBoundCidrs, stepMeter(request.charge));
+  checkAddress(request, cidrList, 'secret ID');
   // A performance secondary cannot decrement a shared use count, so `SharedWrite` forwards the login to the primary. Doing so
   // here lets a first login consume the use and create the entity in one round trip.
   if (found.secretId.numUses > 0 && !role.localSecretIds && !(await isWritable(call.tx, call.mount)))
@@ -75,7 +77,11 @@ async function spend(call: Call, role: Role): Promise<SecretId> {
   return found.secretId;
 }
 
-function checkAddress(address: string, ranges: readonly string[], whose: 'role' | 'secret ID'): void {
-  if (ranges.length === 0 || inRanges(address, ranges)) return;
+function checkAddress(
+  { remoteAddress: address, charge }: Client,
+  ranges: readonly string[],
+  whose: 'role' | 'secret ID',
+): void {
+  if (ranges.length === 0 || inRanges(address, ranges, stepMeter(charge))) return;
   throw badRequest(`source address "${address}" unauthorized by CIDR restrictions on the ${whose}`);
 }

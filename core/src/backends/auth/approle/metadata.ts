@@ -1,6 +1,8 @@
 /** Parses the metadata of a secret ID, in every form that Vault accepts. */
+
 import { fromBase64Lines, tryText } from '../../../base/bytes.ts';
 import { tryParseJson } from '../../../base/json.ts';
+import { JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 
 /**
@@ -11,6 +13,9 @@ export function parseMetadata(given: string): Readonly<Record<string, string>> {
   const trimmed = given.trim();
   if (trimmed === '') return {};
   const input = tryText(fromBase64Lines(trimmed)) ?? trimmed;
+  // The limit on a body's values holds for those in a string too.
+  if (input.split(',', JSON_KEYS_MAX + 1).length > JSON_KEYS_MAX)
+    throw unparsable(`it has more than ${JSON_KEYS_MAX} commas`);
   const metadata = input.startsWith('{') ? objectOf(input) : pairsOf(input);
   for (const [name, value] of Object.entries(metadata)) {
     if (name !== '' && value === '') throw unparsable(`invalid value for key "${name}"`);

@@ -1,6 +1,8 @@
 /** Validates the role options that a request may change, and formats them for reads. */
-import { isCidr, isWithin } from '../../../base/cidr.ts';
+
+import { isCidr, RANGE_STEPS, withinAny } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import { shownOldNames } from '../old-token-fields.ts';
@@ -72,8 +74,14 @@ export function checkRanges(what: string, ranges: readonly string[]): void {
 }
 
 /** Throws Refusal 400 unless a secret ID's CIDR ranges lie within its role's. */
-export function checkWithin(ranges: readonly string[], roleRanges: readonly string[]): void {
-  if (roleRanges.length === 0 || ranges.every((range) => isWithin(range, roleRanges))) return;
+export function checkWithin(
+  ranges: readonly string[],
+  roleRanges: readonly string[],
+  spend: StepMeter,
+): void {
+  if (ranges.length === 0 || roleRanges.length === 0) return;
+  spend(2 * RANGE_STEPS * (ranges.length + roleRanges.length));
+  if (ranges.every(withinAny(roleRanges))) return;
   const [outer, inner] = [roleRanges, ranges].map((list) => JSON.stringify(list));
   throw badRequest(
     `failed to verify subset relationship between CIDR blocks on the role ${outer} and CIDR blocks on the secret ID ${inner}`,

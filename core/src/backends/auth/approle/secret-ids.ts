@@ -11,6 +11,7 @@ import {
 import { displayTime } from '../../../base/as-migrated.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { seconds, ZERO_TIME } from '../../../base/time.ts';
 import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -139,7 +140,7 @@ async function createSecretId(call: CreateCall, text: string): Promise<Response>
   const { role, ids } = await roleOf(call, 404);
   if (!role.bindSecretId) throw badRequest('bind_secret_id is not set on the role');
   const now = env.clock.now();
-  const wanted = requestedSettings(call.fields, role);
+  const wanted = requestedSettings(call.fields, role, stepMeter(call.request.charge));
   const ttlMs = Math.min(wanted.ttlMs, maxLeaseTtlMs);
   const secretId: SecretId = {
     ...wanted,
@@ -166,12 +167,13 @@ async function createSecretId(call: CreateCall, text: string): Promise<Response>
 function requestedSettings(
   fields: SecretIdFields,
   role: Role,
+  spend: StepMeter,
 ): Pick<SecretId, 'numUses' | 'ttlMs' | 'metadata' | 'cidrList' | 'tokenBoundCidrs'> {
   const { cidr_list: cidrList = [], token_bound_cidrs: tokenBoundCidrs = [] } = fields;
   checkRanges('CIDR blocks', cidrList);
-  checkWithin(cidrList, role.secretIdBoundCidrs);
+  checkWithin(cidrList, role.secretIdBoundCidrs, spend);
   checkRanges('token CIDR blocks', tokenBoundCidrs);
-  checkWithin(tokenBoundCidrs, role.token.boundCidrs);
+  checkWithin(tokenBoundCidrs, role.token.boundCidrs, spend);
   const { num_uses: numUses = role.secretIdNumUses, ttl: ttlMs = role.secretIdTtlMs } = fields;
   if (numUses < 0) throw badRequest('num_uses cannot be negative');
   if (exceeds(numUses, role.secretIdNumUses)) {

@@ -3,6 +3,7 @@
  * client. The access list stores the nonce of each instance's first login. A role tag is a signed EC2 tag that narrows the role
  * for one instance.
  */
+
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
@@ -10,6 +11,7 @@ import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
 import type { FetchContext } from '../jose/fetch.ts';
+import type { Client } from '../token-parameters.ts';
 import { checkReauthentication, getAccessEntry, putAccessEntry } from './access-list.ts';
 import { type Account, accountIn, type Instance, runningInstance, withAwsErrorContext } from './account.ts';
 import { getDeniedTag } from './deny-list.ts';
@@ -24,7 +26,7 @@ export type Ec2LoginInput = {
   readonly type: 'ec2';
   /** Empty to use the AMI ID as the role name. */
   readonly roleName: string;
-  readonly remoteAddress: string;
+  readonly client: Client;
   readonly signed: SignedDocument;
 };
 
@@ -55,7 +57,7 @@ export async function verifyEc2(input: Ec2LoginInput, external: ExternalContext)
   const document = await verifiedDocument(external, input.signed);
   const roleName = input.roleName || document.imageId;
   const { role, account } = await external.read(async (view) => ({
-    role: await roleForLogin(view, 'ec2', roleName, input.remoteAddress),
+    role: await roleForLogin(view, 'ec2', roleName, input.client),
     account: await accountIn(view, document.accountId),
   }));
   const { tags } = await admittedInstance(external, account, { roleName, document }, role);

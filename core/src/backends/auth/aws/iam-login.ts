@@ -1,8 +1,10 @@
 /** The IAM login: STS identifies the signer of a request, and the role decides whether that principal may log in. */
+
 import type { OutboundRequest } from '../../../base/outside.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Grant } from '../../../model/logical/request.ts';
+import type { Client } from '../token-parameters.ts';
 import { type Account, accountIn, withAwsErrorContext } from './account.ts';
 import { canonicalArn } from './arn.ts';
 import { callerIdentity, type Principal } from './caller-identity.ts';
@@ -18,7 +20,7 @@ export type IamLoginInput = {
   readonly type: 'iam';
   /** Empty to use the principal's name as the role name. */
   readonly roleName: string;
-  readonly remoteAddress: string;
+  readonly client: Client;
   readonly config: ClientConfig;
   readonly request: OutboundRequest;
 };
@@ -36,9 +38,8 @@ export async function prepareIam(
   roleName: string,
   signed: SignedFields,
 ): Promise<IamLoginInput> {
-  const { remoteAddress } = request;
   const config = await getClientConfig(view);
-  return { type: 'iam', roleName, remoteAddress, config, request: stsRequest(signed, config) };
+  return { type: 'iam', roleName, client: request, config, request: stsRequest(signed, config) };
 }
 
 /** Sends the request to STS, and checks its signer against the role. It runs before the login's transaction. */
@@ -49,7 +50,7 @@ export async function verifyIam(input: IamLoginInput, external: ExternalContext)
   );
   const roleName = input.roleName || principal.name;
   const { role, account } = await external.read(async (view) => ({
-    role: await roleForLogin(view, 'iam', roleName, input.remoteAddress),
+    role: await roleForLogin(view, 'iam', roleName, input.client),
     account: await accountIn(view, principal.accountId),
   }));
   checkUnchanged(input.config, account.config);

@@ -3,6 +3,7 @@
 import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
+import type { Client } from '../token-parameters.ts';
 import { checkBoundCidrs } from '../token-parameters.ts';
 import { type Account, accountIn } from './account.ts';
 import { type AuthType, getRole, type Role } from './role.ts';
@@ -12,11 +13,11 @@ export async function roleForLogin(
   view: ReadTx,
   type: AuthType,
   name: string,
-  remoteAddress: string,
+  client: Client,
 ): Promise<Role> {
   const role = await getRole(view, name);
   if (role === undefined) throw badRequest(`entry for role ${type === 'ec2' ? `"${name}"` : name} not found`);
-  checkBoundCidrs(role.token, remoteAddress);
+  checkBoundCidrs(role.token, client);
   if (role.authType !== type) throw badRequest(`auth method ${type} not allowed for role ${name}`);
   return role;
 }

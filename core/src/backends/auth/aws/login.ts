@@ -29,7 +29,7 @@ async function prepareLogin(call: Call): Promise<LoginInput> {
     throw badRequest('supplied auth values for both ec2 and iam auth types');
   if (method && url && (method === 'GET' || (body && headers)))
     return prepareIam(call, roleName, { method, url, body, headers: headers || {} });
-  const ec2 = { type: 'ec2', roleName, remoteAddress: call.request.remoteAddress } as const;
+  const ec2 = { type: 'ec2', roleName, client: call.request } as const;
   if (pkcs7 && (identity || signature))
     throw badRequest(
       'both pkcs7 and a tuple containing the identity document and its SHA256 RSA signature is supplied; provide only one',

@@ -65,8 +65,8 @@ export async function verifiedTag(
 
 /** Whether the role grants each of `policies`. */
 export function isWithinRole(policies: readonly string[], { token }: Role): boolean {
-  const granted = sanitizePolicies(token.policies, !token.noDefaultPolicy);
-  return policies.every((policy) => granted.includes(policy));
+  const granted = new Set(sanitizePolicies(token.policies, !token.noDefaultPolicy));
+  return policies.every((policy) => granted.has(policy));
 }
 
 export const roleTagRoute = route(awsAuthRoleTag, { update: generate });

@@ -5,6 +5,7 @@
  */
 
 import { partitionOfRegion } from '@holdfast/api/aws-partitions';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { isObject } from '@holdfast/api/values';
 import { fromBase64Lines } from '../../../base/bytes.ts';
 import { JSON_BODY_LIMITS, parseJsonBody } from '../../../base/json.ts';
@@ -214,7 +215,7 @@ function endpointFor({ usesClientRegion, stsEndpoint }: ClientConfig, region: st
       throw badRequest(`the request is signed for "${region}", which is not an AWS region`);
     return `https://sts.${region}.${partitionOfRegion(region).domain}`;
   }
-  const endpoint = stsEndpoint.replace(/\/+$/, '') || GLOBAL_STS;
+  const endpoint = withoutTrailingSlashes(stsEndpoint) || GLOBAL_STS;
   return /^https?:\/\//i.test(endpoint) ? endpoint : `https://${endpoint}`;
 }
 

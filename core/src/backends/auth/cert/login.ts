@@ -8,6 +8,7 @@
 import { certLogin } from '@holdfast/api/endpoints/cert';
 import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -95,9 +96,9 @@ async function handle(
   if (certificate === undefined || revoked) {
     throw badRequest('no chain matching all constraints could be found for this login certificate');
   }
-  checkBoundCidrs(role.token, request.remoteAddress);
+  checkBoundCidrs(role.token, request);
   const metadata = metadataOf(name, role, certificate);
-  const alias = aliasName(role, certificate);
+  const alias = aliasName(role, certificate, stepMeter(request.charge));
   // Vault's message, followed by the cause.
   if (alias === undefined)
     throw badRequest(

@@ -5,6 +5,7 @@ import { equalConstantTime, toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { statusForFailure } from '../../../base/outage.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { findUnrelatedCertificate } from '../../../base/x509/appended.ts';
 import { type Certificate, extensionText, readCertificate } from '../../../base/x509/certificate.ts';
 import {
@@ -16,7 +17,7 @@ import {
 import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
 import type { Request } from '../../../model/logical/request.ts';
 import type { Config } from './config.ts';
-import { type LoginCache, rememberedCertificates } from './memory.ts';
+import { type LoginCache, PEM_CHARACTER_STEPS, rememberedCertificates } from './memory.ts';
 import { certificatesIn, type Role } from './role.ts';
 
 export type NamedRole = { readonly name: string; readonly role: Role };
@@ -30,6 +31,8 @@ export type Presented = {
    * be a CA of the role.
    */
   readonly appended: readonly Certificate[];
+  /** Charges the request for matching them. */
+  readonly spend: StepMeter;
 };
 
 /** A role, and the chain that it accepted. */
@@ -47,13 +50,19 @@ export type RevocationChecker = {
 export function presented({
   clientCertificates: certificates,
   appendedCertificates = [],
+  charge,
 }: Request): Presented {
   if (certificates === undefined) throw badRequest('tls connection required');
   const [first, ...others] = certificates.map(readCertificate);
   if (certificates.length === 0) throw badRequest('client certificate must be supplied');
   const appended = appendedCertificates.map((at) => others[at - 1]);
   if (first === undefined || !appended.every((one) => one !== undefined)) throw noMatch();
-  return { certificate: first, others: others.filter((one) => one !== undefined), appended };
+  return {
+    certificate: first,
+    others: others.filter((one) => one !== undefined),
+    appended,
+    spend: stepMeter(charge),
+  };
 }
 
 function noMatch(): Refusal {
@@ -66,7 +75,7 @@ function noMatch(): Refusal {
  */
 export async function matchingRole(
   env: Env,
-  { certificate, others, appended }: Presented,
+  { certificate, others, appended, spend }: Presented,
   roles: readonly NamedRole[],
   checker: RevocationChecker,
   memory: LoginCache,
@@ -74,17 +83,17 @@ export async function matchingRole(
 ): Promise<Match> {
   const read = roles.map((one) => ({
     ...one,
-    certificates: rememberedCertificates(memory, one.role.certificate, config),
+    certificates: rememberedCertificates(memory, one.role.certificate, config, spend),
   }));
   const trustsCa = ({ certificates: [first] }: (typeof read)[number]) => first?.isAuthority === true;
   const caRoles = read.filter(trustsCa);
-  const trusted = caRoles.flatMap(({ certificates }) => certificates);
+  const trusted = [...new Set(caRoles.map(({ certificates }) => certificates))].flat();
   const validated = async (pool: CertificatePool) => {
     const { chains, wrong } = await clientChains(env, certificate, pool, memory.paths);
     if (wrong !== undefined) throw badRequest(`failed to verify client's certificate: x509: ${wrong}`);
     return chains;
   };
-  const chains = await validated({ others, trusted });
+  const chains = await validated({ others, trusted, spend });
   // On its own, a certificate must still be in its validity period and have no unknown critical extension.
   const isValidAlone =
     chains.length > 0 || (await validated({ others: [], trusted: [certificate] })).length > 0;
@@ -92,7 +101,7 @@ export async function matchingRole(
   const reasons = new Set<string>();
   let status = 400;
   async function accepts(role: Role, chain: Chain, named: readonly Certificate[]): Promise<boolean> {
-    if (!allowsNames(role, certificate) || !hasExtensions(role, certificate)) return false;
+    if (!allowsNames(role, certificate, spend) || !hasExtensions(role, certificate, spend)) return false;
     // Check the appended certificates only against the part of the chain that this role trusts. Trust by another role does not
     // count, because the self-signed certificate of that role's client is often a CA too.
     const end = chain.findLastIndex((one) => named.some((trust) => isSameCertificate(trust, one)));
@@ -116,12 +125,14 @@ export async function matchingRole(
     const [pinned, ...rest] = certificates;
     if (pinned === undefined || pinned.isAuthority || !isSameCertificate(pinned, certificate)) continue;
     // The issuer of a pinned certificate, which signs OCSP responses, is known only if the role includes it.
+    spend(PEM_CHARACTER_STEPS * role.ocsp.authorities.length);
     const known = [...rest, ...certificatesIn(role.ocsp.authorities)];
     const chain = [certificate, ...(await issuerAmong(env, certificate, known))];
     if (await accepts(role, chain, certificates)) return { name, role, chain };
   }
   for (const { name, role, certificates } of caRoles) {
     for (const chain of chains) {
+      spend(chain.length * certificates.length);
       if (!chain.some((one) => certificates.some((trust) => isSameCertificate(trust, one)))) continue;
       if (await accepts(role, chain, certificates)) return { name, role, chain };
     }
@@ -154,11 +165,15 @@ async function issuerAmong(
   return [];
 }
 
-function allowsNames({ allowed }: Role, { subjectNames, alternativeNames }: Certificate): boolean {
+function allowsNames(
+  { allowed }: Role,
+  { subjectNames, alternativeNames }: Certificate,
+  spend: StepMeter,
+): boolean {
   const { commonName, organizations, organizationalUnits } = subjectNames;
   const { dnsNames, emailAddresses, uris } = alternativeNames;
   const fits = (patterns: readonly string[] | null, names: readonly string[]) =>
-    patterns === null || patterns.length === 0 || names.some((name) => matchesAny(patterns, name));
+    patterns === null || patterns.length === 0 || names.some((name) => matchesAny(patterns, name, spend));
   return (
     fits(allowed.any, [commonName, ...dnsNames, ...emailAddresses]) &&
     fits(allowed.commonNames, [commonName]) &&
@@ -170,12 +185,13 @@ function allowsNames({ allowed }: Role, { subjectNames, alternativeNames }: Cert
   );
 }
 
-function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate): boolean {
+function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate, spend: StepMeter): boolean {
   return (requiredExtensions ?? []).every((required) => {
     const [, hex, id = '', pattern = ''] = /^(hex:)?([\d.]+):(.*)$/s.exec(required) ?? [];
     const found = extensions.get(id);
     if (found === undefined) return false;
-    return matchesAny([pattern], hex === undefined ? extensionText(found) : toHex(found.value));
+    spend(found.value.length);
+    return matchesAny([pattern], hex === undefined ? extensionText(found) : toHex(found.value), spend);
   });
 }
 
@@ -187,11 +203,12 @@ function hasExtensions({ requiredExtensions }: Role, { extensions }: Certificate
 export function aliasName(
   { allowed }: Role,
   { subjectNames, alternativeNames }: Certificate,
+  spend: StepMeter,
 ): string | undefined {
   if (subjectNames.commonName !== '') return subjectNames.commonName;
   const { uris, dnsNames, emailAddresses } = alternativeNames;
   const fitting = (names: readonly string[], patterns: readonly string[] | null) =>
-    names.filter((name) => matchesAny(patterns ?? [], name));
+    names.filter((name) => matchesAny(patterns ?? [], name, spend));
   return [
     ...fitting(uris, allowed.uris),
     ...fitting(dnsNames, allowed.dnsNames),
@@ -213,7 +230,7 @@ export function metadataOf(
   certificate: Certificate,
 ): Readonly<Record<string, string>> {
   const shown = (bytes: Uint8Array) => toHex(bytes).replaceAll(COLON_HEX, '$&:');
-  const more = (metadataExtensions ?? []).flatMap((id) => {
+  const more = [...new Set(metadataExtensions)].flatMap((id) => {
     const extension = certificate.extensions.get(id);
     return extension === undefined ? [] : [[id.replaceAll('.', '-'), extensionText(extension)] as const];
   });

@@ -1,5 +1,7 @@
 /** The cache that a cert mount keeps between logins. */
+
 import type { Slot } from '../../../base/memory.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { ValidPaths } from '../../../base/x509/chain.ts';
 import type { RevocationStatus } from '../../../base/x509/ocsp.ts';
@@ -33,6 +35,8 @@ const pathsOf = pooledCache<number>(PATHS_BYTES_MAX);
 export const OTHERS_MAX = 1024;
 const OCSP_CACHE_SIZE_DEFAULT = 100;
 const ROLES_DEFAULT = 200;
+/** Steps of evaluation for parsing certificates. */
+export const PEM_CHARACTER_STEPS = 2;
 
 export function loginCacheOf(instance: MountInstance): LoginCache {
   return { paths: pathsOf(instance), ...instance.memory(MEMORY) };
@@ -57,7 +61,9 @@ export function rememberedCertificates(
   { certificates }: LoginCache,
   pem: string,
   { roles }: Config,
+  spend: StepMeter,
 ): readonly Certificate[] {
+  spend(certificates.has(pem) ? pem.length >> 8 : PEM_CHARACTER_STEPS * pem.length);
   const found = certificates.get(pem) ?? certificatesIn(pem);
   remember(certificates, pem, found, roles < 0 ? 0 : roles || ROLES_DEFAULT);
   return found;

@@ -1,6 +1,8 @@
 /** Finds the roles that are relevant to a login, so that its cost does not grow with the number of other roles. */
+
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { dataBytes } from '../../../base/footprint.ts';
+import { paceOf } from '../../../base/pace.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { derive } from '../../../storage/barrier/derive.ts';
@@ -68,7 +70,9 @@ async function indexOf({ tx, instance, env }: IndexContext): Promise<RoleIndex> 
     string,
     { first: number; keys: readonly string[]; others: Map<number, AllowedNames> }
   >();
+  const pace = paceOf(env);
   for (const [position, name] of names.entries()) {
+    await pace();
     const summary = await derive(tx, SUMMARY, instance.prefix + name, async (from) => {
       const role = await getRole(await instance.view(from), name);
       if (role === undefined) return undefined;

@@ -1,5 +1,8 @@
 /** auth/<mount>/map/teams and map/users, and the mappings as they are stored: below those paths, by lowercased name. */
+
 import { githubTeam, githubTeams, githubUser, githubUsers } from '@holdfast/api/endpoints/github';
+import { JSON_KEYS_MAX } from '../../../base/limits.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
@@ -56,6 +59,8 @@ function handlers(folder: string) {
     read: async (call: Call) => ({ data: (await getJson<Mapping>(call.view, keyOf(folder, call))) ?? null }),
     async update(call: Call) {
       const { key, value } = call.fields;
+      if ((value ?? '').split(',', JSON_KEYS_MAX + 1).length > JSON_KEYS_MAX)
+        throw badRequest(`value has more than ${JSON_KEYS_MAX} policies`);
       putJson(call.view, keyOf(folder, call), { key, value } satisfies Mapping);
       return NO_CONTENT;
     },

@@ -25,10 +25,10 @@ export class MembershipDenied extends Refusal {
 }
 
 /** Returns the configuration. Throws Refusal 403 for a client outside `token_bound_cidrs`. */
-export async function configFor(view: ReadTx, { remoteAddress }: Request): Promise<Config> {
+export async function configFor(view: ReadTx, request: Request): Promise<Config> {
   const config = await getConfig(view);
   if (config === undefined) throw new Refusal(500, 'configuration has not been set');
-  checkBoundCidrs(config.token, remoteAddress);
+  checkBoundCidrs(config.token, request);
   return config;
 }
 

@@ -36,7 +36,7 @@ export function registeredClaimsError(claims: Claims, expected: Expected, now: n
   const { issuer, subject, audiences } = expected;
   if (issuer !== '' && issuer !== claims['iss']) return 'invalid issuer (iss) claim';
   if (subject !== '' && subject !== claims['sub']) return 'invalid subject (sub) claim';
-  if (audiences.length > 0 && !audiencesOf(claims).some((audience) => audiences.includes(audience))) {
+  if (audiences.length > 0 && new Set(audiences).isDisjointFrom(new Set(audiencesOf(claims)))) {
     return 'invalid audience (aud) claim: audience claim does not match any expected audience';
   }
   return timeClaimsError(claims, expected, now);

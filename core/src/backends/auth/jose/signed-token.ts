@@ -32,7 +32,7 @@ export type SignedToken = {
 /** Parses a token without verifying it, or returns why it is malformed. */
 export function readToken(text: string): SignedToken | string {
   if (text.length > SIGNED_TOKEN_BYTES_MAX) return `the token is longer than ${SIGNED_TOKEN_BYTES_MAX} bytes`;
-  const parts = text.split('.');
+  const parts = text.split('.', 4);
   const [head = '', payload = '', signed = ''] = parts;
   if (parts.length !== 3) return 'compact JWS format must have three parts';
   const header = jsonObject(head);

@@ -1,9 +1,10 @@
 /** Looks up claims by name or by JSON pointer (RFC 6901), and checks them against a role's bound claims. */
 
-import { matchesAny } from '@holdfast/api/glob';
+import { matcherOf } from '@holdfast/api/glob';
 import { pointerPath, valueAt } from '../../../base/json-pointer.ts';
 import { textAt } from '../../../base/parsed.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import type { Claims } from '../jose/signed-token.ts';
 import type { Role } from './role.ts';
 
@@ -65,14 +66,21 @@ export function isScalar(value: unknown): value is Scalar {
 }
 
 /** Throws Refusal 400 with Vault's message for the first claim that does not match the role's bound claims. */
-export function checkBoundClaims(bound: Claims, type: 'string' | 'glob', claims: Claims): void {
+export function checkBoundClaims(
+  bound: Claims,
+  type: 'string' | 'glob',
+  claims: Claims,
+  spend: StepMeter,
+): void {
   for (const [name, wanted] of Object.entries(bound)) {
+    spend(name.length);
     const found = claimAt(claims, name);
     if (found === undefined) throw wrongClaims(`claim "${name}" is missing${overageOf(claims, name)}`);
     const values = listOf(found);
     if (values === undefined) throw wrongClaims(`claim "${name}" is not a string, bool, int or list`);
     const allowed = listOf(wanted) ?? [];
-    if (!values.some((value) => isAllowed(value, allowed, type))) {
+    spend(values.length + allowed.length);
+    if (!values.some(type === 'glob' ? globTest(allowed, spend) : equalityTest(allowed))) {
       throw wrongClaims(`claim "${name}" does not match any associated bound claim values`);
     }
   }
@@ -82,12 +90,19 @@ function wrongClaims(reason: string) {
   return badRequest(`error validating claims: ${reason}`);
 }
 
-function isAllowed(value: unknown, allowed: readonly unknown[], type: 'string' | 'glob'): boolean {
-  if (type === 'glob') {
-    const patterns = allowed.filter((pattern) => typeof pattern === 'string');
-    return typeof value === 'string' && matchesAny(patterns, value);
-  }
-  // Larger numbers lose precision, so adjacent values would compare equal.
-  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return false;
-  return isScalar(value) && allowed.includes(value);
+function globTest(allowed: readonly unknown[], spend: StepMeter): (value: unknown) => boolean {
+  const matches = matcherOf(
+    allowed.filter((pattern) => typeof pattern === 'string'),
+    spend,
+  );
+  return (value) => typeof value === 'string' && matches(value);
+}
+
+function equalityTest(allowed: readonly unknown[]): (value: unknown) => boolean {
+  const listed = new Set(allowed);
+  return (value) => {
+    // Larger numbers lose precision, so adjacent values would compare equal.
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return false;
+    return isScalar(value) && listed.has(value);
+  };
 }

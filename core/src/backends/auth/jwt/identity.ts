@@ -1,6 +1,8 @@
 /** Maps verified claims to a login's alias, groups, metadata and token. */
+
 import { exactNumberText } from '../../../base/json.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import type { Grant } from '../../../model/logical/request.ts';
 import type { Claims } from '../jose/signed-token.ts';
 import { checkBoundClaims, claimAt, isScalar, listOf, overageOf, userOf, withClaim } from './claims.ts';
@@ -16,15 +18,16 @@ export function grantFor(
   verified: Claims,
   config: Config,
   fetched: Fetched,
+  spend: StepMeter,
 ): Grant {
   const listed = withGroupList(verified, role.groupsClaim, config.providerConfig);
   const user = userOf(role, listed);
   checkFetched(config, role, verified, fetched);
   const known = fetched.claims === undefined ? listed : { ...listed, ...fetched.claims };
-  const metadata = { ...mapped(role.claimMappings ?? {}, known), role: name };
+  const metadata = { ...mapped(role.claimMappings ?? {}, known, spend), role: name };
   const claims = fetched.groups === undefined ? known : withClaim(known, role.groupsClaim, fetched.groups);
   const groupAliases = groupsOf(role, claims);
-  checkBoundClaims(role.boundClaims ?? {}, role.boundClaimsType, claims);
+  checkBoundClaims(role.boundClaims ?? {}, role.boundClaimsType, claims, spend);
   return {
     ...role.token,
     displayName: user,
@@ -38,14 +41,18 @@ export function grantFor(
 function mapped(
   mappings: Readonly<Record<string, string>>,
   claims: Claims,
+  spend: StepMeter,
 ): Readonly<Record<string, string>> {
   const found = Object.entries(mappings).flatMap(([claim, name]) => {
+    spend(claim.length);
     const value = claimAt(claims, claim);
     if (value === undefined) return [];
     // A rounded number could be another user's ID.
     const isRounded = typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
     const text = isScalar(value) && !isRounded ? String(value) : exactNumberText(value);
     if (text === undefined) throw badRequest(`error converting claim '${claim}' to string`);
+    // Several pointers can name one claim.
+    spend(text.length);
     return [[name, text] as const];
   });
   return Object.fromEntries(found);

@@ -10,6 +10,7 @@ import { pastedText } from '@holdfast/api/text';
 import { sameJson } from '../../../base/json.ts';
 import { Outage, statusForFailure } from '../../../base/outage.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -79,7 +80,7 @@ async function prepareLogin({ view, fields, request }: Call): Promise<LoginInput
   if (role.type === 'oidc') throw badRequest('role with oidc role_type is not allowed');
   const jwt = pastedText(fields.jwt ?? '');
   if (jwt === '') throw badRequest('missing token');
-  checkBoundCidrs(role.token, request.remoteAddress);
+  checkBoundCidrs(role.token, request);
   return { config, role, jwt, accessToken: pastedText(fields.distributed_claim_access_token ?? '') };
 }
 
@@ -134,14 +135,14 @@ async function wrongSignature(
 }
 
 async function handle(
-  { view, fields, env }: Call,
+  { view, fields, env, request }: Call,
   { config: found, token, fetched }: VerifiedLogin,
 ): Promise<Response> {
   const config = await configOf(view);
   checkUnchanged(config, found);
   const { name, role } = await namedRole(view, config, fields.role);
   checkToken(config, role, token, env.clock.now());
-  return { grant: grantFor(name, role, token.claims, config, fetched) };
+  return { grant: grantFor(name, role, token.claims, config, fetched, stepMeter(request.charge)) };
 }
 
 /** Refusal 400 when the algorithm or a registered claim does not fit. */

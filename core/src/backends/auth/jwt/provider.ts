@@ -2,6 +2,7 @@
  * Parses `provider_config`, which says how an issuer formats a user's groups, and what a login fetches from the issuer's user
  * directory (Entra ID or Google Workspace).
  */
+import { JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Claims } from '../jose/signed-token.ts';
@@ -113,7 +114,10 @@ export function withGroupList(claims: Claims, groupsClaim: string, config: Json)
   const separator = PROVIDERS.get(config['provider'])?.separator;
   const groups = groupsClaim === '' ? undefined : claimAt(claims, groupsClaim);
   if (separator === undefined || typeof groups !== 'string') return claims;
-  return withClaim(claims, groupsClaim, groups.split(separator));
+  const list = groups.split(separator, JSON_KEYS_MAX + 1);
+  if (list.length > JSON_KEYS_MAX)
+    throw badRequest(`"${groupsClaim}" claim has more than ${JSON_KEYS_MAX} groups`);
+  return withClaim(claims, groupsClaim, list);
 }
 
 /** Returns the names of the boolean settings that the configured provider supports. */

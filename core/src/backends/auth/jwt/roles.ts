@@ -148,7 +148,8 @@ function checkMappings(mappings: Readonly<Record<string, string>>): void {
   if (names.includes('role')) {
     throw badRequest('metadata key "role" is reserved and may not be a mapping destination');
   }
-  const twice = names.find((name, at) => names.indexOf(name) < at);
+  const unseen = new Set(names);
+  const twice = names.find((name) => !unseen.delete(name));
   if (twice !== undefined) throw badRequest(`multiple keys are mapped to metadata key "${twice}"`);
 }
 

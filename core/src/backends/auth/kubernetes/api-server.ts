@@ -56,9 +56,9 @@ export async function reviewOf(
   const status = objectFields((await callApi(external, server, jwt, path, review))['status']);
   if (typeof status['error'] === 'string' && status['error'] !== '') return rejected(status['error']);
   if (status['authenticated'] !== true) return rejected('service account jwt not valid');
-  const valid = Array.isArray(status['audiences']) ? status['audiences'] : [];
+  const valid = new Set(Array.isArray(status['audiences']) ? status['audiences'] : []);
   // An API server that does not support audiences responds without them.
-  if (audiences.length > 0 && !audiences.some((audience) => valid.includes(audience))) {
+  if (audiences.length > 0 && !audiences.some((audience) => valid.has(audience))) {
     return rejected('the API server does not confirm the audience');
   }
   const { username, uid, groups } = objectFields(status['user']);

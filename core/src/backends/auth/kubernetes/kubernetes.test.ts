@@ -326,3 +326,9 @@ test('pods are in the external groups of their namespace, also those that logged
   const renewed = await ask('update', 'auth/token/renew-self', { token: String(early['client_token']) });
   assert.deepEqual(renewed.auth['identity_policies'], ['system:serviceaccounts:team-a']);
 });
+
+test('a login is refused if matching its name would take too many steps', async () => {
+  const names = Array.from({ length: 5000 }, (_, n) => `*aab${n}*`);
+  const { login, tokenOf } = await kubernetesWorld({}, { bound_service_account_names: names });
+  assert.equal((await login(await tokenOf('a'.repeat(100_000)))).status, 413);
+});

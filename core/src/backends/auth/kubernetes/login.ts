@@ -11,6 +11,7 @@ import { pastedText } from '@holdfast/api/text';
 import { sameJson } from '../../../base/json.ts';
 import { OUTAGE_STATUS, Outage } from '../../../base/outage.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { type Context, type RoleCall, route, withRole } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -34,7 +35,7 @@ type Rules = {
   readonly role: Role;
   readonly config: Config;
 };
-type LoginInput = Rules & { readonly jwt: string };
+type LoginInput = Rules & { readonly jwt: string; readonly spend: StepMeter };
 /** The verified service account, and the rules that it was checked against. */
 type VerifiedLogin = {
   readonly rules: Rules;
@@ -53,20 +54,23 @@ async function prepareLogin(call: Call): Promise<LoginInput> {
   const { role = '', jwt = '' } = call.fields;
   if (role === '') throw badRequest('missing role');
   if (pastedText(jwt) === '') throw badRequest('missing jwt');
-  return { ...(await rulesOf(call.view, call)), jwt: pastedText(jwt) };
+  return { ...(await rulesOf(call.view, call)), jwt: pastedText(jwt), spend: stepMeter(call.request.charge) };
 }
 
 async function rulesOf(view: ReadTx, { fields, request }: Call): Promise<Rules> {
   const { role: name = '' } = fields;
   const role = await getRole(view, name.toLowerCase());
   if (role === undefined) throw badRequest(`invalid role name "${name}"`);
-  checkBoundCidrs(role.token, request.remoteAddress);
+  checkBoundCidrs(role.token, request);
   const config = await getConfig(view);
   if (config === undefined) throw badRequest('could not load backend configuration');
   return { name, role, config };
 }
 
-async function reviewToken({ jwt, ...rules }: LoginInput, external: ExternalContext): Promise<VerifiedLogin> {
+async function reviewToken(
+  { jwt, spend, ...rules }: LoginInput,
+  external: ExternalContext,
+): Promise<VerifiedLogin> {
   const { role, config } = rules;
   const token = await signedToken(jwt, config, external);
   const issuer = config.disableIssuerValidation ? '' : config.issuer;
@@ -77,7 +81,7 @@ async function reviewToken({ jwt, ...rules }: LoginInput, external: ExternalCont
   const account = serviceAccountOf(token.claims);
   if (account === undefined) throw denied(external, 'the token names no service account');
   const server = await apiServerOf(config, external);
-  await checkAccount(account, role, server, external);
+  await checkAccount(account, role, server, external, spend);
   const requested = audiences.length > 0 ? audiences : audiencesOf(token.claims);
   const review = await reviewOf(external, server, jwt, account, requested).catch((failure: unknown) => {
     const reason = reasonOf(failure);
@@ -122,9 +126,10 @@ async function checkAccount(
   role: Role,
   server: ApiServer,
   external: ExternalContext,
+  spend: StepMeter,
 ): Promise<void> {
-  if (!matchesAny(role.names, name)) throw new Refusal(403, 'service account name not authorized');
-  if (matchesAny(role.namespaces ?? [], namespace)) return;
+  if (!matchesAny(role.names, name, spend)) throw new Refusal(403, 'service account name not authorized');
+  if (matchesAny(role.namespaces ?? [], namespace, spend)) return;
   const { namespaceSelector: selector } = role;
   const refused = 'namespace not authorized';
   if (selector === '') throw new Refusal(403, refused);

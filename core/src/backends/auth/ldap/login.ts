@@ -93,7 +93,7 @@ async function prepareLogin({ view, fields, request }: Call) {
   if (password.length > PASSWORD_LENGTH_MAX)
     throw badRequest(`password length exceeds ${PASSWORD_LENGTH_MAX} characters`);
   const root = await rootForLogins(view);
-  checkBoundCidrs(root.connection.token, request.remoteAddress);
+  checkBoundCidrs(root.connection.token, request);
   return { root, name, password, urls: urlsOf(root.connection) };
 }
 
@@ -107,7 +107,7 @@ async function handle({ tx, view, mount, fields, request }: Call, result: AuthRe
     throw new WrongCredentials('invalid credentials', isKnown);
   }
   const config = await configFor(view, result);
-  checkBoundCidrs(config.token, request.remoteAddress);
+  checkBoundCidrs(config.token, request);
   const alias = aliasOf(config, person);
   // Vault shows the name as it was typed. Here a user can choose only between the entry's spelling and lower case.
   const name = fields.username === storedName(config, person.name) ? fields.username : person.name;

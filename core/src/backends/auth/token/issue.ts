@@ -5,6 +5,7 @@ import { matchesAny } from '@holdfast/api/glob';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { entityByFactors } from '../../../model/identity/entity.ts';
 import { entityOfLogin } from '../../../model/identity/login.ts';
 import { authBlock } from '../../../model/logical/auth-block.ts';
@@ -54,6 +55,7 @@ export async function issueToken(
     parentPolicies: isForeign ? ['default'] : caller.token.policies,
     sudo,
     role,
+    spend: stepMeter(call.request.charge),
   });
   const root = policies.includes('root');
   if (root && isForeign) throw badRequest('root tokens may not be created from a parent namespace');
@@ -137,7 +139,7 @@ async function entityOfAlias(call: CreateCall, role: TokenRole | undefined): Pro
   const alias = call.fields.entity_alias ?? '';
   if (alias === '') return undefined;
   if (role === undefined) throw badRequest("'entity_alias' is only allowed in combination with token role");
-  if (!matchesAny(role.allowedEntityAliases, alias.toLowerCase())) {
+  if (!matchesAny(role.allowedEntityAliases, alias.toLowerCase(), stepMeter(call.request.charge))) {
     throw badRequest("invalid 'entity_alias' value");
   }
   if ((await entityByFactors(call.tx, call.mount.accessor, alias))?.disabled) {

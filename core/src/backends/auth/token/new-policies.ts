@@ -1,6 +1,8 @@
 /** Determines the policies of a token created through auth/token, or refuses its creation. */
-import { matchesAny } from '@holdfast/api/glob';
+
+import { matcherOf } from '@holdfast/api/glob';
 import { badRequest } from '../../../base/refusal.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import { NON_ASSIGNABLE_POLICIES } from '../../../model/policy/names.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
 import type { TokenRole } from './role.ts';
@@ -12,6 +14,7 @@ export type PolicyRequest = {
   readonly parentPolicies: readonly string[];
   readonly sudo: boolean;
   readonly role: TokenRole | undefined;
+  readonly spend: StepMeter;
 };
 
 /** Returns the new token's policies. Throws Refusal 400 with Vault's messages. Does not check the rules for `root`. */
@@ -34,11 +37,11 @@ function chosen(request: PolicyRequest): {
   // If none are requested, use the parent's, with "default" only if the parent has it.
   if (request.policies.length === 0) return { policies: parentPolicies, addDefault: false };
   if (request.sudo) return { policies: request.policies, addDefault: !request.noDefaultPolicy };
-  const parents = sanitizePolicies(parentPolicies, false);
-  if (!sanitizePolicies(request.policies, false).every((name) => parents.includes(name))) {
+  const parents = new Set(sanitizePolicies(parentPolicies, false));
+  if (!sanitizePolicies(request.policies, false).every((name) => parents.has(name))) {
     throw badRequest('child policies must be subset of parent');
   }
-  return { policies: request.policies, addDefault: !request.noDefaultPolicy && parents.includes('default') };
+  return { policies: request.policies, addDefault: !request.noDefaultPolicy && parents.has('default') };
 }
 
 function restricts(role: TokenRole): boolean {
@@ -52,11 +55,12 @@ function restricts(role: TokenRole): boolean {
 
 /** If a role has policy lists, they alone decide, whatever policies the parent has. */
 function byRole(request: PolicyRequest, role: TokenRole): readonly string[] {
-  const addDefault =
-    !request.noDefaultPolicy &&
-    !role.noDefaultPolicy &&
-    !role.disallowedPolicies.includes('default') &&
-    !matchesAny(role.disallowedPoliciesGlob, 'default');
+  const among = (names: readonly string[], globs: readonly string[]) => {
+    const [listed, matches] = [new Set(names), matcherOf(globs, request.spend)];
+    return (name: string) => listed.has(name) || matches(name);
+  };
+  const isDisallowed = among(role.disallowedPolicies, role.disallowedPoliciesGlob);
+  const addDefault = !request.noDefaultPolicy && !role.noDefaultPolicy && !isDisallowed('default');
   const requested = request.policies.length === 0 ? [] : sanitizePolicies(request.policies, addDefault);
   const limited = role.allowedPolicies.length > 0 || role.allowedPoliciesGlob.length > 0;
   const allowed = sanitizePolicies(role.allowedPolicies, addDefault);
@@ -67,10 +71,7 @@ function byRole(request: PolicyRequest, role: TokenRole): readonly string[] {
         ? allowed
         : sanitizePolicies(request.parentPolicies, addDefault);
   if (limited && requested.length > 0) {
-    const outside = requested.some(
-      (name) => !allowed.includes(name) && !matchesAny(role.allowedPoliciesGlob, name),
-    );
-    if (outside) {
+    if (!requested.every(among(allowed, role.allowedPoliciesGlob))) {
       throw badRequest(
         `token policies (${quoted(requested)}) must be subset of the role's allowed policies ` +
           `(${quoted(allowed)}) or glob policies (${quoted(role.allowedPoliciesGlob)})`,
@@ -78,7 +79,7 @@ function byRole(request: PolicyRequest, role: TokenRole): readonly string[] {
     }
   }
   for (const name of final) {
-    if (role.disallowedPolicies.includes(name) || matchesAny(role.disallowedPoliciesGlob, name)) {
+    if (isDisallowed(name)) {
       throw badRequest(`token policy "${name}" is disallowed by this role`);
     }
   }

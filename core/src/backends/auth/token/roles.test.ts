@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matchesAny } from '@holdfast/api/glob';
+import { stepMeter } from '../../../base/step-meter.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { HOUR_MS, tokenEndpoints } from '../../../testing/backends/token.ts';
 import { newTokenPolicies } from './new-policies.ts';
@@ -268,6 +269,7 @@ test('the policies that a role allows', () => {
         policies,
         noDefaultPolicy: false,
         parentPolicies: ['parent'],
+        spend: stepMeter(),
         sudo: false,
         role: { ...NEW_ROLE, name: 'app', ...lists },
       });

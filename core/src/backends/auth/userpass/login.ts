@@ -51,7 +51,7 @@ async function handle({ view, fields, request }: Call, { hash, matches }: Passwo
     throw new WrongCredentials(errors, user !== undefined);
   }
   const { token } = user;
-  checkBoundCidrs(token, request.remoteAddress);
+  checkBoundCidrs(token, request);
   return {
     grant: {
       ...token,

@@ -40,6 +40,7 @@ function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
     reaches: () => true,
     allowsEvent: () => true,
     grantedFrom: () => acl,
+    chargedTo: () => acl,
     subscribable: () => [],
     resultant: () => ({ root: false, exact_paths: {}, glob_paths: {} }),
   };

@@ -10,12 +10,13 @@ import {
   databaseConnection,
   databaseConnections,
 } from '@holdfast/api/endpoints/database';
-import { matchesAny } from '@holdfast/api/glob';
+import { matcherOf } from '@holdfast/api/glob';
 import { howToInstall, originOf } from '@holdfast/api/known-plugins';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '../../../base/database-url.ts';
 import { DatabaseFailure } from '../../../base/databases.ts';
 import { OUTAGE_STATUS } from '../../../base/outage.ts';
 import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress, newAddressWarnings, tryAddress } from '../../../model/logical/new-address.ts';
@@ -110,7 +111,7 @@ async function updatedConnection(call: Call, ofPlugin: Json = {}) {
     ...(connection.external ? [] : templateWarnings(env, usernameTemplateOf(connection))),
     ...(old === undefined || fields.allowed_roles === undefined
       ? []
-      : await excludedRoleWarnings(view, connection)),
+      : await excludedRoleWarnings(view, connection, stepMeter(call.request.charge))),
     ...(await sharedRootWarnings(
       view,
       connection,
@@ -133,10 +134,15 @@ async function updatedConnection(call: Call, ofPlugin: Json = {}) {
 }
 
 /** Warns about static roles that the connection no longer allows: applications keep their passwords, which are no longer rotated. */
-async function excludedRoleWarnings(view: ReadTx, connection: Connection): Promise<readonly string[]> {
+async function excludedRoleWarnings(
+  view: ReadTx,
+  connection: Connection,
+  spend: StepMeter,
+): Promise<readonly string[]> {
+  const isAllowed = matcherOf(connection.allowedRoles, spend);
   const names = (await staticRolesOf(view, [connection]))
     .map(({ name }) => name)
-    .filter((name) => !matchesAny(connection.allowedRoles, name));
+    .filter((name) => !isAllowed(name));
   const shown = `${names.slice(0, NAMES_SHOWN_MAX).join(', ')}${names.length > NAMES_SHOWN_MAX ? ', ...' : ''}`;
   return names.length === 0
     ? []
@@ -324,7 +330,7 @@ async function remove({ view, fields }: Call): Promise<Response> {
   const connection = await getConnection(view, fields.name);
   if (connection === undefined) return NO_CONTENT;
   await retireConnection(view, connection);
-  return warnedWith200(await excludedRoleWarnings(view, { ...connection, allowedRoles: [] }));
+  return warnedWith200(await excludedRoleWarnings(view, { ...connection, allowedRoles: [] }, stepMeter()));
 }
 
 export const configRoutes = [

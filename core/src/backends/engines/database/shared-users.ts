@@ -132,9 +132,10 @@ async function onSameServer(view: ReadTx, connection: Connection): Promise<reado
 
 async function connectionsTo(view: ReadTx, servers: readonly string[]): Promise<readonly Connection[]> {
   const found: Connection[] = [];
+  const wanted = new Set(servers);
   for (const name of await view.list(CONNECTIONS)) {
     const other = await getConnection(view, name);
-    if (other !== undefined && serversOf(other).some((server) => servers.includes(server))) found.push(other);
+    if (other !== undefined && serversOf(other).some((server) => wanted.has(server))) found.push(other);
   }
   return found;
 }
@@ -147,9 +148,10 @@ export function serversOf(connection: Connection): readonly string[] {
   if (kind === undefined) return [addressOf(connection)];
   const setting = (name: string) => new RegExp(`(?:^|[\\s?&])${name}\\s*=\\s*'?([^\\s&']+)`).exec(url)?.[1];
   const written = /:\/\/(?:[^/?]*@)?([^/?]*)|(?:tcp[46]?|unix)\((.*)\)\//.exec(url);
+  const usualPort = setting('port') ?? PORTS[kind];
   return (setting('host') ?? written?.[1] ?? written?.[2] ?? '')
     .toLowerCase()
     .split(',')
-    .map((server) => (/:\d+$/.test(server) ? server : `${server}:${setting('port') ?? PORTS[kind]}`))
+    .map((server) => (/:\d+$/.test(server) ? server : `${server}:${usualPort}`))
     .map((server) => server.replace(/^localhost:/, '127.0.0.1:'));
 }

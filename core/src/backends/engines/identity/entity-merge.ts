@@ -88,17 +88,19 @@ async function merge(
     await deleteEntity(tx, from);
   }
   const mergedEntityIds = [...(to.mergedEntityIds ?? []), ...mergedIds];
-  const elsewhere = (await isInSet(tx)) ? kept.filter((id) => !aliases.some((alias) => alias.id === id)) : [];
+  const here = new Set(aliases.map(({ id }) => id));
+  const elsewhere = (await isInSet(tx)) ? kept.filter((id) => !here.has(id)) : [];
   const keptAliasIds = [...[...others, to].flatMap((one) => one.keptAliasIds ?? []), ...elsewhere];
   const merged = { aliases, mergedEntityIds, ...(keptAliasIds.length > 0 && { keptAliasIds }) };
   await saveEntity(tx, { ...to, ...merged, lastUpdateTime: env.clock.now() }, to);
-  return others.flatMap((from) => changedAccess(from, to));
+  const policies = new Set(to.policies);
+  return others.flatMap((from) => changedAccess(from, to, policies));
 }
 
 /** Warns about changed access: the users of `from` get the policies and the state of `to`, as in Vault. */
-function changedAccess(from: Entity, to: Entity): readonly string[] {
+function changedAccess(from: Entity, to: Entity, policies: ReadonlySet<string>): readonly string[] {
   const named = `The entity ${JSON.stringify(from.name)}`;
-  const lost = from.policies.filter((name) => !to.policies.includes(name));
+  const lost = from.policies.filter((name) => !policies.has(name));
   const state = to.disabled
     ? `${named} was merged into a disabled entity, so its logins and tokens no longer work.`
     : `${named} was disabled. Its logins and tokens now work again.`;

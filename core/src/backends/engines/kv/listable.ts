@@ -17,10 +17,22 @@ export type FolderAccess = 'listable' | 'passage' | 'closed';
 /** Sorts after every name in a folder. */
 export const LAST_CHARACTER = '\u{10FFFF}';
 
-/** Returns the paths that the caller's policies name literally, and all folders above them. */
-export function namedBy(acl: Acl): ReadonlySet<string> {
+/**
+ * Returns whether the caller's policies name a folder, or a path below it, literally. It searches the sorted paths, because a set
+ * of all folders would grow with the square of a path's length.
+ */
+export function namedBy(acl: Acl): (folder: string) => boolean {
   const { exact_paths, glob_paths } = acl.resultant();
-  return new Set(Object.keys({ ...exact_paths, ...glob_paths }).flatMap((path) => foldersAbove(`${path}/`)));
+  const paths = [...Object.keys(exact_paths), ...Object.keys(glob_paths)].map((path) => `${path}/`).sort();
+  return (folder) => {
+    let [low, high] = [0, paths.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((paths[middle] ?? '') < folder) low = middle + 1;
+      else high = middle;
+    }
+    return paths[low]?.startsWith(folder) === true;
+  };
 }
 
 /**
@@ -30,13 +42,13 @@ export function namedBy(acl: Acl): ReadonlySet<string> {
 export function folderAccess(
   mayList: (path: string) => boolean,
   mount: MountEntry,
-  known: { readonly named: ReadonlySet<string>; readonly typed: string },
+  known: { readonly named: (folder: string) => boolean; readonly typed: string },
 ): (path: string) => { readonly folder: string; readonly access: FolderAccess } {
   const parts = backendOf(mount) === 'kv-v2' ? ['metadata/', '+/'] : [''];
   const base = mount.path + parts[0];
   // `secret/+/team/*` and `+/metadata/team/*` spell out the folder too.
   const bases = parts.flatMap((part) => [mount.path + part, `+/${part}`]);
-  const isNamed = (folder: string) => bases.some((one) => known.named.has(one + folder));
+  const isNamed = (folder: string) => bases.some((one) => known.named(one + folder));
   const decided = new Map<string, FolderAccess>();
   const decide = (folder: string, above: FolderAccess): FolderAccess => {
     const path = base + folder;

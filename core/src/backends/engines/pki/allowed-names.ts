@@ -4,6 +4,7 @@ import { matchesAny } from '@holdfast/api/glob';
 import { type Bytes, toHex } from '../../../base/bytes.ts';
 import { inRanges } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import type { OtherName } from '../../../base/x509/names.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';
 import { templateOfCaller } from '../../../model/logical/caller.ts';
@@ -75,7 +76,7 @@ function isHostLike({ domain, wildcard = '*' }: NameParts): boolean {
   );
 }
 
-export function allowsName(role: Role, name: string): boolean {
+export function allowsName(role: Role, name: string, spend: StepMeter): boolean {
   const parts = split(name);
   if (parts === undefined || (role.enforce_hostnames && !isHostLike(parts))) return false;
   const { whole, domain, isEmail, wildcard } = parts;
@@ -85,12 +86,15 @@ export function allowsName(role: Role, name: string): boolean {
   const isIn = (allowed: string) =>
     isBelow(allowed) ||
     (role.allow_bare_domains && (whole === allowed || (isEmail && domain === allowed))) ||
-    (role.allow_glob_domains && allowed.includes('*') && matchesAny([allowed], whole));
+    (role.allow_glob_domains && allowed.includes('*') && matchesAny([allowed], whole, spend));
   return (
     role.allow_any_name ||
     (role.allow_localhost &&
       ['localhost', 'localdomain'].some((local) => domain === local || isBelow(local))) ||
-    role.allowed_domains.some((allowed) => isIn(lowerAscii(allowed)))
+    role.allowed_domains.some((allowed) => {
+      spend(2 + (/[A-Z]/.test(allowed) ? allowed.length : allowed.length >> 4));
+      return isIn(lowerAscii(allowed));
+    })
   );
 }
 
@@ -98,19 +102,20 @@ export function allowsName(role: Role, name: string): boolean {
 export function allowsAddress(
   { allow_ip_sans, allowed_ip_sans_cidr: ranges }: Role,
   address: Bytes,
+  spend: StepMeter,
 ): boolean {
-  return allow_ip_sans && (ranges.length === 0 || inRanges(addressText(address), ranges));
+  return allow_ip_sans && (ranges.length === 0 || inRanges(addressText(address), ranges, spend));
 }
 
 export function addressText(address: Bytes): string {
   return address.length === 4 ? address.join('.') : toHex(address).replace(/.{4}(?!$)/g, '$&:');
 }
 
-export function allowsCommonName(role: Role, name: string): boolean {
+export function allowsCommonName(role: Role, name: string, spend: StepMeter): boolean {
   const kinds = role.cn_validations;
   return (
     kinds.includes('disabled') ||
-    (kinds.includes(name.includes('@') ? 'email' : 'hostname') && allowsName(role, name))
+    (kinds.includes(name.includes('@') ? 'email' : 'hostname') && allowsName(role, name, spend))
   );
 }
 
@@ -138,13 +143,15 @@ export function allowedOtherNames({ allowed_other_sans: allowed }: Role): readon
  */
 export async function roleOfCaller(
   role: Role,
-  { tx, caller }: Pick<Context, 'tx' | 'caller'>,
+  { tx, caller, request }: Pick<Context, 'tx' | 'caller' | 'request'>,
 ): Promise<Role> {
   if (!role.allowed_domains_template && !role.allowed_uri_sans_template) return role;
   const identity = await templateOfCaller(tx, caller);
+  const spend = stepMeter(request.charge);
   const filled = (separators: RegExp) => (pattern: string) => {
+    spend(pattern.length);
     const template = parseTemplate(pattern);
-    const result = template && renderTemplate(template, identity);
+    const result = template && renderTemplate(template, identity, spend);
     if (result === undefined) return [];
     // A value that is the whole pattern cannot extend into adjacent parts.
     const forbidden = result.values[0] === result.path ? /\*/ : separators;

@@ -198,16 +198,32 @@ export async function signOf({ view, env }: PkiReadStorage, key: NamedKey): Prom
 
 /** Returns the issuer and then its parents, nearest first. Cross-signed issuers form cycles, so each appears once. */
 export function chainOf(catalog: Catalog, issuer: Issuer): readonly Issuer[] {
-  const found = (ids: readonly string[]) => ids.flatMap((id) => findIssuer(catalog, id) ?? []);
+  const byId = new Map(catalog.issuers.map((one) => [one.id, one]));
+  const found = (ids: readonly string[]) =>
+    ids.flatMap((id) => byId.get(id) ?? findIssuer(catalog, id) ?? []);
   if (issuer.settings.manual_chain.length > 0) return found(issuer.settings.manual_chain);
   const chain = new Map([[issuer.id, issuer]]);
   for (const { parents } of chain.values()) for (const parent of found(parents)) chain.set(parent.id, parent);
   return [...chain.values()];
 }
 
-/** Loads the certificates of a chain, in DER. */
-export function chainDers(view: ReadTx, chain: readonly Issuer[]): Promise<readonly Bytes[]> {
-  return Promise.all(chain.map(async (issuer) => (await issuerCertificate(view, issuer)).der));
+/** Every certificate that an issuer signs is returned with its chain. This holds a thousand usual certificates. */
+const CHAIN_BYTES_MAX = 2 * 1024 * 1024;
+
+/** Loads the certificates of a chain, in DER. Throws Refusal 400 if they are too large together. */
+export async function chainDers(view: ReadTx, chain: readonly Issuer[]): Promise<readonly Bytes[]> {
+  const ders: Bytes[] = [];
+  let bytes = 0;
+  for (const issuer of chain) {
+    const { der } = await issuerCertificate(view, issuer);
+    bytes += der.length;
+    if (bytes > CHAIN_BYTES_MAX)
+      throw badRequest(
+        `the chain of the issuer is larger than ${CHAIN_BYTES_MAX} bytes: set a shorter manual_chain`,
+      );
+    ders.push(der);
+  }
+  return ders;
 }
 
 /** Builds the response to a LIST of issuers or keys. */

@@ -1,4 +1,6 @@
 import { X509Certificate } from 'node:crypto';
+import { stepMeter } from '../../../base/step-meter.ts';
+import { testRequest } from '../../../model/logical/testing/request.ts';
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
@@ -80,6 +82,7 @@ test('each switch of a role allows its own names and no others', () => {
       allowsName(
         { ...defaultRole(), allow_localhost: false, allowed_domains: ['k.com', 'ftp*.org'], ...more },
         name,
+        stepMeter(),
       ),
     );
   assert.deepEqual(allowed({ allow_localhost: true }), ['localhost']);
@@ -105,7 +108,11 @@ test('a template takes the identity of the caller, but no glob, no separator and
   const allowedFor = (name: string) =>
     node.core.store.transact(async (tx) => {
       const token = await entityForAlias(tx, node.env, 'auth_test_1', name, {}, []);
-      const filled = await roleOfCaller(role, { tx, caller: { token } as unknown as Caller });
+      const filled = await roleOfCaller(role, {
+        tx,
+        request: testRequest({ operation: 'update', path: 'pki/issue/r' }),
+        caller: { token } as unknown as Caller,
+      });
       return [...filled.allowed_domains, ...filled.allowed_uri_sans];
     });
   assert.deepEqual(await allowedFor('blue'), ['blue.org', 'spiffe://blue.org/*']);

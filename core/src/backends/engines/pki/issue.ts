@@ -95,7 +95,7 @@ async function issue(call: LeafCall, path: string): Promise<KeyPlan> {
     wish: fields,
     key: requestedKey(role),
   };
-  const signLeaf = await planLeaf(call, leafRequest);
+  const signLeaf = await planLeaf(call, leafRequest, call.request.charge);
   return {
     key: leafRequest.key,
     finish: async (pair) => leafResponse(call, leafRequest, await signLeaf(pair.publicKey), pair),
@@ -113,7 +113,7 @@ async function sign(
   const authority = await authorityAt(call, path, role);
   const csr = await checkedRequest(env, requestIn(fields.csr), role);
   const leafRequest = { role, authority, wish: fields, key: csr.key, csr, isVerbatim };
-  const leaf = await (await planLeaf(call, leafRequest))(csr.publicKey);
+  const leaf = await (await planLeaf(call, leafRequest, call.request.charge))(csr.publicKey);
   const warnings = warningsOf(
     role.use_csr_common_name &&
       fields.common_name &&

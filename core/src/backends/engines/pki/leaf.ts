@@ -1,6 +1,8 @@
 /** Plans and issues a role's certificate, for the API and for ACME. */
 
 import type { Bytes } from '../../../base/bytes.ts';
+import type { Charge } from '../../../base/charge.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import { isEmptyName, newSerial, signCertificate } from '../../../base/x509/sign.ts';
 import type { SigningRequest } from '../../../base/x509/signing-request.ts';
@@ -41,10 +43,11 @@ export type Leaf = {
 export async function planLeaf(
   storage: PkiStorage & MountTimes & Pick<Context, 'instance'>,
   leafRequest: LeafRequest,
+  charge?: Charge,
 ): Promise<(publicKey: Bytes) => Promise<Leaf>> {
   const { view, env } = storage;
   const { role, authority, wish: requested, csr } = leafRequest;
-  const naming = await namingOf(env, role, requested, csr);
+  const naming = await namingOf(env, role, requested, csr, stepMeter(charge));
   if (csr && !leafRequest.isVerbatim && role.use_csr_sans) checkNameKinds(csr);
   const { notBefore, ...lifetime } = lifetimeOf(storage, role, requested);
   const notAfter = endInCopy(

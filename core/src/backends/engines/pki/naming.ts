@@ -7,6 +7,7 @@ import { addressBytes } from '../../../base/cidr.ts';
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { type Names, NO_NAMES, type OtherName, writeNames, writeSubject } from '../../../base/x509/names.ts';
 import type { CertificateSubject } from '../../../base/x509/sign.ts';
 import type { SigningRequest } from '../../../base/x509/signing-request.ts';
@@ -37,6 +38,7 @@ export async function namingOf(
   role: Role,
   requested: CertificateFields,
   csr?: SigningRequest,
+  spend: StepMeter = stepMeter(),
 ): Promise<Naming> {
   const commonName =
     (role.use_csr_common_name && csr?.subjectNames.commonName) || requested.common_name || '';
@@ -46,22 +48,22 @@ export async function namingOf(
     throw badRequest(
       'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false',
     );
-  if (commonName !== '' && (/\p{Cc}/u.test(commonName) || !allowsCommonName(role, commonName)))
+  if (commonName !== '' && (/\p{Cc}/u.test(commonName) || !allowsCommonName(role, commonName, spend)))
     throw badRequest(`common name ${commonName} not allowed by this role`);
   const listed = fromCsr ? [] : nonEmpty(requested.alt_names);
   const candidates = requested.exclude_cn_from_sans ? listed : [commonName, ...listed];
   const given = fromCsr?.alternativeNames ?? NO_NAMES;
   const names: Names = {
-    dnsNames: await allowedNames(env, role, 'subject alternate name', [
+    dnsNames: await allowedNames(env, role, spend, 'subject alternate name', [
       ...given.dnsNames,
       ...candidates.flatMap((name) => dnsNameOf(name) ?? []),
     ]),
-    emailAddresses: await allowedNames(env, role, 'email address', [
+    emailAddresses: await allowedNames(env, role, spend, 'email address', [
       ...given.emailAddresses,
       ...candidates.filter((name) => name.includes('@')),
     ]),
-    ipAddresses: addressesOf(role, requested, fromCsr),
-    uris: urisOf(role, requested, fromCsr),
+    ipAddresses: addressesOf(role, requested, fromCsr, spend),
+    uris: urisOf(role, requested, fromCsr, spend),
   };
   const dropped = listed.find((name) => !name.includes('@') && dnsNameOf(name) === undefined);
   if (dropped !== undefined)
@@ -70,12 +72,13 @@ export async function namingOf(
     );
   const { ip_sans, uri_sans } = requested;
   return {
-    subject: subjectFor(role, commonName, requested, csr),
-    names: writeNames(names, othersOf(role, requested, fromCsr)),
+    subject: subjectFor(role, commonName, requested, csr, spend),
+    names: writeNames(names, othersOf(role, requested, fromCsr, spend)),
     warnings: warningsOf(
       fromCsr && unusedNames({ ip_sans, uri_sans }, 'the role has use_csr_sans, and takes them from the CSR'),
       !requested.exclude_cn_from_sans &&
-        /^[^\s@:/]+\.[^\s@:/]+$/.test(commonName) &&
+        !/[\s@:/]/.test(commonName) &&
+        commonName.slice(1, -1).includes('.') &&
         dnsNameOf(commonName) === undefined &&
         !names.dnsNames.includes(commonName) &&
         `The common name ${commonName} is not a valid DNS name, so it is not among the alternative names. TLS clients will not match it.`,
@@ -123,12 +126,13 @@ export function isVisibleAscii(name: string): boolean {
 async function allowedNames(
   env: Env,
   role: Role,
+  spend: StepMeter,
   kind: string,
   names: readonly string[],
 ): Promise<readonly string[]> {
   const pace = paceOf(env);
   for (const name of names) {
-    if (!/^[ -~]+$/.test(name) || !allowsName(role, name))
+    if (!/^[ -~]+$/.test(name) || !allowsName(role, name, spend))
       throw badRequest(`${kind} ${name} not allowed by this role`);
     await pace();
   }
@@ -139,6 +143,7 @@ function addressesOf(
   role: Role,
   requested: CertificateFields,
   csr: SigningRequest | undefined,
+  spend: StepMeter,
 ): readonly Bytes[] {
   const candidates = csr?.alternativeNames.ipAddresses ?? nonEmpty(requested.ip_sans);
   if (candidates.length > 0 && !role.allow_ip_sans)
@@ -149,7 +154,7 @@ function addressesOf(
     const address = typeof given === 'string' ? addressBytes(given) : given;
     if (address?.length !== 4 && address?.length !== 16)
       throw badRequest(`the value ${JSON.stringify(String(given))} is not a valid IP address`);
-    if (allowsAddress(role, address)) return address;
+    if (allowsAddress(role, address, spend)) return address;
     throw badRequest(`the IP address "${addressText(address)}" is not allowed in this role`);
   });
 }
@@ -168,6 +173,7 @@ function urisOf(
   role: Role,
   requested: CertificateFields,
   csr: SigningRequest | undefined,
+  spend: StepMeter,
 ): readonly string[] {
   const uris = csr?.alternativeNames.uris ?? nonEmpty(requested.uri_sans);
   const source = csr ? 'CSR' : 'the API';
@@ -176,7 +182,7 @@ function urisOf(
       throw badRequest(
         `URI Subject Alternative Names are not allowed in this role, but were provided via ${source}`,
       );
-    if (!matchesAny(role.allowed_uri_sans, uri))
+    if (!matchesAny(role.allowed_uri_sans, uri, spend))
       throw badRequest(
         `URI Subject Alternative Names were provided via ${source} which are not valid for this role`,
       );
@@ -190,6 +196,7 @@ function othersOf(
   role: Role,
   requested: CertificateFields,
   csr: SigningRequest | undefined,
+  spend: StepMeter,
 ): readonly OtherName[] {
   const others = [
     ...nonEmpty(requested.other_sans).map((one) =>
@@ -200,9 +207,10 @@ function othersOf(
   const rules = others.length === 0 ? undefined : allowedOtherNames(role);
   if (rules === undefined) return others;
   for (const { id, value } of others) {
+    spend(rules.length);
     const patterns = rules.filter((rule) => rule.id === id).map((rule) => rule.value);
     if (patterns.length === 0) throw badRequest(`other SAN OID ${id} not allowed by this role`);
-    if (!matchesAny(patterns, value))
+    if (!matchesAny(patterns, value, spend))
       throw badRequest(`other SAN ${value} not allowed for OID ${id} by this role`);
   }
   return others;
@@ -213,15 +221,16 @@ function subjectFor(
   commonName: string,
   requested: CertificateFields,
   csr: SigningRequest | undefined,
+  spend: StepMeter,
 ): Bytes {
   const inCsr = role.serial_number_source === 'json' ? '' : csr?.subjectNames.serialNumber;
   const serial = requested.serial_number || inCsr || '';
-  if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial))
+  if (serial !== '' && !matchesAny(role.allowed_serial_numbers, serial, spend))
     throw badRequest(`serial_number ${serial} not allowed by this role`);
   const userId = nonEmpty(requested.user_ids?.length ? requested.user_ids : csr?.subjectNames.userIds);
+  const named = new Set(role.allowed_user_ids.map((one) => one.toLowerCase()));
   for (const id of userId) {
-    const isNamed = role.allowed_user_ids.some((one) => one.toLowerCase() === id.toLowerCase());
-    if (!isNamed && !matchesAny(role.allowed_user_ids, id))
+    if (!named.has(id.toLowerCase()) && !matchesAny(role.allowed_user_ids, id, spend))
       throw badRequest(`user_id ${id} is not allowed by this role`);
   }
   const { country, province, locality, organization } = role;

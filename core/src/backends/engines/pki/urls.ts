@@ -37,6 +37,8 @@ const KINDS = [
 ] as const;
 const TEMPLATES = /\{\{(issuer_id|cluster_path|cluster_aia_path)\}\}/g;
 const URL_LENGTH_MAX = 2083;
+/** What the templates of all URLs may add to a certificate. */
+const FILLED_LENGTH_MAX = 64 * 1024;
 
 export function hasUrls(urls: Urls): boolean {
   return KINDS.some((kind) => urls[kind]?.length);
@@ -74,8 +76,12 @@ export async function urlProfile(view: ReadTx, issuer: Issuer | undefined): Prom
     cluster_path: cluster?.path,
     cluster_aia_path: cluster?.aia_path,
   };
+  let added = 0;
   const filled = (url: string) =>
     url.replace(TEMPLATES, (_, name: string) => {
+      added += String(values[name]).length;
+      if (added > FILLED_LENGTH_MAX)
+        throw badRequest(`the templates of the AIA URLs produce more than ${FILLED_LENGTH_MAX} characters`);
       if (values[name]) return String(values[name]);
       throw badRequest(
         `unable to template AIA URLs as we lack local cluster address information (${name.replace('cluster_', '')})`,

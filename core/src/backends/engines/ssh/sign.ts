@@ -1,8 +1,10 @@
 /** <mount>/sign/<role> and <mount>/issue/<role>. The role is checked in a transaction; slow key operations follow it. */
+
 import { sshIssue, sshSign } from '@holdfast/api/endpoints/ssh';
 import { toHex } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { templateOfCaller } from '../../../model/logical/caller.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
@@ -91,6 +93,7 @@ async function approve<Key extends KeyShape>(
     now: call.env.clock.now(),
     defaultLeaseTtlMs,
     maxLeaseTtlMs,
+    spend: stepMeter(call.request.charge),
   };
   const terms = termsOf(application);
   const issuer = issuerOf(await getIssuers(call.view), role.issuer_ref ?? DEFAULT_REF);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Endpoint, Fields } from '@holdfast/api';
 import { sshRole, sshSign } from '@holdfast/api/endpoints/ssh';
+import { stepMeter } from '../../../base/step-meter.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { validateFields } from '../../../requests/kernel/validation/fields.ts';
 import { roleOf } from './role.ts';
@@ -19,6 +20,7 @@ function terms(settings: Json, asked: Json, logins = 'a,b') {
     role,
     fields: fieldsOf(sshSign, asked),
     displayName: '',
+    spend: stepMeter(),
     identity,
     now: 100_000,
     defaultLeaseTtlMs: 60_000,

@@ -7,6 +7,7 @@ import type { Fields } from '@holdfast/api';
 import type { sshSign } from '@holdfast/api/endpoints/ssh';
 import { parseBool } from '@holdfast/api/values';
 import { badRequest } from '../../../base/refusal.ts';
+import type { StepMeter } from '../../../base/step-meter.ts';
 import { seconds } from '../../../base/time.ts';
 import {
   parseTemplate,
@@ -29,6 +30,7 @@ export type SigningInput = {
   readonly now: number;
   readonly defaultLeaseTtlMs: number;
   readonly maxLeaseTtlMs: number;
+  readonly spend: StepMeter;
 };
 
 /** OpenSSH rejects a certificate with more principals. */
@@ -36,10 +38,20 @@ const PRINCIPALS_MAX = 256;
 /** The maximum size of an OpenSSH packet. */
 const REQUEST_LENGTH_MAX = 256 * 1024;
 
+const LISTS = [
+  'allowed_users',
+  'allowed_domains',
+  'allowed_extensions',
+  'allowed_critical_options',
+  'default_user',
+] as const;
+
 /** Returns all fields but the key ID, which may depend on a key that is yet to be generated. */
 export function termsOf(input: SigningInput): Omit<CertificateTerms, 'keyId'> {
   const { role, fields } = input;
   if (fields.key_id && !role.allow_user_key_ids) throw badRequest('setting key_id is not allowed by role');
+  // Each of the role's lists is split for each certificate.
+  for (const list of LISTS) input.spend(2 * role[list].length);
   const type = fields.cert_type.trim().toLowerCase();
   if (type !== 'user' && type !== 'host') throw badRequest("cert_type must be either 'user' or 'host'");
   if (!role[`allow_${type}_certificates`]) throw badRequest(`cert_type '${type}' is not allowed by role`);
@@ -72,7 +84,15 @@ export function keyIdOf({ role, fields, displayName }: SigningInput, keyHash: st
     ['public_key_hash', keyHash],
   ]);
   const format = role.key_id_format || `vault-${displayName && '{{token_display_name}}-'}{{public_key_hash}}`;
-  return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, (whole, name) => values.get(name) ?? whole);
+  let added = 0;
+  const filled = (whole: string, name: string) => {
+    const value = values.get(name) ?? whole;
+    added += value.length;
+    if (added > REQUEST_LENGTH_MAX)
+      throw badRequest(`the key ID has more than ${REQUEST_LENGTH_MAX} characters`);
+    return value;
+  };
+  return fields.key_id || format.replace(/\{\{(\w+)\}\}/g, filled);
 }
 
 export function warningsOf(input: SigningInput): readonly string[] {
@@ -107,7 +127,7 @@ function checkTexts(texts: readonly string[]): void {
 }
 
 function principalsOf(input: SigningInput, type: CertificateTerms['type']): readonly string[] {
-  const { role, identity } = input;
+  const { role, spend } = input;
   const list = type === 'user' ? 'allowed_users' : 'allowed_domains';
   const principals = [...new Set(itemsOf(requestedPrincipals(input, type)))].sort();
   if (principals.length > PRINCIPALS_MAX)
@@ -118,29 +138,32 @@ function principalsOf(input: SigningInput, type: CertificateTerms['type']): read
   }
   // Only a "*" in the role itself allows all; one that a template produces is an ordinary name.
   if (role[list] === '*') return principals;
-  const names = role[`${list}_template`] ? renderedNames(role, role[list], identity) : role[list];
+  const names = role[`${list}_template`] ? renderedNames(input, role[list]) : role[list];
   const allowed = new Set(itemsOf(names));
   if (allowed.size === 0) throw badRequest('role is not configured to allow any principals');
   const wrong = principals.find(
-    (name) => !(type === 'user' ? allowed.has(name) : isAllowedHost(role, allowed, name)),
+    (name) => !(type === 'user' ? allowed.has(name) : isAllowedHost(role, allowed, name, spend)),
   );
   if (wrong !== undefined) throw badRequest(`${wrong} is not a valid value for valid_principals`);
   return principals;
 }
 
-function requestedPrincipals(
-  { role, fields, identity }: SigningInput,
-  type: CertificateTerms['type'],
-): string {
+function requestedPrincipals(input: SigningInput, type: CertificateTerms['type']): string {
+  const { role, fields } = input;
   const given = fields.valid_principals?.join() ?? '';
   // Clients send an empty string for a parameter that their user omitted.
   if (itemsOf(given).length > 0 || type === 'host') return given;
-  return role.default_user_template ? renderedNames(role, role.default_user, identity) : role.default_user;
+  return role.default_user_template ? renderedNames(input, role.default_user) : role.default_user;
 }
 
-function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string): boolean {
+function isAllowedHost(role: CaRole, domains: ReadonlySet<string>, name: string, spend: StepMeter): boolean {
   if (role.allow_bare_domains && domains.has(name)) return true;
-  return role.allow_subdomains && [...domains].some((domain) => name.endsWith(`.${domain}`));
+  if (!role.allow_subdomains) return false;
+  for (let dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+    spend(4 + ((name.length - dot) >> 4));
+    if (domains.has(name.slice(dot + 1))) return true;
+  }
+  return false;
 }
 
 function ttlOf({ role, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: SigningInput): number {
@@ -158,7 +181,8 @@ function criticalOptionsOf(role: CaRole, requested: Options): Options {
   return requested;
 }
 
-function extensionsOf({ role, identity }: SigningInput, requested: Options): Options {
+function extensionsOf(input: SigningInput, requested: Options): Options {
+  const { role, identity } = input;
   if (Object.keys(requested).length > 0) {
     const wrong =
       role.allowed_extensions === '*' ? [] : namesNotIn(requested, itemsOf(role.allowed_extensions));
@@ -169,7 +193,7 @@ function extensionsOf({ role, identity }: SigningInput, requested: Options): Opt
   const known = Object.entries(role.default_extensions).filter(
     ([, value]) => identity || !value.includes('{{'),
   );
-  return Object.fromEntries(known.map(([name, value]) => [name, rendered(value, identity).path]));
+  return Object.fromEntries(known.map(([name, value]) => [name, rendered(input, value).path]));
 }
 
 /** The options of OpenSSH's PROTOCOL.certkeys that have no value. With one, OpenSSH calls the certificate corrupt. */
@@ -187,16 +211,18 @@ export function withFlags(options: Options): Options {
 }
 
 function namesNotIn(options: Options, allowed: readonly string[]): readonly string[] {
-  return Object.keys(options).filter((name) => !allowed.includes(name));
+  const known = new Set(allowed);
+  return Object.keys(options).filter((name) => !known.has(name));
 }
 
 /**
  * Renders a template for a comma-separated list of names. A value from the entity must not split into several names, unless the
  * role allows commas.
  */
-function renderedNames(role: CaRole, text: string, identity: TemplateIdentity | undefined): string {
-  const { path, values } = rendered(text, identity);
-  if (role.allow_commas_in_identity_templates) return path;
+function renderedNames(input: SigningInput, text: string): string {
+  const { path, values } = rendered(input, text);
+  input.spend(2 * path.length);
+  if (input.role.allow_commas_in_identity_templates) return path;
   if (values.some((value) => value.includes(',')))
     throw notRendered(text, 'a value of the entity contains a comma; see allow_commas_in_identity_templates');
   if (values.some((value) => value !== value.trim()))
@@ -205,11 +231,12 @@ function renderedNames(role: CaRole, text: string, identity: TemplateIdentity | 
 }
 
 /** For a token without an entity the text stays as it is, so that the plain names of a list still count. */
-function rendered(text: string, identity: TemplateIdentity | undefined): Rendered {
+function rendered({ identity, spend }: SigningInput, text: string): Rendered {
   if (identity === undefined || !text.includes('{{')) return { path: text, values: [] };
+  spend(text.length);
   const template = parseTemplate(text);
   if (template === undefined) throw notRendered(text, 'its braces are unbalanced');
-  const filled = renderTemplate(template, identity);
+  const filled = renderTemplate(template, identity, spend);
   if (filled === undefined) throw notRendered(text, 'the entity lacks one of its values');
   return filled;
 }

@@ -2,6 +2,7 @@
 
 import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { observedClusterOf, statusOfHealth, whoServes } from '@holdfast/api/who-serves';
 import { text } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -167,7 +168,7 @@ async function query(
   const cluster = clusterView(peer);
   if (outside === undefined) return observedClusterOf(cluster, undefined);
   const get = (path: string) => {
-    const url = `${peer.apiAddress.replace(/\/+$/, '')}/v1/sys/${path}`;
+    const url = `${withoutTrailingSlashes(peer.apiAddress)}/v1/sys/${path}`;
     return orAborted(outside.http({ method: 'GET', url, unverified: true }, signal), signal);
   };
   try {

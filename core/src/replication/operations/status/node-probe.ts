@@ -1,5 +1,7 @@
 /** Reads sys/health of the nodes of the replication set, for a client that reaches only this one. */
+
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { text } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { withDeadline } from '../../../base/scope.ts';
@@ -28,7 +30,7 @@ export class NodeProbe {
     const outside = this.#outside;
     if (outside === undefined) return nodeHealthOf(address);
     try {
-      const url = `${address.replace(/\/+$/, '')}/v1/sys/health?faults=true`;
+      const url = `${withoutTrailingSlashes(address)}/v1/sys/health?faults=true`;
       const { status, body } = await withDeadline(this.#env.timers, RESPONSE_MS_MAX, 'timed out', (signal) =>
         outside.http({ method: 'GET', url, unverified: true }, signal),
       );

@@ -4,6 +4,7 @@
  */
 
 import type { Endpoint, Field, OperationName } from '@holdfast/api';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { lowerUuid } from '../../../base/ids.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
@@ -43,7 +44,7 @@ export function accessPath(
 ): AccessPath {
   const isList = operation === 'list';
   // The router was given the path without these slashes.
-  const bare = isList || endpoint.backend === 'sys' ? path.replace(/\/+$/, '') : path;
+  const bare = isList || endpoint.backend === 'sys' ? withoutTrailingSlashes(path) : path;
   const { meant, spelling } = canonicalPath(endpoint, inPath, bare, body);
   const own = { path: isList && bare !== path ? `${meant}/` : meant, spelling };
   const equivalents = equivalentPaths(endpoint, own, (name) => nameIn(endpoint, body, name));
@@ -112,8 +113,9 @@ function parametersOf(
   const { fields } = endpoint;
   const readers = new Map<string, FieldReader | undefined>();
   const parameter = (name: string, value: unknown, isIndirect = false): Parameter => {
-    if (!readers.has(name)) readers.set(name, fieldReaderOf(endpoint, name.toLowerCase()));
-    return { name, value, isIndirect, reading: readers.get(name) };
+    const lower = name.toLowerCase();
+    if (!readers.has(lower)) readers.set(lower, fieldReaderOf(endpoint, lower));
+    return { name, value, isIndirect, reading: readers.get(lower) };
   };
   const given = Object.entries(request.body).map(([name, value]): Parameter => {
     if (endpoint.freeForm) return { name, value };

@@ -15,8 +15,14 @@ async function setUp() {
   const audience = new Audience(site.vault.core);
   const checked: string[] = [];
   const ended: string[] = [];
-  const join = async (name: string, tenant: string, path: string, interest: Partial<Interest> = {}) => {
-    const policy = `${eventPolicy([path])}path "kv/hidden" { capabilities = ["deny"] }`;
+  const join = async (
+    name: string,
+    tenant: string,
+    path: string,
+    interest: Partial<Interest> = {},
+    more = '',
+  ) => {
+    const policy = `${eventPolicy([path])}path "kv/hidden" { capabilities = ["deny"] }${more}`;
     await site.write(`sys/policy/${name}`, { policy });
     const token = (await site.write('auth/token/create', { policies: [name] })).text('auth.client_token');
     const request = testRequest({ operation: 'read', path: 'sys/events/subscribe/*', token });
@@ -93,4 +99,19 @@ test('a filter that is too costly for a long path ends only its own subscription
   for (const path of ['kv/a', `kv/${'a'.repeat(4000)}`])
     await audience.deliver({ ...EVENT, metadata: { path, data_path: path } }, undefined, 1, UNPACED);
   assert.deepEqual([checked, ended], [['neighbor', 'neighbor'], ['large']]);
+});
+
+test('a policy that is too costly for an event ends its own subscription, and no other', async () => {
+  const { audience, checked, ended, join } = await setUp();
+  const types = JSON.stringify([`*ab${'a'.repeat(50_000)}*`]);
+  const costly = `path "kv/a" { capabilities = ["subscribe"]\nsubscribe_event_types = ${types} }`;
+  await join('costly', 'red', 'kv/*', {}, costly);
+  await join('neighbor', 'blue', 'kv/*');
+  await audience.deliver(
+    { ...EVENT, type: 'a'.repeat(100_000), metadata: { path: 'kv/a' } },
+    undefined,
+    1,
+    UNPACED,
+  );
+  assert.deepEqual([checked, ended], [['neighbor'], ['costly']]);
 });

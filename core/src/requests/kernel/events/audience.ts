@@ -212,7 +212,13 @@ export class Audience {
         this.#cachedGrant(subscriber, namespace) ?? (await this.#loadGrant(subscriber, namespace));
       if (grant === undefined) continue;
       const shown = shownTo(subscriber, event);
-      if (!this.#charged(subscriber, 0, () => allows(grant.acl, event) && this.#wants(subscriber, shown)))
+      if (
+        !this.#charged(
+          subscriber,
+          0,
+          () => this.#allows(subscriber, grant, event) && this.#wants(subscriber, shown),
+        )
+      )
         continue;
       if (!grant.isLocked) {
         subscriber.sink.take(shown);
@@ -267,6 +273,15 @@ export class Audience {
     if (cost > 0 && this.#all.has(subscriber))
       this.#work.set(subscriber, (this.#work.get(subscriber) ?? 0) + cost);
     return passes;
+  }
+
+  #allows(subscriber: Subscriber, { acl }: Grant, event: Event): boolean {
+    try {
+      return allows(acl, event);
+    } catch (failure) {
+      this.#end(subscriber, endingFor(failure));
+      return false;
+    }
   }
 
   #wants(subscriber: Subscriber, event: Event): boolean {

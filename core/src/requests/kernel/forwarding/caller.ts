@@ -6,6 +6,7 @@
  * immediately.
  */
 
+import type { Charge } from '../../../base/charge.ts';
 import { invalidToken } from '../../../base/refusal.ts';
 import { type IdentityOfToken, identityOfToken } from '../../../model/identity/entity.ts';
 import { callerWith, identityOfLogin } from '../../../model/logical/caller.ts';
@@ -42,7 +43,12 @@ export async function describeCaller(tx: ReadTx, caller: Caller): Promise<Forwar
 }
 
 /** On the primary: rebuilds the caller. Throws Refusal 403 if the entity is disabled or deleted. */
-export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCaller): Promise<Caller> {
+export async function callerFrom(
+  tx: ReadTx,
+  core: Core,
+  forwarded: ForwardedCaller,
+  charge?: Charge,
+): Promise<Caller> {
   const { type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace } =
     forwarded;
   if (!(await liveChain(tx, namespace))) throw invalidToken();
@@ -51,7 +57,7 @@ export async function callerFrom(tx: ReadTx, core: Core, forwarded: ForwardedCal
     ...{ type, policies, entityId, noIdentityPolicies, displayName, creationTime, expireTime, namespace },
   };
   const identity = { facts: { namespace, entityId, aliases: forwarded.aliases }, read: identityFrom };
-  return callerWith(tx, core.memory, { token, tokenText: '' }, identity, core.env);
+  return callerWith(tx, core.memory, { token, tokenText: '' }, identity, core.env, charge);
 }
 
 const NO_TOKEN = {

@@ -76,7 +76,7 @@ export async function adoptCaller(pass: Pass): Promise<void> {
   assert(tx !== undefined, 'a caller is adopted in a transaction');
   const caller = request.forwarded?.kind === 'request' ? request.forwarded.caller : undefined;
   if (caller === undefined) throw permissionDenied();
-  pass.caller = await callerFrom(tx, core, caller);
+  pass.caller = await callerFrom(tx, core, caller, pass.request.charge);
 }
 
 /** Writes what an identity call asks for, or the entity of a forwarded login. */

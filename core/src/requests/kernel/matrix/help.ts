@@ -3,6 +3,7 @@
  * and reveals only that a mount exists.
  */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
@@ -49,7 +50,7 @@ export async function helpTarget({ core, router, help }: HelpDeps, request: Requ
   }
   const page = async (): Promise<Response> => {
     if (found === undefined) throw notFound();
-    const rest = found.rest.replace(/\/+$/, '');
+    const rest = withoutTrailingSlashes(found.rest);
     const match = router.find(backendOf(found.mount), rest);
     if (match === undefined && rest !== '') throw notFound();
     const bare = help(match?.route, found.mount, request.path);

@@ -17,6 +17,7 @@ import {
 } from '../../../base/refusal.ts';
 import { createScope } from '../../../base/scope.ts';
 import { OverShare } from '../../../base/shares.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import { seconds } from '../../../base/time.ts';
 import type { AuditRecord } from '../../../model/audit/broker.ts';
 import { countEntity, countLease } from '../../../model/leases/creation-metrics.ts';
@@ -81,7 +82,7 @@ function txOf(pass: Pass): Tx {
 }
 
 async function findCaller(pass: Pass): Promise<Caller | undefined> {
-  const { token, remoteAddress } = pass.request;
+  const { token, remoteAddress, charge } = pass.request;
   if (token === undefined) return chargeAnonymous(pass.request);
   const tx = txOf(pass);
   const { clock, metrics } = pass.core.env;
@@ -90,10 +91,11 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
   const found = clock.monotonic();
   metrics.sample('vault.token.lookup', found - begun);
-  if (entry === undefined || (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)))
+  if (entry === undefined) return chargeAnonymous(pass.request);
+  charge?.identify(ownerOfToken(entry));
+  if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs, stepMeter(charge)))
     return chargeAnonymous(pass.request);
-  pass.request.charge?.identify(ownerOfToken(entry));
-  const caller = await callerOf(tx, pass.core.memory, entry, token, pass.core.env);
+  const caller = await callerOf(tx, pass.core.memory, entry, token, pass.core.env, charge);
   const loaded = clock.monotonic();
   // Policies are loaded together, so each gets an equal share of the time.
   const { length } = caller.policies;

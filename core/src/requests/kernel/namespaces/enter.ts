@@ -4,6 +4,7 @@
  * usual.
  */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { type Namespace, namespacePath, namespaceSuffixOf } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -174,9 +175,9 @@ function inside(request: Request, namespace: Namespace | undefined, path: string
 
 async function mountOf(tx: ReadTx, { operation, path }: Request): Promise<FoundMount | undefined> {
   if (path.startsWith('sys/')) return systemMountOf(path);
-  return await findMount(tx, operation === 'list' ? path.replace(/\/+$/, '') : path);
+  return await findMount(tx, operation === 'list' ? withoutTrailingSlashes(path) : path);
 }
 
 function systemMountOf(path: string): FoundMount {
-  return { mount: SYSTEM_MOUNT, rest: path.slice('sys/'.length).replace(/\/+$/, '') };
+  return { mount: SYSTEM_MOUNT, rest: withoutTrailingSlashes(path.slice('sys/'.length)) };
 }

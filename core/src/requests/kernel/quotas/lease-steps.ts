@@ -3,6 +3,7 @@
  * refusal ends the transaction, so nothing is stored.
  */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { assert } from '../../../base/assert.ts';
 import { base62 } from '../../../base/ids.ts';
 import { namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
@@ -82,7 +83,7 @@ function leaseOfToken(pass: Pass, token: TokenEntry, role: string): NewLease {
 /** An ID that no stored lease has. `path` is relative to the root namespace. */
 function placeholder({ core, request }: Pass, path: string): string {
   return withNamespaceSuffix(
-    `${path.replace(/\/+$/, '')}/${base62(core.env.entropy, RANDOM_LENGTH)}`,
+    `${withoutTrailingSlashes(path)}/${base62(core.env.entropy, RANDOM_LENGTH)}`,
     request.namespace,
   );
 }

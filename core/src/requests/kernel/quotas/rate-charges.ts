@@ -4,6 +4,7 @@
  * cluster without limits reads nothing.
  */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { type Namespace, namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -87,7 +88,7 @@ export function plainCharges({ config, root }: RateRules, request: Request): rea
 }
 
 function bare(path: string): string {
-  return path.replace(/\/+$/, '');
+  return withoutTrailingSlashes(path);
 }
 
 function startsWithAny(path: string, prefixes: readonly string[] = []): boolean {

@@ -6,6 +6,7 @@
 
 import { accessIn, type NodeState, type OperationDeclaration, type OperationName } from '@holdfast/api';
 import { ABSENT_PATHS, findAbsent, notInHoldfast } from '@holdfast/api/absent';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { NotActive, needsWriter, Refusal } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { lacksScan, NO_CONTENT, type Request } from '../../../model/logical/request.ts';
@@ -48,7 +49,7 @@ export function systemDeclaration(
   operation: OperationName,
 ): OperationDeclaration | undefined {
   if (!path.startsWith('sys/')) return undefined;
-  return router.find('sys', path.slice(4).replace(/\/+$/, ''))?.route.endpoint.operations[operation];
+  return router.find('sys', withoutTrailingSlashes(path.slice(4)))?.route.endpoint.operations[operation];
 }
 
 /** A request in its namespace, and the target that serves it. */
@@ -127,7 +128,7 @@ async function targetOf(
   facts: RoutingFacts,
 ): Promise<Target> {
   const { operation, path } = request;
-  const bare = operation === 'list' || path.startsWith('sys/') ? path.replace(/\/+$/, '') : path;
+  const bare = operation === 'list' || path.startsWith('sys/') ? withoutTrailingSlashes(path) : path;
   if (found === undefined) {
     // As in Vault, a read of a filtered mount finds no value.
     const reads = operation === 'read' || operation === 'list';

@@ -5,6 +5,7 @@
  */
 
 import type { Endpoint, OperationDeclaration } from '@holdfast/api';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import type { Context, Handler } from '../../../model/logical/context.ts';
 import type { Request } from '../../../model/logical/request.ts';
@@ -68,7 +69,7 @@ async function readTarget(
   // No paths filter could be checked for a mount that is gone.
   if (request.forwarded) throw notInSnapshot();
   const { core } = deps;
-  const path = request.operation === 'list' ? request.path.replace(/\/+$/, '') : request.path;
+  const path = request.operation === 'list' ? withoutTrailingSlashes(request.path) : request.path;
   const removed = await readSnapshot(core, id, (past) =>
     core.store.read((now) => removedMount(now, past, request.namespace, path)),
   );

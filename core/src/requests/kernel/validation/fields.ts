@@ -136,7 +136,10 @@ function parsedObjects(name: string, field: Field, value: unknown): unknown {
     }
   };
   if (isText(value)) return parse(value);
-  return Array.isArray(value) && value.length > 0 && value.every(isText) ? value.flatMap(parse) : value;
+  if (!Array.isArray(value) || value.length === 0 || !value.every(isText)) return value;
+  // The limits hold for all texts together. Each must still be valid by itself.
+  if (value.length > 1) parse(`[${value.join()}]`);
+  return value.flatMap(parse);
 }
 
 function convert(name: string, field: Field, given: unknown): unknown {

@@ -1,5 +1,6 @@
 /** Resolves the namespace that a request names in its path or in a field. */
 
+import { trimSlashes } from '@holdfast/api/text';
 import { namespacePath } from '../../../base/namespace.ts';
 import { SHARED_SUBJECT, type Subject, subjectOfMounts } from '../../../model/logical/subject.ts';
 import { builtinMount, holdsNamespace } from '../../../model/mounts/builtin.ts';
@@ -8,7 +9,7 @@ import { descend, type NamespaceEntry } from '../../../model/namespaces/registry
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
 function folderOf(given: string): string {
-  const bare = given.replace(/^\/+|\/+$/g, '');
+  const bare = trimSlashes(given);
   return bare === '' ? '' : `${bare}/`;
 }
 

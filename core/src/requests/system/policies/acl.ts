@@ -8,6 +8,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { parseInTurn } from '../../../model/policy/compiled-policy.ts';
 import { invisiblePathWarnings } from '../../../model/policy/invisible-paths.ts';
 import {
   deletePolicy,
@@ -85,10 +86,7 @@ export async function writePolicy(
   const renamed = fields.name === name ? [] : [`policy name was converted to ${name}`];
   return warnedWith200(
     [...renamed, ...remarks, ...warnings],
-    [
-      ...resetWarnings(fields, before, settings),
-      ...(await runPaced(invisiblePathWarnings(text), paceOf(env))),
-    ],
+    [...resetWarnings(fields, before, settings), ...(await invisibleIn(call, text))],
   );
 }
 
@@ -101,8 +99,14 @@ async function patchPolicy(call: PolicyCall): Promise<Response> {
   checkVersion({ ...fields, cas_required: false }, before);
   const text = fields.policy === undefined ? before.text : policyText(fields.policy);
   const warnings = await storeVersion(call, before, text, patchedSettings(fields, before, now));
-  const invisible = await runPaced(invisiblePathWarnings(text), paceOf(env));
+  const invisible = await invisibleIn(call, text);
   return { status: 200, data: null, warnings: [...warnings, ...invisible] };
+}
+
+function invisibleIn({ core, tx, env }: PolicyCall, text: string): Promise<readonly string[]> {
+  return parseInTurn(core.memory, tx.namespace, text, () =>
+    runPaced(invisiblePathWarnings(text), paceOf(env)),
+  );
 }
 
 /** Stores a new version, and returns the warnings about its text. */

@@ -6,6 +6,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { backendOf, findMount } from '../../../model/mounts/table.ts';
 import { descend } from '../../../model/namespaces/registry.ts';
 import { explain } from '../../../model/policy/compile.ts';
+import { parseInTurn } from '../../../model/policy/compiled-policy.ts';
 import type { Permissions } from '../../../model/policy/permissions.ts';
 import { isTemplated, readPolicy } from '../../../model/policy/policy.ts';
 import { compileRules } from '../../../model/policy/rule-index.ts';
@@ -17,21 +18,24 @@ import { policyText } from './acl.ts';
 import { givenSemantics } from './acl-settings.ts';
 
 export const policiesCheckRoute = systemRoute(sysPoliciesCheck, {
-  update: async ({ tx, fields, env, core, caller }) => {
+  update: async ({ tx, fields, env, core, caller, request }) => {
     const path = fields.path.replace(/^\/+/, '');
     if (path === '') throw badRequest('missing path');
     const pace = paceOf(env);
     const [matching, now] = [{ semantics: givenSemantics(fields.semantics) }, env.clock.now()];
-    const parsed = await runPaced(readPolicy(policyText(fields.policy)), pace);
-    const live = parsed.rules.filter(({ expireTime = Infinity }) => expireTime > now);
-    const rules = await mapPaced(live, pace, (rule) => ({ ...rule, matching }));
-    const index = await runPaced(compileRules(rules, undefined), pace);
-    const { capabilities, rule } = explain(index, await policyPathOf({ tx, core }, path));
+    const [text, asked] = [policyText(fields.policy), await policyPathOf({ tx, core }, path)];
+    const { capabilities, rule, templated } = await parseInTurn(core.memory, tx.namespace, text, async () => {
+      const parsed = await runPaced(readPolicy(text), pace);
+      const live = parsed.rules.filter(({ expireTime = Infinity }) => expireTime > now);
+      const rules = await mapPaced(live, pace, (one) => ({ ...one, matching }));
+      const index = await runPaced(compileRules(rules, undefined), pace);
+      return { ...explain(index, asked, request.charge), templated: rules.filter(isTemplated) };
+    });
     const data: PolicyCheck = {
       capabilities,
       rule: rule?.path ?? null,
       constrained: rule !== undefined && isConstrained(rule.permissions),
-      templated_rules: rules.filter(isTemplated).map((templated) => templateText(templated.path)),
+      templated_rules: templated.map((one) => templateText(one.path)),
       suggested_path: await kvPath({ tx, core, caller }, path),
     };
     return { data };

@@ -11,6 +11,9 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { policyText } from './acl.ts';
 
+/** The text is parsed in one step for each password. */
+const TEXT_LENGTH_MAX = 64 * 1024;
+
 export const policiesPasswordRoute = systemRoute(sysPoliciesPassword, {
   list: async ({ tx }) => ({ data: { keys: await tx.list(PASSWORD_POLICIES) } }),
 });
@@ -24,6 +27,8 @@ export const policiesPasswordNameRoute = systemRoute(sysPoliciesPasswordName, {
         '"entropy_source" is not supported by Holdfast: all entropy comes from the operating system',
       );
     const policy = policyText(fields.policy);
+    if (policy.length > TEXT_LENGTH_MAX)
+      throw badRequest(`invalid password policy: it is longer than ${TEXT_LENGTH_MAX} characters`);
     parsePasswordPolicy(policy);
     putJson(tx, PASSWORD_POLICIES + fields.name, { policy, ...(entropy_source && { entropy_source }) });
     return NO_CONTENT;

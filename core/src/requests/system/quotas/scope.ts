@@ -4,6 +4,7 @@
  * mount, and stores only for itself.
  */
 
+import { trimSlashes } from '@holdfast/api/text';
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
@@ -236,7 +237,7 @@ function featureOf({ namespace }: ReadTx, quota: Quotas[QuotaType]): Feature | u
 
 /** The namespace that `given` leads into, the rest with a trailing slash, and its mount. */
 async function resolveQuotaPath(tx: ReadTx, given: string) {
-  const bare = given.trim().replace(/^\/+|\/+$/g, '');
+  const bare = trimSlashes(given.trim());
   const { chain, rest: inside } = await descendShown(tx, tx.namespace, bare === '' ? '' : `${bare}/`);
   const last = chain.at(-1);
   if (last?.isDeleting)

@@ -88,15 +88,14 @@ export async function refuseKeyEscape(
   for (const { path, operations } of own) {
     if (parameter === undefined || !path.includes(parameter) || path === rule.folder + parameter) continue;
     const used = USE_CAPABILITIES.filter((one) => one !== 'delete' && one in operations);
-    let pairs: (readonly [string, string])[] = [['', '']];
-    for (const [at, segment] of path.split('/').entries()) {
+    const choices = path.split('/').map((segment, at): readonly Paths[] => {
+      if (segment === parameter) return [[from, to]];
       const values = segment.startsWith('{')
-        ? new Set([UNNAMED, ...named.flatMap((one) => one[at] ?? [])])
+        ? [UNNAMED, ...named.flatMap((one) => one[at] ?? [])]
         : [segment];
-      const steps = segment === parameter ? [[from, to]] : [...values].map((value) => [value, value]);
-      pairs = pairs.flatMap(([a, b]) => steps.map(([x, y]) => [`${a}/${x}`, `${b}/${y}`] as const));
-    }
-    for (const [original, copy] of pairs) {
+      return [...new Set(values)].map((value) => [value, value]);
+    });
+    for (const [original, copy] of pathPairs(choices)) {
       if (escapes(acl.permissions({ path: original }), acl.permissions({ path: copy }), used))
         throw escaping(base + original.slice(1), base + copy.slice(1));
       await pace();
@@ -109,4 +108,16 @@ function escaping(original: string, copy: string): Refusal {
   return deniedByPolicy(
     `a copy must not escape the policies of this token, which treat ${shown(copy)} differently from ${shown(original)}`,
   );
+}
+
+/** Of the original and of the copy. */
+type Paths = readonly [string, string];
+
+/** Yields the paths for all combinations of segments one by one, because a policy can name too many to hold. */
+function* pathPairs(
+  [first, ...rest]: readonly (readonly Paths[])[],
+  [a, b]: Paths = ['', ''],
+): Generator<Paths> {
+  if (first === undefined) yield [a, b];
+  for (const [x, y] of first ?? []) yield* pathPairs(rest, [`${a}/${x}`, `${b}/${y}`]);
 }

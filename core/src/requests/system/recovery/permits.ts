@@ -2,6 +2,7 @@
 
 import { isWithin, type Namespace, namespaceId, namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, deniedByPolicy, invalidToken, type Refusal } from '../../../base/refusal.ts';
+import { stepMeter } from '../../../base/step-meter.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
@@ -70,7 +71,8 @@ export function allowsBody(
 ): boolean {
   const request = { operation: 'update', path, body, query: {}, wrapTtlMs: undefined } as const;
   const given = accessQuestion(match.route.endpoint, match.parameters, request).parameters?.() ?? [];
-  return namesPermitted(constraints, given) && valuesPermitted(constraints, given);
+  const spend = stepMeter();
+  return namesPermitted(constraints, given, spend) && valuesPermitted(constraints, given, spend);
 }
 
 /** The caller's permissions. It caches the policies that it has read, so long work creates a new instance for each step. */

@@ -8,11 +8,13 @@
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
 import { OUTAGE_STATUS, Outage, statusForFailure } from '../../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
+import { stepMeter } from '../../../../base/step-meter.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
+import type { Client } from '../../token-parameters.ts';
 import { checkBoundCidrs } from '../../token-parameters.ts';
 import { claimAt } from '../claims.ts';
 import { type Config, getConfig, hasBrowserLogins, issuerOf } from '../config.ts';
@@ -43,7 +45,7 @@ type CallbackInput = {
   readonly state: string;
   readonly code: string;
   readonly clientNonce: string;
-  readonly remoteAddress: string;
+  readonly client: Client;
 };
 
 /** Verified claims from the issuer of this configuration. */
@@ -66,18 +68,17 @@ async function prepareCallback({ view, fields, request }: Call): Promise<Callbac
   const config = await getConfig(view);
   if (config === undefined) throw failed('Could not load configuration');
   const { state = '', code = '', client_nonce: clientNonce = '' } = fields;
-  const { remoteAddress } = request;
-  return { config, state, code, clientNonce, remoteAddress };
+  return { config, state, code, clientNonce, client: request };
 }
 
 async function verifyCallback(input: CallbackInput, external: ExternalContext): Promise<VerifiedLogin> {
-  const { config, state, clientNonce, remoteAddress } = input;
+  const { config, state, clientNonce, client } = input;
   const login = takeLogin(external, state);
   if (login === undefined || !hasBrowserLogins(config)) throw failed(NO_STATE);
   if (login.clientNonce !== '' && login.clientNonce !== clientNonce) throw badRequest('invalid client_nonce');
   const role = await external.read((view) => getRole(view, login.role));
   if (role === undefined) throw failed('Role could not be found');
-  checkBoundCidrs(role.token, remoteAddress);
+  checkBoundCidrs(role.token, client);
   try {
     const discovery = await discover(external, issuerOf(external.instance, config));
     return { config, name: login.role, ...(await claimsOf(external, input, login, role, discovery)) };
@@ -161,11 +162,11 @@ async function handle(
   checkUnchanged(config, found);
   const role = await getRole(view, name);
   if (role === undefined) throw failed('Role could not be found');
-  checkBoundCidrs(role.token, request.remoteAddress);
+  checkBoundCidrs(role.token, request);
   if (role.boundSubject !== '' && role.boundSubject !== claims['sub']) {
     throw failed('sub claim does not match bound subject');
   }
-  return { grant: grantFor(name, role, claims, config, fetched) };
+  return { grant: grantFor(name, role, claims, config, fetched, stepMeter(request.charge)) };
 }
 
 type Posted = {

@@ -7,6 +7,7 @@ import { isObject, messageOf } from '@holdfast/api/values';
 import { fromBase64Lines, tryText } from '../../../../base/bytes.ts';
 import { parseJsonExact } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import type { StepMeter } from '../../../../base/step-meter.ts';
 import { parseDuration } from '../../../../base/time.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { parseTemplate, type TemplateIdentity } from '../../../../model/policy/template.ts';
@@ -24,6 +25,9 @@ const RESERVED_CLAIMS: readonly string[] = [
   'c_hash',
 ];
 
+/** Steps of evaluation for a character of the claims, which is written, parsed, and then written and signed. */
+const CHARACTER_STEPS = 2;
+
 export const EMPTY_IDENTITY: TemplateIdentity = {
   entity: { id: '', name: '', metadata: {}, aliases: [] },
   groups: [],
@@ -36,26 +40,30 @@ export function plainTemplate(template: string): string {
 }
 
 /** Throws Refusal 400 if no token could be created with `template`. */
-export function checkClaims(template: string, now: number): void {
-  const claims = parsedClaims(template, EMPTY_IDENTITY, now);
+export function checkClaims(template: string, now: number, spend: StepMeter): void {
+  const claims = parsedClaims(template, EMPTY_IDENTITY, now, spend);
   const reserved = Object.keys(claims).find((name) => RESERVED_CLAIMS.includes(name));
   if (reserved === undefined) return;
   throw badRequest(`top level key "${reserved}" not allowed. Restricted keys: ${RESERVED_CLAIMS.join(', ')}`);
 }
 
 /** The claims that `template` adds for `identity`. A name may come from the identity, so reserved ones are left out here too. */
-export function claimsOf(template: string, identity: TemplateIdentity, now: number): Json {
-  const claims = Object.entries(parsedClaims(template, identity, now));
+export function claimsOf(template: string, identity: TemplateIdentity, now: number, spend: StepMeter): Json {
+  const claims = Object.entries(parsedClaims(template, identity, now, spend));
   return Object.fromEntries(claims.filter(([name]) => !RESERVED_CLAIMS.includes(name)));
 }
 
-function parsedClaims(template: string, identity: TemplateIdentity, now: number): Json {
+function parsedClaims(template: string, identity: TemplateIdentity, now: number, spend: StepMeter): Json {
   if (template === '') return {};
+  spend(CHARACTER_STEPS * template.length);
   const parts = parseTemplate(template);
   if (parts === undefined) throw wrong('unbalanced templating characters');
-  const json = parts
-    .map(({ kind, text }) => (kind === 'text' ? text : JSON.stringify(directiveValue(text, identity, now))))
-    .join('');
+  const filled = (directive: string) => {
+    const value = JSON.stringify(directiveValue(directive, identity, now));
+    spend(identity.entity.aliases.length + CHARACTER_STEPS * value.length);
+    return value;
+  };
+  const json = parts.map(({ kind, text }) => (kind === 'text' ? text : filled(text))).join('');
   const claims = parsedJson(json);
   if (!isObject(claims)) {
     throw badRequest('error parsing template JSON: a template is a JSON object, such as {"name": ...}');

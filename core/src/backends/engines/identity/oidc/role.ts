@@ -3,6 +3,7 @@
 import { identityOidcRole, identityOidcRoles } from '@holdfast/api/endpoints/identity-oidc';
 import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import { stepMeter } from '../../../../base/step-meter.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../model/logical/external-call.ts';
@@ -51,13 +52,19 @@ export const oidcRoleRoute = route(
 type Change = { readonly before: OidcRole | undefined; readonly role: OidcRole; readonly key: NamedKey };
 
 /** Applies a write to a role, and returns it with the key that it names. Throws Refusal 400 if it is invalid. */
-async function changeOf({ tx, env, fields, given }: Context<typeof identityOidcRole>): Promise<Change> {
+async function changeOf({
+  tx,
+  env,
+  fields,
+  given,
+  request,
+}: Context<typeof identityOidcRole>): Promise<Change> {
   checkPlainName(fields.name);
   const before = await getRole(tx, fields.name);
   const keyName = fields.key ?? before?.key ?? '';
   if (keyName === '') throw badRequest('the key parameter is required');
   const template = plainTemplate(fields.template ?? before?.template ?? '');
-  checkClaims(template, env.clock.now());
+  checkClaims(template, env.clock.now(), stepMeter(request.charge));
   const ttlMs = before === undefined || given.has('ttl') ? fields.ttl : before.ttlMs;
   checkDuration('ttl', ttlMs);
   const key = await getNamedKey(tx, keyName);

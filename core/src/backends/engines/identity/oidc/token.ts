@@ -3,6 +3,7 @@
 import { identityOidcToken } from '@holdfast/api/endpoints/identity-oidc';
 import { sameNamespace } from '../../../../base/namespace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
+import { stepMeter } from '../../../../base/step-meter.ts';
 import { seconds } from '../../../../base/time.ts';
 import { identityOfLogin } from '../../../../model/logical/caller.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
@@ -46,7 +47,7 @@ async function prepareToken({
   const now = env.clock.now();
   const { issuer } = await identityTokenUrls(tx, here);
   const claims: Json = {
-    ...claimsOf(role.template, identity, now),
+    ...claimsOf(role.template, identity, now, stepMeter(here.request.charge)),
     ...standardClaims({
       namespace: tx.namespace,
       issuer,

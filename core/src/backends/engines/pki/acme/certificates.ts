@@ -2,6 +2,7 @@
 
 import { EMPTY, equalConstantTime, fromBase64, toHex } from '../../../../base/bytes.ts';
 import { addressBytes } from '../../../../base/cidr.ts';
+import { type StepMeter, stepMeter } from '../../../../base/step-meter.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import { readCertificate } from '../../../../base/x509/certificate.ts';
 import type { SigningRequest } from '../../../../base/x509/signing-request.ts';
@@ -34,7 +35,12 @@ function comparable(name: string): string {
 }
 
 /** Builds the certificate request. The names come from the order, and the CSR must request exactly these. */
-function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): CertificateFields {
+function certificateRequestOf(
+  order: Order,
+  csr: SigningRequest,
+  role: Role,
+  spend: StepMeter,
+): CertificateFields {
   const ordered = order.authorizations.map(({ identifier }) => identifier);
   const { dnsNames, ipAddresses, emailAddresses, uris } = csr.alternativeNames;
   const { commonName } = csr.subjectNames;
@@ -52,7 +58,7 @@ function certificateRequestOf(order: Order, csr: SigningRequest, role: Role): Ce
   const valuesOf = (wanted: Identifier['type']) =>
     ordered.filter(({ type }) => type === wanted).map(({ value }) => value);
   const fitting = valuesOf('dns').filter(
-    (name) => name.length <= COMMON_NAME_LENGTH_MAX && allowsCommonName(role, name),
+    (name) => name.length <= COMMON_NAME_LENGTH_MAX && allowsCommonName(role, name, spend),
   );
   return {
     common_name: fitting.find((name) => name === commonName.toLowerCase()) ?? fitting[0],
@@ -81,13 +87,17 @@ export function finalizeOrder(message: Message): Promise<Response> {
     const role = { ...directory.role, require_cn: false, not_after: rfc3339(end) };
     const context = { ...times, view, instance: message.external.instance };
     const authority = await authorityFor(context, directory.issuerId);
-    const sign = await planLeaf(context, {
-      role,
-      authority,
-      wish: certificateRequestOf(old, csr, role),
-      key: csr.key,
-      isLenient: true,
-    }).catch(refusedAs('badCSR'));
+    const sign = await planLeaf(
+      context,
+      {
+        role,
+        authority,
+        wish: certificateRequestOf(old, csr, role, stepMeter(message.charge)),
+        key: csr.key,
+        isLenient: true,
+      },
+      message.charge,
+    ).catch(refusedAs('badCSR'));
     const { serial, notAfter } = await sign(csr.publicKey).catch(refusedAs('rejectedIdentifier'));
     const order = { ...old, issued: { serial, notAfter, issuerId: directory.issuerId } };
     putOrder(view, order);

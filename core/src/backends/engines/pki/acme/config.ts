@@ -1,6 +1,7 @@
 /** config/acme, and the role and issuer that an ACME directory URL selects. */
 
 import { ACME_SETTINGS, pkiConfigAcme } from '@holdfast/api/endpoints/pki-acme';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { addressBytes, isCidr } from '../../../../base/cidr.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Route, routes } from '../../../../model/logical/context.ts';
@@ -54,7 +55,7 @@ async function mountUrl(view: ReadTx): Promise<string> {
   const { path } = await clusterConfig.get(view);
   if (path === '')
     throw badRequest("ACME feature requires local cluster 'path' field configuration to be set");
-  return path.replace(/\/*$/, '/');
+  return `${withoutTrailingSlashes(path)}/`;
 }
 
 async function usableRole(view: ReadTx, name: string, before: string): Promise<Role> {

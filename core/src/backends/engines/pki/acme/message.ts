@@ -2,7 +2,9 @@
  * Verifies the signature, nonce and URL of an ACME request. An `Exchange` is the request's context before that, and a `Message`
  * is the verified request.
  */
+
 import type { pkiAcmeMessage } from '@holdfast/api/endpoints/pki-acme';
+import type { Charge } from '../../../../base/charge.ts';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
@@ -22,6 +24,7 @@ export type Exchange = {
   readonly directory: Directory;
   /** The URL of this request. */
   readonly url: string;
+  readonly charge: Charge | undefined;
 };
 
 export type Message = Exchange & {

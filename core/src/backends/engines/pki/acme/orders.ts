@@ -4,6 +4,7 @@ import { toBase64Url } from '../../../../base/bytes.ts';
 import { addressBytes } from '../../../../base/cidr.ts';
 import type { Env } from '../../../../base/env.ts';
 import { uuid } from '../../../../base/ids.ts';
+import { type StepMeter, stepMeter } from '../../../../base/step-meter.ts';
 import { rfc3339 } from '../../../../base/time.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -50,7 +51,7 @@ export async function ownOrder(view: ReadTx, account: Account, id = ''): Promise
   return order;
 }
 
-function identifierIn(role: Role, given: Json): Identifier {
+function identifierIn(role: Role, given: Json, spend: StepMeter): Identifier {
   const { type } = given;
   const value = textAt(given, 'value').toLowerCase();
   if (type !== 'dns' && type !== 'ip')
@@ -64,7 +65,7 @@ function identifierIn(role: Role, given: Json): Identifier {
       : asciiHost(value) === value && !/(?:^|\.)(?:\d*|0x[\da-f]*)$/.test(value);
   if (!isWellFormed)
     throw problem('malformed', `${JSON.stringify(value.slice(0, 256))} is not an identifier of type ${type}`);
-  if (!(type === 'ip' ? address && allowsAddress(role, address) : allowsName(role, value)))
+  if (!(type === 'ip' ? address && allowsAddress(role, address, spend) : allowsName(role, value, spend)))
     throw problem('rejectedIdentifier', `the role will not issue a certificate for ${value}`);
   return { type, value };
 }
@@ -80,9 +81,10 @@ export function newOrder(message: Message): Promise<Response> {
     if (notBefore || notAfter) throw problem('malformed', 'NotBefore and NotAfter are not supported');
     if (!Array.isArray(identifiers) || identifiers.length === 0 || identifiers.length > IDENTIFIERS_MAX)
       throw problem('malformed', `an order has 1 to ${IDENTIFIERS_MAX} identifiers`);
+    const spend = stepMeter(message.charge);
     const distinct = new Map(
       identifiers
-        .map((one) => identifierIn(directory.role, objectFields(one)))
+        .map((one) => identifierIn(directory.role, objectFields(one), spend))
         .map((one) => [one.value, one]),
     );
     const order: Order = {

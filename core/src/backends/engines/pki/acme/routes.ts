@@ -78,7 +78,7 @@ function acmeHandler<E extends AcmeEndpoint>(
     const directory = await external.read((view) => directoryAt(view, call.fields as DirectoryParameters));
     const url = directory.url + request.path.slice(mount.path.length + directory.path.length);
     const response = await respond(
-      { external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url },
+      { external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url, charge: request.charge },
       call,
     );
     return { ...response, headers: { link: `<${directory.url}directory>;rel="index"`, ...response.headers } };

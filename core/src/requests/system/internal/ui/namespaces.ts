@@ -38,7 +38,7 @@ async function read(call: Call): Promise<Response> {
 }
 
 /** The caller's Acl in each descendant where it has groups, and the namespaces on the way to those that grant anything. */
-async function aclsOfGroups({ tx, env, core }: Call, { token, policies }: Caller) {
+async function aclsOfGroups({ tx, env, core, request: { charge } }: Call, { token, policies }: Caller) {
   const [byPath, reached] = [new Map<string, Acl>(), new Set<string>()];
   if (token.entityId === '' || token.noIdentityPolicies) return { byPath, reached };
   const pace = paceOf(env);
@@ -49,9 +49,10 @@ async function aclsOfGroups({ tx, env, core }: Call, { token, policies }: Caller
     const path = relativeTo(tx.namespace, namespacePath(namespace));
     const applicable = applyingIn(namespace, memberships);
     await pace();
-    const { acl } = await withoutExpired(env, async (asOf) => ({
-      acl: await aclWith(tx, core.memory, identity, applicable, pace, asOf),
+    const loaded = await withoutExpired(env, async (asOf) => ({
+      acl: await aclWith(tx, core.memory, identity, applicable, pace, asOf, charge),
     }));
+    const acl = charge ? loaded.acl.chargedTo(charge) : loaded.acl;
     byPath.set(path, acl);
     if (acl.reaches(path)) for (let at = path; at !== ''; at = parentOf(at)) reached.add(at);
   }

@@ -20,7 +20,8 @@ async function read({
   // Groups of a descendant add policies that count only there.
   const below = given === '' || caller.token.entityId === '' ? undefined : await namespaceAt(tx, given);
   const descendantCaller =
-    below && (await callerOf(inNamespace(tx, below), core.memory, caller.token, '', core.env));
+    below &&
+    (await callerOf(inNamespace(tx, below), core.memory, caller.token, '', core.env, request.charge));
   const { root, exact_paths, glob_paths } = (
     descendantCaller?.acl ?? aclBelow(caller.acl, given)
   ).resultant();

@@ -1,5 +1,7 @@
 /** sys/plugins/reload/backend: reloads within one namespace. */
+
 import { sysPluginsReloadBackend } from '@holdfast/api/endpoints/sys-plugins-catalog';
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { badRequest } from '../../../../base/refusal.ts';
 import { withSubject } from '../../../../model/logical/context.ts';
 import { quoted } from '../../../../model/mounts/mount-path.ts';
@@ -15,7 +17,7 @@ async function reloadedBy({ tx, fields }: SystemContext<typeof sysPluginsReloadB
   if (plugin !== '') return { namespaceId, name: plugin };
   const mounts = [];
   for (const given of paths) {
-    const path = `${given.replace(/^sys\/(?=auth\/)/, '').replace(/\/+$/, '')}/`;
+    const path = `${withoutTrailingSlashes(given.replace(/^sys\/(?=auth\/)/, ''))}/`;
     const found = await findMount(tx, path);
     if (found === undefined) throw badRequest(`cannot fetch mount entry on ${quoted(path)}`);
     mounts.push(found.mount);

@@ -54,7 +54,7 @@ export async function currentIdentity(
 
 /** The claims of the authorized scopes that the provider still supports. Throws OAuthError when two set the same claim. */
 export async function authorizedClaims(
-  call: Pick<Context, 'tx' | 'env'>,
+  call: Pick<Context, 'tx' | 'env' | 'request'>,
   authorization: Authorization,
   provider: Provider,
   identity: TemplateIdentity,

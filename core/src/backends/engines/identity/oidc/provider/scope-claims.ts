@@ -3,9 +3,10 @@
 import type { Env } from '../../../../../base/env.ts';
 import { paceOf } from '../../../../../base/pace.ts';
 import { Refusal } from '../../../../../base/refusal.ts';
+import { type StepMeter, stepMeter } from '../../../../../base/step-meter.ts';
+import type { Context } from '../../../../../model/logical/context.ts';
 import type { Json } from '../../../../../model/logical/request.ts';
 import type { TemplateIdentity } from '../../../../../model/policy/template.ts';
-import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { claimsOf } from '../claims.ts';
 import { scopes } from './entries.ts';
 
@@ -16,17 +17,18 @@ export type ScopeClaims = {
 };
 
 export async function scopeClaims(
-  { tx, env }: { readonly tx: ReadTx; readonly env: Env },
+  { tx, env, request }: Pick<Context, 'tx' | 'env' | 'request'>,
   names: Iterable<string>,
   identity: TemplateIdentity,
 ): Promise<ScopeClaims> {
   const pace = paceOf(env);
+  const spend = stepMeter(request.charge);
   const owners = new Map<string, string>();
   const claims = new Map<string, unknown>();
   let conflict: string | undefined;
   for (const name of names) {
     const template = (await scopes.get(tx, name))?.template ?? '';
-    for (const [claim, value] of Object.entries(rendered(env, name, template, identity))) {
+    for (const [claim, value] of Object.entries(rendered(env, name, template, identity, spend))) {
       if (owners.has(claim)) conflict ??= `"${claim}" in scopes "${owners.get(claim)}", "${name}"`;
       owners.set(claim, name);
       claims.set(claim, value);
@@ -41,11 +43,17 @@ export async function scopeClaims(
  * checked, but not for a real one. Terraform's documented example is such a template. As in Vault, the scope then adds no claims,
  * and the login continues.
  */
-function rendered(env: Env, scope: string, template: string, identity: TemplateIdentity): Json {
+function rendered(
+  env: Env,
+  scope: string,
+  template: string,
+  identity: TemplateIdentity,
+  spend: StepMeter,
+): Json {
   try {
-    return claimsOf(template, identity, env.clock.now());
+    return claimsOf(template, identity, env.clock.now(), spend);
   } catch (failure) {
-    if (!(failure instanceof Refusal)) throw failure;
+    if (!(failure instanceof Refusal) || failure.status !== 400) throw failure;
     const text =
       'the template of an OIDC scope gave invalid JSON and adds no claims; remove quotes around directives';
     env.log.write('warn', text, { scope });

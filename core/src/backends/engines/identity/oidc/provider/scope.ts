@@ -1,6 +1,8 @@
 /** identity/oidc/scope. */
+
 import { identityOidcScope, identityOidcScopes } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
+import { stepMeter } from '../../../../../base/step-meter.ts';
 import { route } from '../../../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
@@ -21,12 +23,12 @@ export const scopeRoute = route(
         ? {}
         : { data: { description: scope.description, template: scope.template } };
     },
-    update: async ({ tx, env, fields }) => {
+    update: async ({ tx, env, fields, request }) => {
       const { name } = fields;
       if (name === OPENID_SCOPE) throw badRequest(`the "${name}" scope name is reserved`);
       const before = await scopes.get(tx, name);
       const template = plainTemplate(fields.template ?? before?.template ?? '');
-      checkClaims(template, env.clock.now());
+      checkClaims(template, env.clock.now(), stepMeter(request.charge));
       const description = fields.description ?? before?.description ?? '';
       putJson(tx, scopes.prefix + name, { template, description } satisfies Scope);
       return NO_CONTENT;
