@@ -160,6 +160,16 @@ describe('a replica', () => {
     assert.deepEqual(await contents(c.ledger), { 'shared/first': '1', 'shared/later': '3' });
   });
 
+  it('counts the same WAL as the node before it', async (t) => {
+    const { a, b } = await threeNodes(t);
+    await write(a.ledger, { 'shared/large': 'x'.repeat(5000) });
+    await write(a.ledger, { 'shared/small': 'x' });
+    await a.ledger.truncateBefore(2);
+    const sizes = (await a.ledger.read(2, 1e9)).map(({ bytes }) => bytes.length);
+    await b.takeOver();
+    assert.deepEqual(await b.ledger.logSize(5000), { bytes: sizes.reduce((x, y) => x + y), fitsFrom: 3 });
+  });
+
   it('trims the log, and appends nothing while idle', async (t) => {
     const { env, log, a, c } = await threeNodes(t);
     for (let n = 0; n < 5; n++) await write(a.ledger, { [`shared/${n}`]: 'x' });

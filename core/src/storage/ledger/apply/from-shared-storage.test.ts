@@ -37,6 +37,17 @@ describe('a ledger that another node writes', () => {
     assert.deepEqual(reader.epochs(), ledger.epochs());
   });
 
+  it('counts the WAL from before its start, and what the other node has written and truncated since', async () => {
+    const { ledger, disk } = await open();
+    for (const bytes of [9000, 5000]) await write(ledger, { 'shared/a': 'x'.repeat(bytes) });
+    const reader = await follower(disk);
+    await write(ledger, { 'shared/b': '1' });
+    await ledger.truncateBefore(2);
+    const sizes = (await ledger.read(2, 1e9)).map(({ bytes }) => bytes.length);
+    await takeOver(reader, disk);
+    assert.deepEqual(await reader.logSize(5000), { bytes: sizes.reduce((x, y) => x + y), fitsFrom: 3 });
+  });
+
   it('notices a resync that ends at the same position', async () => {
     const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
