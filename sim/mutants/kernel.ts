@@ -19,7 +19,7 @@ export const KERNEL_MUTANTS: readonly Mutant[] = [
   {
     name: 'audit-is-optional',
     file: 'requests/kernel/matrix/steps.ts',
-    find: '  } catch (failure) {\n    pass.auditFailed = true;\n    throw failure;\n  }\n  pass.auditedRequest = true;',
+    find: '  } catch (failure) {\n    pass.auditFailed = !(failure instanceof OverShare);\n    throw failure;\n  }\n  pass.auditedRequest = true;',
     replace: '  } catch {\n    // Never mind.\n  }\n  pass.auditedRequest = true;',
     breaks: 'a request runs although no audit device logged it',
     profile: 'audited',

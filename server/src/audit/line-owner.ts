@@ -12,9 +12,12 @@ export const STRANGERS = 'unauthorized callers';
 /** The owner of what is not an entry, or cannot be read, such as a compressed file. */
 export const UNKNOWN = 'unknown';
 const OPERATORS = 'operators';
+/** Every token may send what only this policy grants, and at several mounts. */
+const DEFAULT_POLICY = 'default policy';
+const ONLY_DEFAULT = '"granting_policies":[{"name":"default","namespace_id":"root","type":"acl"}]';
 
 const LOGIN = /"mount_class":"auth"(?:,"mount_is_external_plugin":true)?,"auth":\{/;
-const PLACE = /"namespace":\{"id":"\w+"(?:,"path":"([^/]*\/)[^}]*)?\},"path":"([^"]*)/g;
+const PLACE = /"namespace":\{"id":"\w+"(?:,"path":"([^/]*\/)(?:[^"\\]|\\.)*")?\},"path":"([^"]*)/g;
 const MOUNT = /"mount_point":"([^"]*)/;
 
 /** Returns the top-level namespace of a request. In the root namespace each mount is a tenant, and so is the cluster's management. */
@@ -22,12 +25,13 @@ export function ownerOfLine(line: string): string {
   const request = line.indexOf(',"request":{');
   if (request < 0) return UNKNOWN;
   if (line.endsWith('"omitted":true}')) return OPERATORS;
-  const isAuthorized = line.lastIndexOf('"granting_policies":[', request) >= 0;
-  if (!isAuthorized && !line.endsWith('"deferred":true}') && !LOGIN.test(line)) return STRANGERS;
+  const granting = line.lastIndexOf('"granting_policies":[', request);
+  if (granting < 0 && !line.endsWith('"deferred":true}') && !LOGIN.test(line)) return STRANGERS;
   PLACE.lastIndex = request;
   const place = PLACE.exec(line);
   if (place === null) return UNKNOWN;
   const [, tenant, path = ''] = place;
   if (tenant !== undefined) return tenant;
+  if (line.startsWith(ONLY_DEFAULT, granting)) return DEFAULT_POLICY;
   return isOperatorPath(path) ? OPERATORS : (MOUNT.exec(line.slice(request, place.index))?.[1] ?? UNKNOWN);
 }

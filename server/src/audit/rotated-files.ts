@@ -26,6 +26,9 @@ export type Rotated = {
   readonly ino: number;
 };
 
+/** A line with its line break, one character for each byte, or a part of a long one. */
+type Line = { readonly owner: string; readonly text: string };
+
 /** Bytes by owner. */
 type Holdings = ReadonlyMap<string, number>;
 
@@ -85,10 +88,10 @@ export class RotatedFiles {
     try {
       await target.chmod(file.mode & 0o777);
       if (before !== undefined)
-        for await (const lines of linesOf(before)) await target.writeFile(lines.join(''), 'latin1');
+        for await (const lines of linesOf(before)) await target.writeFile(textOf(lines), 'latin1');
       for await (const lines of linesOf(file)) {
-        const kept = lines.filter((line) => !losers.has(ownerOfLine(line.trimEnd())));
-        if (kept.length > 0) await target.writeFile(kept.join(''), 'latin1');
+        const kept = lines.filter(({ owner }) => !losers.has(owner));
+        if (kept.length > 0) await target.writeFile(textOf(kept), 'latin1');
       }
       await target.datasync();
       await utimes(temporary, file.mtimeMs / 1000, file.mtimeMs / 1000);
@@ -130,11 +133,10 @@ async function holdingsOf(file: Rotated): Promise<Holdings> {
   const held = new Map<string, number>();
   try {
     for await (const lines of linesOf(file)) {
-      for (const line of lines) {
-        const owner = ownerOfLine(line.trimEnd());
+      for (const { owner, text } of lines) {
         const bytes = held.get(owner);
         // A copy, because a slice would keep the text that it was cut from in memory.
-        held.set(bytes === undefined ? structuredClone(owner) : owner, (bytes ?? 0) + line.length);
+        held.set(bytes === undefined ? structuredClone(owner) : owner, (bytes ?? 0) + text.length);
       }
     }
   } catch {
@@ -144,25 +146,34 @@ async function holdingsOf(file: Rotated): Promise<Holdings> {
   return held;
 }
 
-/** Reads the lines of a file with their line breaks, one character for each byte. */
-async function* linesOf({ path }: Rotated): AsyncGenerator<readonly string[]> {
+async function* linesOf({ path }: Rotated): AsyncGenerator<readonly Line[]> {
   let rest = '';
+  /** The owner of the long line that is being read. */
+  let owner: string | undefined;
+  const lineOf = (text: string): Line => ({ owner: owner ?? ownerOfLine(text.trimEnd()), text });
   for await (const chunk of createReadStream(path, { encoding: 'latin1', highWaterMark: STEP_BYTES })) {
-    const lines: string[] = [];
+    const lines: Line[] = [];
     let from = 0;
     for (let end = chunk.indexOf('\n'); end >= 0; end = chunk.indexOf('\n', from)) {
-      lines.push(rest + chunk.slice(from, end + 1));
+      lines.push(lineOf(rest + chunk.slice(from, end + 1)));
       rest = '';
+      owner = undefined;
       from = end + 1;
     }
     rest += chunk.slice(from);
     if (rest.length > LINE_BYTES_MAX) {
-      lines.push(rest);
+      const part = lineOf(rest);
+      lines.push(part);
+      owner = part.owner;
       rest = '';
     }
     yield lines;
   }
-  if (rest !== '') yield [`${rest}\n`];
+  if (rest !== '' || owner !== undefined) yield [lineOf(`${rest}\n`)];
+}
+
+function textOf(lines: readonly Line[]): string {
+  return lines.map(({ text }) => text).join('');
 }
 
 function sumOf(all: readonly Holdings[]): Holdings {

@@ -106,6 +106,36 @@ test('beside the data it leaves space for writes: it deletes early, then fails, 
   await write(1);
 });
 
+test('the entries of a quiet tenant outlast floods, restarts and the long lines of earlier releases', async (t) => {
+  const folder = disk(t, 32);
+  const entry = (tenant: string, length: number) =>
+    `{"auth":{"granting_policies":[]},"request":{"namespace":{"id":"a","path":"${tenant}/"},"path":"${'x'.repeat(length)}"}}`;
+  const quiet = [entry('bank', 1)];
+  writeFileSync(join(folder, 'audit.log.1'), `${entry('shop', 9 * MIB)}\n${quiet[0]}\n`);
+  for (let start = 0; start < 3; start++) {
+    const rotation = { limit: { bytes: MIB }, dataFolder: undefined, log: SILENT };
+    const device = await auditDevices({ forbidden: [], rotation })('file', {
+      file_path: join(folder, 'audit.log'),
+    });
+    for (let line = 0; line < 300; line++) {
+      await device.write(entry(['shop', 'blog', 'wiki'][line % 3] ?? '', 9000));
+      if (line % 5 !== 0) continue;
+      quiet.push(entry('bank', quiet.length + 1));
+      await device.write(quiet.at(-1) ?? '');
+    }
+    await device.close();
+  }
+  const [current = '', ...rotated] = readdirSync(folder).sort();
+  const lines = [...rotated, current].flatMap((name) =>
+    readFileSync(join(folder, name), 'utf8').trimEnd().split('\n'),
+  );
+  assert.deepEqual(
+    lines.filter((line) => JSON.parse(line).request.namespace.path === 'bank/'),
+    quiet,
+  );
+  assert.ok(lines.join().length <= MIB && rotated.length < 24, `${rotated.length} files`);
+});
+
 test('a file that was moved away, or covered by a late mount, is opened again without a signal', async (t) => {
   const folder = disk(t, 8);
   const { write, names } = await deviceIn(t, folder, { bytes: 4 * MIB });
