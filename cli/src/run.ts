@@ -13,7 +13,7 @@ import { find, load } from './commands/registry.ts';
 import { variable } from './environment.ts';
 import { Failure, Generated, HelpRequested, RequestError } from './failure.ts';
 import type { Flags } from './flags/flag.ts';
-import { FlagError, parseFlags } from './flags/parse.ts';
+import { FlagError, parseFlags, withAliases } from './flags/parse.ts';
 import { NOT_SET } from './flags/standard-flags.ts';
 import type { Host } from './host.ts';
 import { type Format, type Terminal, terminal } from './terminal.ts';
@@ -245,7 +245,7 @@ function callOf(
   const parsed = found.passthrough
     ? { values: {}, given: new Set<string>(), rest: args }
     : parseFlags(declared, args, host.env);
-  if (!found.passthrough && !found.wraps) warnOfLateFlags(screen, parsed.rest);
+  if (!found.passthrough && !found.wraps) checkLateFlags(screen, declared, args, parsed.rest);
   if (screen.format === 'raw' && !found.raw) {
     throw new FlagError('This command does not support the -format=raw option.');
   }
@@ -286,12 +286,27 @@ function withoutNamespace(screen: Terminal, http: HttpFlags, given: ReadonlySet<
   return { ...http, namespace: NOT_SET };
 }
 
-/** Flags after an argument are treated as arguments. The warning names them, but shows none of their values. */
-function warnOfLateFlags(screen: Terminal, rest: readonly string[]): void {
+/**
+ * Flags after an argument are treated as arguments. Throws FlagError for one of the command's own, such as -cas or -wrap-ttl,
+ * which would be written as data instead of being obeyed. The messages name the flags, but show none of their values.
+ */
+function checkLateFlags(
+  screen: Terminal,
+  declared: Flags,
+  args: readonly string[],
+  rest: readonly string[],
+): void {
+  const bare = (arg: string) => arg.replace(/^-+/, '');
   const late = rest
     .filter((arg) => arg.startsWith('-') && arg !== '-')
     .map((arg) => arg.replace(/=.*/s, ''))
-    .filter((arg) => !GLOBAL_FLAGS.includes(arg.replace(/^-+/, '')));
+    .filter((arg) => !GLOBAL_FLAGS.includes(bare(arg)));
+  const names = withAliases(declared);
+  const lost = args.at(-rest.length - 1) === '--' ? [] : late.filter((arg) => names.has(bare(arg)));
+  if (lost.length > 0)
+    throw new FlagError(
+      `Command flags must be provided before positional arguments: [${lost.join(',')}]. To pass them as arguments, put "--" before the first argument.`,
+    );
   if (late.length === 0 || screen.format !== 'table') return;
   screen.warn(
     `Command flags must be provided before positional arguments. The following arguments will not be parsed as flags: [${late.join(',')}]`,

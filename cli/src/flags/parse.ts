@@ -57,7 +57,7 @@ export function parseFlags(declared: Flags, args: readonly string[], env: Enviro
   return { values, given, rest: args.slice(at) };
 }
 
-function withAliases(declared: Flags): ReadonlyMap<string, string> {
+export function withAliases(declared: Flags): ReadonlyMap<string, string> {
   const names = new Map<string, string>();
   for (const [name, flag] of Object.entries(declared)) {
     names.set(name, name);

@@ -1,6 +1,7 @@
 /** The options that a device has, and those among them that shape its lines, whatever its type. */
 
 import { parseBool } from '@holdfast/api/values';
+import { refuseMisspelled } from '../../base/misspelling.ts';
 import { noEffect } from '../../base/no-effect.ts';
 import { badRequest } from '../../base/refusal.ts';
 
@@ -29,10 +30,11 @@ const OF_TYPE: ReadonlyMap<string, readonly string[]> = new Map([
   ['syslog', ['address', 'facility', 'tag', 'write_timeout']],
 ]);
 
-/** Warnings about the options that a device of `type` does not read. Releases have accepted them, so they are not refused. */
+/** Warnings about the options that a device of `type` does not read. Throws Refusal 400 for a misspelled restriction. */
 export function ignoredOptions(type: string, options: Readonly<Record<string, string>>): readonly string[] {
   const given = Object.keys(options).filter((name) => options[name] !== '');
   const known = [...OF_EVERY_TYPE, ...(OF_TYPE.get(type) ?? [])];
+  for (const name of given) if (!known.includes(name)) refuseMisspelled(name, options[name], known);
   const target = type === 'file' ? (options['file_path'] ?? options['path'] ?? '') : undefined;
   const among = (name: string, isIgnored: boolean) => (isIgnored && given.includes(name) ? [name] : []);
   return [

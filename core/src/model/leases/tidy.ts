@@ -3,6 +3,7 @@
  * may still request it, and the expiry job then scans in bounded steps.
  */
 
+import { badRequest } from '../../base/refusal.ts';
 import { readUnvalidated } from '../../storage/barrier/bulk.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
@@ -23,8 +24,7 @@ import {
 export const TIDY_STARTED =
   "Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs.";
 const RUNNING = 'Tidy operation already in progress.';
-const ROOT_ONLY =
-  'No tidy operation was started: it covers the whole cluster, so it runs only in the root namespace.';
+const ROOT_ONLY = 'this tidy operation covers the whole cluster, so it is only available in root namespace';
 
 const TIDY_KEY = 'local/lease/tidy';
 const ROWS_PER_STEP_MAX = 250;
@@ -63,7 +63,7 @@ const PHASES: readonly Phase[] = [
 export async function startTidy(
   tx: Tx,
 ): Promise<{ readonly status: 200 | 202; readonly warnings: readonly string[] }> {
-  if (tx.namespace !== undefined) return { status: 200, warnings: [ROOT_ONLY] };
+  if (tx.namespace !== undefined) throw badRequest(ROOT_ONLY);
   if (await tidyPending(tx)) return { status: 200, warnings: [RUNNING] };
   putJson(tx, TIDY_KEY, { phase: 0, after: undefined, removed: 0 } satisfies Tidy);
   return { status: 202, warnings: [TIDY_STARTED] };

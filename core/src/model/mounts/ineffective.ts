@@ -1,7 +1,9 @@
-/** Warnings about mount settings that have no effect. Earlier releases accepted them, so they are not rejected. */
+/** Warnings about mount settings that have no effect. Vault's clients send them, so only a restriction is refused. */
 
 import { isSetIn } from '@holdfast/api/unsupported-fields';
+import { isRestriction, refuseMisspelled } from '../../base/misspelling.ts';
 import { noEffect } from '../../base/no-effect.ts';
+import { badRequest } from '../../base/refusal.ts';
 import type { MountEntry } from './mount.ts';
 import type { MountTable } from './table.ts';
 
@@ -27,7 +29,7 @@ const UNSET = { defaults: ['default-service', 'default'] };
 const PKI_REQUEST_HEADERS = ['if-modified-since'];
 const PKI_RESPONSE_HEADERS = ['last-modified', 'link', 'location', 'replay-nonce'];
 
-/** Warnings about the fields of a new mount's `config` that nothing reads. */
+/** Warnings about the fields of a new mount's `config` that nothing reads. Throws Refusal 400 for a restriction among them. */
 export function ignoredInConfig(
   config: Readonly<Record<string, unknown>>,
   table: MountTable,
@@ -36,7 +38,11 @@ export function ignoredInConfig(
     READ_FROM_CONFIG.includes(name) || (name === 'token_type' && table === 'auth');
   const ignored = Object.keys(config).filter((name) => !isRead(name) && isSetIn(UNSET, config[name]));
   const kind = table === 'auth' ? 'an auth method' : 'a secrets engine';
-  return noEffect('config', ignored, `${kind} has no such setting`);
+  for (const name of ignored) refuseMisspelled(name, config[name], READ_FROM_CONFIG);
+  const why = `${kind} has no such setting`;
+  const [lost] = noEffect('config', ignored.filter(isRestriction), why);
+  if (lost !== undefined) throw badRequest(lost);
+  return noEffect('config', ignored, why);
 }
 
 /** Warnings about a `plugin_name` that is ignored. Only the type `plugin` takes its name from there. */

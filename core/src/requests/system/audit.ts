@@ -30,10 +30,11 @@ export const auditPathRoute = withSubject(
       const { path, type, description, local, options = {} } = fields;
       const entry = newAuditEntry(env, { path, type, description, local, options: { ...options } });
       lineOptions(entry.options);
+      const warnings = ignoredOptions(type, entry.options);
       await addAuditEntry(tx, entry);
       // A retry after a conflict writes the test line again, which does no harm.
       await core.audit.prepare(entry);
-      return warned(ignoredOptions(type, entry.options));
+      return warned(warnings);
     },
     delete: async ({ tx, fields }) => {
       if (fields.path === '') throw badRequest('audit device path must be specified');

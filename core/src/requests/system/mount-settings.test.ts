@@ -103,7 +103,10 @@ test('TTLs, visibility and token_type take effect on auth/token and other method
 
 test('a setting without effect keeps its status and warns once, without its value', async () => {
   const site = await new Sites().add('a');
-  const config = { max_ttl: 'hunter2', token_type: 'batch' };
+  const limited = await site.send('update', 'sys/mounts/kv', { type: 'kv-v2', config: { max_ttl: '1h' } });
+  assert.equal(limited.status, 400);
+  assert.match(limited.text('errors'), /"max_ttl" in config has no effect/);
+  const config = { colour: 'hunter2', token_type: 'batch' };
   const enabled = await site.write('sys/mounts/kv', {
     type: 'kv-v2',
     config,
@@ -112,7 +115,7 @@ test('a setting without effect keeps its status and warns once, without its valu
   assert.equal(enabled.status, 204);
   assert.equal(
     enabled.headerWarnings,
-    '"max_ttl", "token_type" in config have no effect: a secrets engine has no such setting ' +
+    '"colour", "token_type" in config have no effect: a secrets engine has no such setting ' +
       '"max_versions" in options has no effect: a built-in backend has no option but the version of kv',
   );
   const tune = async (body: Json) => (await site.write('sys/mounts/kv/tune', body)).headerWarnings;

@@ -397,7 +397,7 @@ test("a team's leases hide no irrevocable lease of its parent, and its tokens no
 test("a namespace cannot start the cluster's tidy operation, nor see that one runs", async () => {
   const { root, red } = await cluster();
   for (const path of ['auth/token/tidy', 'sys/leases/tidy'])
-    assert.match((await red.write(path)).text('warnings'), /^No tidy operation was started/);
+    assert.match((await red.send('update', path)).text('errors'), /only available in root/);
   assert.equal((await root.write('auth/token/tidy')).status, 202);
-  assert.match((await red.write('auth/token/tidy')).text('warnings'), /^No tidy/);
+  assert.match((await red.send('update', 'auth/token/tidy')).text('errors'), /only available in root/);
 });

@@ -261,11 +261,11 @@ test('before the check for a newer epoch ends, a node reports its status and beg
 
 test('an ignored parameter gets a warning, even in an otherwise empty response', async () => {
   const { ask } = await node();
-  const role = await ask('update', 'auth/token/roles/r', { body: { allowed_policy: 'p', orphan: true } });
+  const role = await ask('update', 'auth/token/roles/r', { body: { path_sufix: 'p', orphan: true } });
   assert.equal(role.status, 200);
   assert.deepEqual(role.body.warnings, [
-    'Endpoint ignored these unrecognized parameters: [allowed_policy]',
-    '"allowed_policy" is an unrecognized parameter; did you mean "allowed_policies"?',
+    'Endpoint ignored these unrecognized parameters: [path_sufix]',
+    '"path_sufix" is an unrecognized parameter; did you mean "path_suffix"?',
   ]);
   assert.equal((await ask('update', 'auth/token/roles/r', { body: { orphan: true } })).status, 204);
 });

@@ -70,3 +70,28 @@ test('a list of KV can leave out deleted secrets, page by page', async () => {
   assert.deepEqual(await list({ limit: '2' }), ['c', 'd/']);
   assert.equal((await list({ exclude_deleted: 'false' })).length, 5);
 });
+
+test('a misspelled restriction is refused, and nothing is stored', async () => {
+  const { ask, write } = await node();
+  await write('sys/auth/approle', { type: 'approle' });
+  for (const [path, body, meant] of [
+    ['auth/token/roles/r', { allowed_policy: 'p' }, 'allowed_policies'],
+    ['auth/token/create', { 'explicit-max-ttl': '1h' }, 'explicit_max_ttl'],
+    ['auth/token/create', { num_use: 1 }, 'num_uses'],
+    ['auth/approle/role/r', { token_bound_cidr: '10.0.0.0/8' }, 'token_bound_cidrs'],
+    ['sys/mounts/t', { type: 'transit', config: { max_lease_tll: '1h' } }, 'max_lease_ttl'],
+    ['sys/audit/a', { type: 'file', options: { file_path: 'a', exlude: '[{}]' } }, 'exclude'],
+  ] as const) {
+    const { status, body: answer } = await write(path, body);
+    assert.equal(status, 400, path);
+    assert.match(answer.errors[0], new RegExp(`did you mean "${meant}"`));
+  }
+  for (const path of ['auth/token/roles/r', 'auth/approle/role/r'])
+    assert.equal((await ask('read', path)).status, 404);
+  assert.equal((await write('auth/token/roles/r', { allowed_policy: [], colour: 'red' })).status, 200);
+});
+
+test('a plugin is not deregistered without its type', async () => {
+  const { ask } = await node();
+  assert.match((await ask('delete', 'sys/plugins/catalog/mine')).body.errors[0], /nothing was deregistered/);
+});

@@ -16,7 +16,7 @@ const COUNTED = 'Vault counts the mistakes in a batch';
 const LOST = 'a batch with an item that failed is no success';
 const PLAINER = 'the sentence names the cause instead of the program that read it';
 const SINCE = 'Vault 0.3 is no news to anybody';
-const IGNORED = 'a warning names the ignored field';
+const MISPLACED = 'a key_version that would be ignored is refused';
 
 const KEYS: readonly Compared[] = [
   'POST sys/mounts/transit {"type":"transit"}',
@@ -231,10 +231,10 @@ const LOOSE_TYPES: readonly Compared[] = [
   'POST transit/decrypt/loose {"ciphertext":"$nil"}',
   'POST transit/keys/signer {"type":"ed25519"}',
   'POST transit/keys/signer/rotate {}',
-  ['POST transit/sign/signer {"batch_input":[{"input":"YQ==","key_version":"1","reference":7}]}', IGNORED],
+  ['POST transit/sign/signer {"batch_input":[{"input":"YQ==","key_version":"1","reference":7}]}', MISPLACED],
   [
     'POST transit/hmac/signer {"batch_input":[{"input":"YQ==","key_version":"1"},{"input":"","key_version":1}]}',
-    IGNORED,
+    MISPLACED,
   ],
   'POST transit/verify/signer {"batch_input":[{"input":"YQ==","hmac":"vault:v1:YQ==","key_version":"1"}]}',
 ];

@@ -39,6 +39,10 @@ test('an invalid configuration is refused with the reason, and changes nothing',
       'invalid provider_config: groups_recurse_max_depth must be a non-negative integer',
     ],
     [
+      { ...keys, provider_config: { provider: 'azure', fetch_groups: 'yes' } },
+      'invalid provider_config: fetch_groups must be a boolean',
+    ],
+    [
       { jwks_url: 'https://issuer.test/keys', jwks_ca_pem: 'x' },
       'error checking jwks_ca_pem: could not parse CA PEM value successfully',
     ],

@@ -16,7 +16,14 @@ import { staticKeys } from '../jose/static-keys.ts';
 import { type Config, getConfig, type JwksPair, keySourceOf, putConfig } from './config.ts';
 import { serviceAccountKey } from './directory/google-token.ts';
 import { discoverNow } from './discovery.ts';
-import { checkProvider, providerWarnings, shownProvider, usesDirectory, workspaceOf } from './provider.ts';
+import {
+  checkProvider,
+  checkSwitches,
+  providerWarnings,
+  shownProvider,
+  usesDirectory,
+  workspaceOf,
+} from './provider.ts';
 
 type Call = Context<typeof jwtConfig>;
 
@@ -60,10 +67,11 @@ async function checkReachable(what: string, work: () => Promise<unknown>): Promi
   }
 }
 
-async function handle({ view, fields, mount, useFeature }: Call): Promise<Response> {
+async function handle({ view, fields, mount, useFeature, isConversion }: Call): Promise<Response> {
   const before = await getConfig(view);
   const namespaceInState = fields.namespace_in_state ?? before?.namespaceInState ?? true;
   const config = { ...configOf(fields), namespaceInState };
+  if (!isConversion) checkSwitches(config.providerConfig);
   if (config.usesDirectory) await useMountFeature({ mount, useFeature }, 'oidc-directory');
   putConfig(view, config);
   const losesClient = Boolean(before?.clientId) && fields.oidc_client_id === undefined;

@@ -50,16 +50,19 @@ export function checkProvider(config: Json): void {
   workspaceOf(config);
 }
 
+/** Refusal 400 for a switch that is no boolean. It would count as false, and logins would lack their groups. */
+export function checkSwitches(config: Json): void {
+  const unclear = switchesOf(config).find((name) => !/^(?:true|1|false|0|)$/i.test(scalarAt(config, name)));
+  if (unclear !== undefined) throw invalid(`${unclear} must be a boolean`);
+}
+
 /** Returns warnings about possibly unintended effects of replacing `before` with `config`. */
 export function providerWarnings(config: Json, before: Json): readonly string[] {
-  const warnings = switchesOf(config)
-    .filter((name) => !isOn(config, name) && !/^(?:false|0|)$/i.test(scalarAt(config, name)))
-    .map((name) => `${name} in provider_config is not a boolean, and counts as false.`);
-  if (workspaceOf(config)?.serviceAccount === '' && serviceAccountIn(before))
-    warnings.push(
-      `${SERVICE_ACCOUNT} was removed, so logins need the server's own Google credentials: a write replaces the whole configuration.`,
-    );
-  return warnings;
+  return workspaceOf(config)?.serviceAccount === '' && serviceAccountIn(before)
+    ? [
+        `${SERVICE_ACCOUNT} was removed, so logins need the server's own Google credentials: a write replaces the whole configuration.`,
+      ]
+    : [];
 }
 
 /** Whether a boolean setting is "true" or "1". */

@@ -54,6 +54,7 @@ test('an update of a static role is checked as its creation is', async () => {
   await refused('static-roles/a', { db_name: 'closed' }, /not an allowed role/);
   await refused('static-roles/a', { credential_config: { password_policy: 'typo' } }, /does not exist/);
   await refused('static-roles/a', { rotation_statements: `'{{passwd}}'` }, /has no value/);
+  await refused('static-roles/a', { rotation_statements: 'SELECT 1' }, /never get the password/);
   assert.equal((await read('static-roles/a'))['db_name'], 'cache');
   assert.match(
     String((await write('config/cache', { allowed_roles: 'x' }))['warnings']),
@@ -90,7 +91,6 @@ test('a write that may be right later, and breaks something now, warns', async (
   const { write } = await world();
   await write('static-roles/a', APP);
   for (const [path, body, warning] of [
-    ['static-roles/a', { rotation_statements: 'SELECT 1' }, /never gets the password/],
     ['roles/reader', { db_name: 'typo' }, /no connection "typo"/],
     ['config/cache', { password_policy: 'typo' }, /password policy "typo" does not exist/],
     [

@@ -13,7 +13,7 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
@@ -53,7 +53,7 @@ type Call = Context<typeof databaseStaticRole>;
 /** The delay after which the job checks a role whose creation was interrupted. */
 const FOLLOW_UP_MS = 5000;
 const SETS_NO_PASSWORD =
-  'rotation_statements have no {{password}}, so the database never gets the password that this role hands out.';
+  'rotation_statements have no {{password}}, so the database would never get the password that this role hands out';
 
 async function updatedRole(call: Call, old: StaticRole | undefined): Promise<StaticRole> {
   const { view, fields, env, instance } = call;
@@ -84,8 +84,11 @@ async function updatedRole(call: Call, old: StaticRole | undefined): Promise<Sta
   const found = await getConnection(view, connection);
   checkStaticCredential(role, found);
   checkEntry(call, role, old);
-  if (!found?.external)
-    checkPlaceholders('rotation_statements', fields.rotation_statements, PLACEHOLDERS.rotation);
+  if (found?.external) return role;
+  checkPlaceholders('rotation_statements', fields.rotation_statements, PLACEHOLDERS.rotation);
+  const statements = unpacked(fields.rotation_statements ?? []);
+  if (statements.length > 0 && !setsPassword(statements) && !call.isConversion)
+    throw badRequest(SETS_NO_PASSWORD);
   return role;
 }
 
@@ -136,23 +139,12 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   await setPlan(view, task, AT_ONCE);
   const former = await getConnection(view, old.connection);
   const isKept = ((await getPassword(view, task))?.current ?? '') !== given;
-  return writeResponse(
-    call,
+  return warned(
     announceAddress(call, {
       secrets: [isKept && 'the stored password of this role'],
       before: former ? destinationsOf(former) : [],
       after: destinationsOf(connection),
     }),
-  );
-}
-
-async function writeResponse({ view, fields }: Call, warnings: readonly string[] = []): Promise<Response> {
-  const role = await getStaticRole(view, fields.name);
-  const isExternal = role && (await getConnection(view, role.connection))?.external;
-  const statements = isExternal ? [] : unpacked(fields.rotation_statements ?? []);
-  return warnedWith200(
-    statements.length === 0 || setsPassword(statements) ? [] : [SETS_NO_PASSWORD],
-    warnings,
   );
 }
 
@@ -239,7 +231,7 @@ export const staticRoleRoutes = [
         tryLocal: updateExisting,
         prepare: prepareCreate,
         call: create,
-        handle: (call) => writeResponse(call),
+        handle: async () => NO_CONTENT,
       }),
       delete: ({ view, fields }) => remove(view, fields.name),
     },

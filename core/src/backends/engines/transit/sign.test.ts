@@ -145,13 +145,13 @@ test('HMACs come from keys of every type, and a batch has a result for each item
   assert.deepEqual(await refusal('hmac/a/none', { input }), [400, 'algorithm cannot be none']);
 });
 
-test('the key_version of an item has no effect on signatures and HMACs, and a number counts as text', async () => {
+test('a number in the reference of an item counts as text', async () => {
   const { write } = await transitWorld();
   await write('keys/k', { type: 'ed25519' });
   await write('keys/k/rotate');
   for (const path of ['sign/k', 'hmac/k']) {
     assert.deepEqual(
-      await write(path, { batch_input: [{ input: 'YQ==', key_version: '1', reference: 7 }] }),
+      await write(path, { batch_input: [{ input: 'YQ==', reference: 7 }] }),
       await write(path, { batch_input: [{ input: 'YQ==', reference: '7' }] }),
     );
   }

@@ -45,6 +45,7 @@ async function convertRateLimit(item: Item): Promise<void> {
   const path = namespace + mount + stored.text('path_suffix');
   const body = {
     path,
+    role: '',
     // A global quota covers every namespace, whatever it says.
     inheritable: stored.flag('inheritable') || path === '',
     interval: stored.seconds('interval'),

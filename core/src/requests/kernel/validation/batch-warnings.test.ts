@@ -11,13 +11,18 @@ const warnings = (endpoint: Endpoint, body: Json) =>
 test('a field in the wrong place of a batch request is named', () => {
   const batch_input = [{ plaintext: 'YQ==' }];
   assert.match(
-    warnings(transitEncrypt, { batch_input, key_version: 1, associated_data: 'YQ==' }),
-    /only in each item of batch_input: \[key_version associated_data\]/,
+    warnings(transitEncrypt, { batch_input, context: 'YQ==' }),
+    /only in each item of batch_input: \[context\]/,
   );
-  assert.match(
-    warnings(transitSign, { batch_input: [{ input: 'YQ==', key_version: 1 }] }),
-    /only beside batch_input: \[key_version\]/,
-  );
+  for (const lost of [{ key_version: 1 }, { associated_data: 'YQ==' }])
+    assert.throws(() => warnings(transitEncrypt, { batch_input, ...lost }), {
+      status: 400,
+      message: /only in each item of/,
+    });
+  assert.throws(() => warnings(transitSign, { batch_input: [{ input: 'YQ==', key_version: 1 }] }), {
+    status: 400,
+    message: /"key_version" counts only beside/,
+  });
   assert.equal(warnings(transitEncrypt, { batch_input, plaintext: '', key_version: 0 }), '');
   assert.equal(warnings(transitSign, { batch_input: [{ input: 'YQ==' }], key_version: 1 }), '');
 });

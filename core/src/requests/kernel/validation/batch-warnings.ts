@@ -1,28 +1,37 @@
 /**
  * Warns of fields that a batch request ignores. Each field applies either in the items or at the top level. Vault ignores it in
- * the other position, and so does this server: honoring a `context` or `associated_data` there would break the decryption of
+ * the other position, and so does this server: honoring a `context` there would break the decryption of
  * existing ciphertext.
  */
+
 import type { Endpoint } from '@holdfast/api';
+import { isSetIn } from '@holdfast/api/unsupported-fields';
 import { isObject } from '@holdfast/api/values';
+import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 
 /** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
 const ITEMS_EXAMINED_MAX = 1000;
 
-/** Names the fields that are ignored because of the batch in the field `name`. */
+/** Without these, an item would be bound to nothing, or use another key than the client chose. */
+const NEVER_IGNORED: readonly string[] = ['associated_data', 'key_version'];
+
+/** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 for one of NEVER_IGNORED. */
 export function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
   const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
   const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
   const ignoredAtTopLevel = ofItems.filter(
-    (field) => body[field] && items.some((item) => item[field] !== body[field]),
+    (field) => isSetIn({}, body[field]) && items.some((item) => item[field] !== body[field]),
   );
   const ignoredInItems = Object.keys(fields).filter(
     (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
   );
-  const warning = (ignored: readonly string[], where: string) =>
-    ignored.length === 0
+  const warning = (ignored: readonly string[], where: string) => {
+    const lost = ignored.find((field) => NEVER_IGNORED.includes(field));
+    if (lost !== undefined) throw badRequest(`"${lost}" counts only ${where} ${name}: move it there`);
+    return ignored.length === 0
       ? []
       : [`Endpoint ignored these parameters, which count only ${where} ${name}: [${ignored.join(' ')}]`];
+  };
   return [...warning(ignoredAtTopLevel, 'in each item of'), ...warning(ignoredInItems, 'beside')];
 }

@@ -8,6 +8,7 @@
 import type { Endpoint, Field, FieldType, OperationName } from '@holdfast/api';
 import { suggestion } from '@holdfast/api/suggest';
 import { pastedText } from '@holdfast/api/text';
+import { unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { isObject, parseBool } from '@holdfast/api/values';
 import { utf8 } from '../../../base/bytes.ts';
 import { lowerUuid } from '../../../base/ids.ts';
@@ -19,6 +20,7 @@ import {
   parseJsonBody,
 } from '../../../base/json.ts';
 import { ENTITY_IDS_MAX, JSON_KEYS_MAX } from '../../../base/limits.ts';
+import { refuseMisspelled } from '../../../base/misspelling.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
@@ -191,13 +193,16 @@ function typoSuggestions(
   endpoint: Endpoint,
   unknown: readonly string[],
   given: ReadonlySet<string>,
+  body: Json,
 ): string[] {
   const free = Object.keys(endpoint.fields).filter(
     (name) => endpoint.fields[name]?.in !== 'path' && !given.has(name),
   );
   return unknown.slice(0, SUGGESTED_MAX).flatMap((name) => {
     const near = suggestion(name, free);
-    return near === undefined ? [] : [`"${name}" is an unrecognized parameter; did you mean "${near}"?`];
+    if (near === undefined) return [];
+    if (!unsupportedAt(endpoint).has(name)) refuseMisspelled(name, body[name], [near]);
+    return [`"${name}" is an unrecognized parameter; did you mean "${near}"?`];
   });
 }
 
@@ -215,8 +220,8 @@ function empty(value: unknown): boolean {
 }
 
 /**
- * Validates the fields of one request. Throws Refusal 400 for a value of the wrong type or a missing required one. Warnings name
- * the ignored parameters, in Vault's words.
+ * Validates the fields of one request. Throws Refusal 400 for a value of the wrong type, a missing required one or a misspelled
+ * restriction. Warnings name the ignored parameters, in Vault's words.
  */
 export function validateFields(
   endpoint: Endpoint,
@@ -268,7 +273,7 @@ export function validateFields(
       .sort();
     if (unknown.length > 0) {
       warnings.push(`Endpoint ignored these unrecognized parameters: [${unknown.join(' ')}]`);
-      typos = typoSuggestions(endpoint, unknown, given);
+      typos = typoSuggestions(endpoint, unknown, given, body);
       warnings.push(...typos);
     }
     for (const name of given) {

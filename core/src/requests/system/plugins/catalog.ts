@@ -10,7 +10,7 @@ import {
 } from '@holdfast/api/endpoints/sys-plugins-catalog';
 import { sameJson } from '../../../base/json.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { notFound } from '../../../base/refusal.ts';
+import { badRequest, notFound } from '../../../base/refusal.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
@@ -168,8 +168,9 @@ async function isInUse({ tx, core }: CatalogCall, entry: CatalogEntry): Promise<
 
 async function deregisterUntyped({ tx, fields }: KindCall): Promise<Response> {
   mustBeInRoot(tx);
-  const warning = `Deprecated API endpoint, cannot deregister plugin from catalog for ${JSON.stringify(fields.type)}`;
-  return { status: 200, warnings: [warning] };
+  throw badRequest(
+    `nothing was deregistered: name the type of the plugin, as in sys/plugins/catalog/secret/${fields.type}`,
+  );
 }
 
 export const pluginsCatalogRoutes: readonly Route[] = [

@@ -200,9 +200,11 @@ test('a wildcard with patch alone changes no policy, unless it was written for O
   }
 });
 
-test('an invisible character in a path is a warning that changes no status', async () => {
+test('an invisible character in a path is refused in a denial, and is a warning in a grant', async () => {
   const { a } = await Sites.pair();
-  const warned = await a.write(P, { policy: rule('x/\u200ba', 'deny') });
+  await assert.rejects(a.write(P, { policy: rule('x/\u200ba', 'deny') }), /has an invisible character/);
+  assert.equal((await a.send('read', P)).status, 404);
+  const warned = await a.write(P, { policy: rule('x/\u200ba', 'read') });
   assert.equal(warned.status, 204);
   assert.match(JSON.stringify(warned), /x\/<U\+200B>a.* has an invisible character/);
   const plain = await a.write(P, { policy: `#\u00a0note\n${rule('x/a', 'deny')}` });
