@@ -22,6 +22,15 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
         /typed on a terminal, holdfast namespace delete absent: exit code 0 after 0 questions became exit code 0 after 1 questions/,
       reason: 'It deleted all data of a tenant without a question.',
     },
+    ...[
+      /no token, (?:GET|POST) sys\/(?:generate-root(?:-token)?|rekey(?:-recovery-key)?)\/\w+: status [24]00 became status 403/,
+      /.*: value of \S+(?:unauthenticatedAccess|enable_unauthenticated_access): \["generate-operation-token","generate-root","rekey"\] became \["generate-operation-token"\]/,
+      /.* sys\/replication\/dr\/doctor\/node: value of \S+: "generate-operation-token, generate-root, rekey" became .*/,
+    ].map((change) => ({
+      change,
+      reason:
+        'By default, a caller without a token could cancel a rekey or a root generation. Vault 2.0 answers 403.',
+    })),
   ],
   '03d203d9': [
     {
