@@ -26,7 +26,8 @@ const SETTINGS = {
   expiration: { type: 'string', description: 'When the policy expires, in RFC 3339 or Unix seconds.' },
   ttl: {
     type: 'duration',
-    description: 'Time until the policy expires, in place of "expiration". 0 sets none.',
+    description:
+      'Time until the policy expires, in place of "expiration". 0 sets none. A write without both keeps the expiration.',
   },
   cas: { type: 'int', description: 'Write only if this is the current version; -1 or 0 for a new policy.' },
   cas_required: { type: 'bool', description: 'Require "cas" in this write and the next one.' },

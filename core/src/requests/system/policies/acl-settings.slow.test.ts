@@ -67,6 +67,19 @@ test('check-and-set holds on both paths, and invalid settings are refused', asyn
   assert.equal((await a.read(P)).at('data.version'), 3);
 });
 
+test('an edit keeps the expiration, until a write removes it', async () => {
+  const { a } = await Sites.pair();
+  const expiration = '2999-01-01T00:00:00Z';
+  for (const path of [P, 'sys/policy/p']) {
+    await a.write(path, { policy: '#', expiration });
+    const { status, headerWarnings } = await a.write(path, { policy: rule('x', 'read') });
+    assert.match(`${status} ${headerWarnings}`, /^204 The policy still expires at 2999/);
+    assert.equal((await a.read(P)).at('data.expiration'), expiration);
+    await a.write(path, { policy: '#', ttl: 0 });
+    assert.equal((await a.read(P)).at('data.expiration'), undefined);
+  }
+});
+
 test('zero values set no expiration', async () => {
   const { a } = await Sites.pair();
   for (const zero of [
@@ -134,7 +147,7 @@ test('a recovery brings the settings back under a new version, and ignores a rep
   await a.write(P, { policy: '#', ttl: '1h' });
   await a.write('sys/policy/q', { policy: '#' });
   const past = await world.snapshot(a);
-  for (const path of [P, 'sys/policy/q']) await a.write(path, { policy: '#' });
+  for (const path of [P, 'sys/policy/q']) await a.write(path, { policy: '#', ttl: 0 });
   assert.deepEqual(
     (await past.changes()).map((change) => change.split(' ')[0]),
     [P],

@@ -48,8 +48,8 @@ export function shownSettings(call: ApiLevelContext, policy: StoredPolicy): Json
 }
 
 /**
- * Returns the settings of a write. A write resets what it omits, as in OpenBao. Vault's clients know no template settings, so a
- * policy from Vault keeps them.
+ * Returns the settings of a write. A write resets what it omits, as in OpenBao, except an expiration: an edit of the text
+ * must not make temporary access permanent. Vault's clients know no template settings, so a policy from Vault keeps them.
  */
 export function givenSettings(fields: Fields, before: StoredPolicy | undefined, now: number): PolicySettings {
   const semantics = fields.semantics ? givenSemantics(fields.semantics) : before?.semantics;
@@ -59,7 +59,7 @@ export function givenSettings(fields: Fields, before: StoredPolicy | undefined, 
     semantics,
     allowsSlashes: (fields.allow_slashes_in_identity_templates ?? kept?.allowsSlashes) || undefined,
     allowsWildcards: (fields.allow_wildcards_in_identity_templates ?? kept?.allowsWildcards) || undefined,
-    expiration: givenExpiration(fields, now),
+    expiration: omitsExpiration(fields) ? before?.expiration : givenExpiration(fields, now),
     needsCas: fields.cas_required || undefined,
   };
 }
@@ -79,15 +79,22 @@ export function patchedSettings(fields: Fields, before: StoredPolicy, now: numbe
   };
 }
 
-/** Warns of each setting that a write has cleared by omitting its field. */
+/** Warns of each setting that a write has cleared by omitting its field, and of an expiration that it has kept. */
 export function resetWarnings(
   fields: Fields,
   before: PolicySettings | undefined,
   after: PolicySettings,
 ): readonly string[] {
-  return RESETTABLE.filter(
-    ([field, name]) => fields[field] === undefined && before?.[name] && !after[name],
+  const cleared = RESETTABLE.filter(
+    ([field, name]) => name !== 'expiration' && fields[field] === undefined && before?.[name] && !after[name],
   ).map(([field]) => `The write omitted ${field}, so the policy no longer has this setting.`);
+  const keepsExpiration = omitsExpiration(fields) && after.expiration !== undefined;
+  return [
+    ...cleared,
+    ...(keepsExpiration
+      ? [`The policy still expires at ${after.expiration}; ttl=0 makes it permanent.`]
+      : []),
+  ];
 }
 
 /** Parses the `semantics` field, which selects whose matching rules a policy uses. Undefined means Holdfast's. */
@@ -106,6 +113,10 @@ export function checkVersion({ cas, cas_required }: Fields, before: StoredPolicy
   } else if (cas !== versionOf(before)) {
     throw badRequest(`check-and-set parameter ${cas} did not match the current version ${versionOf(before)}`);
   }
+}
+
+function omitsExpiration({ expiration, ttl }: Fields): boolean {
+  return expiration === undefined && ttl === undefined;
 }
 
 /** SDKs send zero values for the fields that nobody set. */

@@ -27,7 +27,7 @@ async function imported(source: Answers, target: Answers = {}) {
     holds: { checkPolicies: () => undefined },
   });
   const [section] = policies(place);
-  return Object(await (await section?.load('app'))?.write(undefined));
+  return Object(await (await section?.load('app'))?.write(await section?.present?.('app')));
 }
 
 test('an import tells a Holdfast at the first API level from Vault', async () => {
@@ -46,4 +46,10 @@ test('a policy that expires is imported only into a server that obeys that', asy
   await assert.rejects(imported(source), /upgrade this server/);
   const written = await imported(source, { 'sys/features': { available: ['policy-settings'] } });
   assert.equal(written.expiration, '2999-01-01T00:00:00Z');
+});
+
+test('an import removes an expiration that the source does not have', async () => {
+  assert.equal((await imported({})).ttl, undefined);
+  const target = { 'sys/policies/acl/app': { ...POLICY, expiration: '2999-01-01T00:00:00Z' } };
+  assert.equal((await imported({}, target)).ttl, 0);
 });

@@ -82,7 +82,9 @@ async function itemOf(
     async write(present) {
       const needsCas = [content, present].some((one) => one?.get('cas_required') === true);
       const cas = needsCas ? ((await target.read(path))?.get('version') ?? -1) : undefined;
-      return target.write(path, plus(body, { cas }));
+      // A write that omits the expiration keeps it.
+      const ttl = isSet(present?.get('expiration')) && !isSet(content.get('expiration')) ? 0 : undefined;
+      return target.write(path, plus(body, { cas, ttl }));
     },
   };
 }
