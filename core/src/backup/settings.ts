@@ -167,7 +167,7 @@ export function endpointWarnings(before: Settings, given: GivenSettings, after: 
       aws_s3_disable_tls ? { ...one, tls: 'optional' as const } : one,
     );
   const secrets = (['aws_secret_access_key', 'aws_session_token'] as const).map(
-    (name) => given[name] === undefined && after[name] !== '' && `the stored ${name}`,
+    (name) => given[name] === undefined && after[name] !== '' && { name: `the stored ${name}` },
   );
   return newAddressWarnings({ secrets, before: destinationsOf(before), after: destinationsOf(after) });
 }

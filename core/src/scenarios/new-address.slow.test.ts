@@ -1,4 +1,4 @@
-/** No stored secret follows a changed address without a warning that names it. */
+/** A stored secret follows a changed address only for a caller with sudo, and with a warning that names the address. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CONFIG, MemoryDirectory } from '../backends/directory/testing/memory-directory.ts';
@@ -6,6 +6,7 @@ import { DEFAULTS, endpointWarnings } from '../backup/settings.ts';
 import type { Json } from '../model/logical/request.ts';
 import { worldWith } from '../testing/backends/accounts.ts';
 import { CONNECTION, databaseWorld } from '../testing/backends/database.ts';
+import { pluginWorld } from '../testing/backends/database-plugin.ts';
 
 const KEYS = { access_key: 'AKIA', secret_key: 'first' };
 const NEW = 'https://new.test';
@@ -85,6 +86,127 @@ const CASES: readonly (readonly [mount: string, path: string, first: Json, chang
   ],
   moved('mysql', 'u:first@tcp(old.test)/', 'u:first@tcp(new.test)/'),
 ];
+
+type World = Pick<Awaited<ReturnType<typeof worldWith>>, 'must' | 'callAs'>;
+
+/** Returns a writer whose token may write everywhere, with `sudo` only on that path. It gives the status and the errors. */
+async function writerOf({ must, callAs }: World, sudoPath = 'none') {
+  const rule = (path: string, more = '') => `path "${path}" { capabilities = ["create", "update"${more}] }\n`;
+  const name = sudoPath.replaceAll('/', '-');
+  await must('update', `sys/policies/acl/${name}`, { policy: rule('*') + rule(sudoPath, ', "sudo"') });
+  const { client_token } = Object((await must('update', 'auth/token/create', { policies: [name] }))['auth']);
+  return async (path: string, body: Json) => {
+    const { status, json } = await callAs(client_token, 'update', path, body);
+    return status < 300 ? 'stored' : `${status} ${json['errors']}`;
+  };
+}
+
+test('without sudo, a new address is refused unless the write brings the secret', async () => {
+  const podFiles = async () => ({ caPem: 'ca', token: 'first' });
+  const world = await worldWith('', { directories: new MemoryDirectory(), podFiles });
+  const write = await writerOf(world);
+  for (const [at, [mount, name, first, change, secret]] of CASES.entries()) {
+    const path = `${mount}${at}/${name}`;
+    await world.must('update', `sys/${mount.includes('/') ? '' : 'mounts/'}${mount}${at}`, {
+      type: mount.replace('auth/', ''),
+    });
+    assert.equal(await write(path, first), 'stored', path);
+    const read = async () => (await world.must('read', path))['data'];
+    const before = await read();
+    const field = Object.keys(secret).at(-1);
+    assert.match(
+      await write(path, change),
+      new RegExp(`^400 .*new\\.test.* Give ${field}.*"sudo" on ${path}$`),
+    );
+    assert.deepEqual(await read(), before);
+    const unchanged = Object.entries(first).filter(([one]) => !(one in secret));
+    assert.equal(await write(path, Object.fromEntries(unchanged)), 'stored', path);
+    assert.equal(await write(path, { ...change, ...secret }), 'stored', path);
+  }
+});
+
+test('a database moves after its root password is rotated only with sudo, and no refused write logs in', async () => {
+  const world = await databaseWorld();
+  const path = 'database/config/cache';
+  const [write, writeWithSudo] = [
+    await writerOf(world, 'database/config/other'),
+    await writerOf(world, path),
+  ];
+  await world.write('rotate-root/cache');
+  world.server.busyFor = 0;
+  assert.match(await write(path, { host: 'new.test' }), /^400 .*Give password/);
+  assert.equal(world.server.busyFor, 0);
+  assert.equal(await writeWithSudo(path, { host: 'new.test' }), 'stored');
+  assert.equal(world.server.busyFor, -1);
+});
+
+test('the passwords of static roles move only with sudo, also when their connection is created again', async () => {
+  const world = await databaseWorld();
+  const write = await writerOf(world);
+  const elsewhere = { ...CONNECTION, host: 'new.test' };
+  await world.write('static-roles/app', { db_name: 'cache', username: 'app', rotation_period: 3600 });
+  assert.match(await write('database/config/cache', elsewhere), /^400 .*static roles.*\. Use a token/);
+  assert.equal(await write('database/config/other', elsewhere), 'stored');
+  assert.match(await write('database/static-roles/app', { db_name: 'other' }), /^400 .*this role/);
+  assert.equal((await world.read('static-roles/app'))['db_name'], 'cache');
+  await world.must('delete', 'database/config/cache');
+  assert.match(await write('database/config/cache', elsewhere), /^400 .*static roles/);
+});
+
+test("a password in the stored URL and a plugin's secret fields are guarded too", async () => {
+  const world = await pluginWorld({ api_token: 'hush' });
+  const write = await writerOf(world);
+  const move = { url: 'acme://new.test', password: 'first' };
+  assert.match(await write('database/config/shop', move), /^400 (?!.*hush).*Give api_token in/);
+  assert.equal(await write('database/config/shop', { ...move, api_token: 'hush' }), 'stored');
+  const inUrl = sql('mysql', 'u:hush@tcp(new.test)/');
+  await world.write('config/url', { ...inUrl, tls: true });
+  for (const connection_url of [undefined, 'u:xxxxx@tcp(new.test)/'])
+    assert.match(
+      await write('database/config/url', { ...inUrl, connection_url, tls: false }),
+      /^400 (?!.*hush).*Give connection_url/,
+    );
+  assert.equal(await write('database/config/url', { ...inUrl, tls: false }), 'stored');
+});
+
+test("the server's own AWS credentials go to an endpoint outside AWS only with sudo", async () => {
+  const world = await worldWith('', {});
+  const write = await writerOf(world);
+  await world.must('update', 'sys/mounts/aws', { type: 'aws' });
+  await world.must('update', 'sys/auth/aws', { type: 'aws' });
+  for (const path of ['aws/config/root', 'auth/aws/config/client']) {
+    for (const sts_endpoint of [
+      NEW,
+      'http://sts.amazonaws.com',
+      'https://sts.s3.amazonaws.com',
+      'https://sts.s3-us-west-1.amazonaws.com',
+      'https://sts.amazonaws.com.new.test',
+      'https://vpce-1.vpce-svc-2.us-east-1.vpce.amazonaws.com',
+    ])
+      assert.match(await write(path, { sts_endpoint }), /^400 .*its own AWS credentials/, sts_endpoint);
+    for (const sts_endpoint of [
+      'https://sts.amazonaws.com/',
+      'sts.eu-central-1.amazonaws.com',
+      'https://sts-fips.us-gov-west-1.amazonaws.com',
+      'https://vpce-1a-2b.sts.us-east-1.vpce.amazonaws.com',
+    ])
+      assert.equal(await write(path, { sts_endpoint }), 'stored', sts_endpoint);
+    assert.equal(await write(path, { ...KEYS, sts_endpoint: NEW }), 'stored');
+    assert.match(await write(path, { access_key: '' }), /^400 .*its own AWS credentials/);
+  }
+});
+
+test("the first configuration sends the pod's token only to a host that the pod's CA verifies", async () => {
+  const world = await worldWith('', { podFiles: async () => ({ caPem: 'ca', token: 'first' }) });
+  const write = await writerOf(world);
+  await world.must('update', 'sys/auth/kubernetes', { type: 'kubernetes' });
+  const path = 'auth/kubernetes/config';
+  const plain = { kubernetes_host: 'http://new.test' };
+  for (const body of [plain, { kubernetes_host: NEW, kubernetes_ca_cert: CA }])
+    assert.match(await write(path, body), /^400 .*token of its pod/);
+  assert.equal(await write(path, { ...plain, disable_local_ca_jwt: true }), 'stored');
+  assert.match(await write(path, plain), /^400 .*token of its pod/);
+});
 
 test('the response and the log name a new address, unless the write brings the secret', async () => {
   const podFiles = async () => ({ caPem: 'ca', token: 'first' });

@@ -131,9 +131,3 @@ async function planRoot(at: PutBackContext, rows: LostRows): Promise<PutBackPlan
     },
   };
 }
-
-/** Names the credentials that will sign requests after a write, for use in a message. Empty if that write supplied them. */
-export function keptCredentials(secretKey: string | undefined, keys: AwsKeys): readonly string[] {
-  if (secretKey) return [];
-  return [keys.secretAccessKey === '' ? 'its own AWS credentials' : 'the stored access key'];
-}

@@ -1,4 +1,4 @@
-/** Warnings for a change to a directory's settings. */
+/** Warnings for a change to a directory's settings, and the check of a new address. */
 
 import type { Context } from '../../model/logical/context.ts';
 import { announceAddress, type Destination } from '../../model/logical/new-address.ts';
@@ -14,11 +14,11 @@ import {
 } from './connection.ts';
 import { isSameDn } from './names.ts';
 
-type Call = ConfigCall & Pick<Context, 'tx' | 'request'>;
+type Call = ConfigCall & Pick<Context, 'tx' | 'request' | 'caller' | 'isConversion'>;
 
 /**
  * Returns the warnings for a change. Call it before `after` is stored. `hasAccounts`: the mount also manages the passwords of
- * other accounts.
+ * other accounts. Throws Refusal 400 if the caller may not send a stored password to the new address.
  */
 export async function connectionWarnings(
   call: Call,
@@ -33,7 +33,10 @@ export async function connectionWarnings(
   const isOtherAccount = binddn !== '' && oldDn !== '' && !isSameDn(binddn, oldDn);
   return [
     ...announceAddress(call, {
-      secrets: [isKept && 'the stored bindpass', hasAccounts && 'the passwords of the managed accounts'],
+      secrets: [
+        isKept && { name: 'the stored bindpass', field: 'bindpass' },
+        hasAccounts && { name: 'the passwords of the managed accounts' },
+      ],
       before: before === undefined ? [] : destinationsOf(before),
       after: destinationsOf(after),
     }),

@@ -5,17 +5,12 @@ import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../../base/aws.t
 import { badRequest } from '../../../base/refusal.ts';
 import type { AwsAccess } from '../../../model/logical/aws-client.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
+import { announceAddress } from '../../../model/logical/new-address.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import {
-  changedKeys,
-  getRootKey,
-  keptCredentials,
-  NO_ROOT_KEY,
-  setRootKey,
-} from '../../accounts/aws-root-key.ts';
+import { awsAddressChange } from '../../accounts/aws-address-change.ts';
+import { changedKeys, getRootKey, NO_ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 
 export type ClientConfig = {
@@ -129,12 +124,16 @@ async function update(call: Call): Promise<Response> {
   };
   const root = await getRootKey(view);
   const keys = changedKeys(fields, root.keys);
-  const secrets = (await exists(call)) ? keptCredentials(fields.secret_key, keys) : [];
-  putJson(view, CLIENT_CONFIG, config);
-  return warnedWith200(
-    setRootKey(view, root, keys, env.clock.now()),
-    announceAddress(call, { secrets, before: destinationsOf(before), after: destinationsOf(config) }),
+  const moved = announceAddress(
+    call,
+    awsAddressChange(
+      call,
+      { keys: root.keys, endpoints: endpointsOf(before) },
+      { keys, endpoints: endpointsOf(config) },
+    ),
   );
+  putJson(view, CLIENT_CONFIG, config);
+  return warnedWith200(setRootKey(view, root, keys, env.clock.now()), moved);
 }
 
 async function remove({ view, env }: Call): Promise<Response> {
@@ -142,6 +141,6 @@ async function remove({ view, env }: Call): Promise<Response> {
   return warnedWith200(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
 }
 
-function destinationsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {
-  return httpDestinations([ec2Endpoint, iamEndpoint, stsEndpoint]);
+function endpointsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {
+  return [ec2Endpoint, iamEndpoint, stsEndpoint];
 }

@@ -5,7 +5,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
-import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { type Response, warned } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { certificatesIn } from '../jose/pem.ts';
@@ -24,6 +24,9 @@ export type Config = {
 };
 
 type Call = Context<typeof kubernetesConfig>;
+
+/** `podCa` is '' outside a pod. */
+type Pod = { readonly sendsPodToken: boolean; readonly podCa: string };
 
 export const CONFIG = 'config';
 
@@ -52,7 +55,8 @@ export const configRoute = route(kubernetesConfig, {
     prepare: async (call) => configOf(call),
     async call(config, external) {
       await checkPodCa(config, external);
-      return usesPodToken(config) && Boolean((await external.outside.podFiles()).token);
+      const pod = usesPodToken(config) ? await external.outside.podFiles() : undefined;
+      return { sendsPodToken: Boolean(pod?.token), podCa: pod?.caPem ?? '' };
     },
     handle: store,
   }),
@@ -63,20 +67,29 @@ function usesPodToken({ reviewerJwt, disableLocal }: Config): boolean {
 }
 
 /**
- * Stores the configuration, and warns if a secret will now be sent to a new host. A write replaces all settings, so the only such
- * secret is the token of this server's pod.
+ * Stores the configuration, and checks whether a secret will now be sent to a new host. A write replaces all settings, so the only
+ * such secret is the token of this server's pod. The first write may name any host that the pod's own CA verifies.
  */
-async function store(call: Call, sendsPodToken: boolean): Promise<Response> {
+async function store(call: Call, { sendsPodToken, podCa }: Pod): Promise<Response> {
   const [before, config] = [await getConfig(call.view), configOf(call)];
+  const destinationOf = ({ host, caCert }: Config) => httpDestinations([host], caCert.trim() || podCa);
+  const ofPod = destinationOf({ ...config, caCert: '' }).filter(
+    ({ tls }) => tls === 'verified' && podCa !== '',
+  );
+  const moved = announceAddress(call, {
+    secrets: [
+      sendsPodToken && {
+        name: 'the service account token of its pod',
+        field: 'token_reviewer_jwt or disable_local_ca_jwt=true',
+      },
+    ],
+    before: before === undefined ? ofPod : usesPodToken(before) ? destinationOf(before) : [],
+    after: destinationOf(config),
+  });
   putJson(call.view, CONFIG, config);
-  if (before === undefined) return NO_CONTENT;
-  const losesReviewer = before.reviewerJwt !== '' && !call.given.has('token_reviewer_jwt');
+  const losesReviewer = Boolean(before?.reviewerJwt) && !call.given.has('token_reviewer_jwt');
   return warned([
-    ...announceAddress(call, {
-      secrets: [sendsPodToken && 'the service account token of its pod'],
-      before: httpDestinations(usesPodToken(before) ? [before.host] : [], before.caCert),
-      after: httpDestinations([config.host], config.caCert),
-    }),
+    ...moved,
     ...(losesReviewer ? ['token_reviewer_jwt was removed: a write replaces the whole configuration.'] : []),
   ]);
 }

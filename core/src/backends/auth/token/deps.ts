@@ -19,12 +19,6 @@ export function callerOf(context: Pick<Context, 'caller'>): Caller {
   return context.caller;
 }
 
-/** Whether the caller has sudo on the path it called. */
-export function hasSudo(context: Pick<Context, 'caller' | 'request'>): boolean {
-  const { operation, path, body, wrapTtlMs } = context.request;
-  return callerOf(context).acl.decide({ operation, path, body, wrapTtlMs }).sudo;
-}
-
 export function limitsOf(context: Pick<Context, 'defaultLeaseTtlMs' | 'maxLeaseTtlMs'>): TtlLimits {
   return { defaultTtlMs: context.defaultLeaseTtlMs, maxTtlMs: context.maxLeaseTtlMs };
 }

@@ -10,6 +10,7 @@ import { badRequest, permissionDenied } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
+import { hasSudo } from '../../../model/logical/sudo.ts';
 import {
   lookupByAccessor,
   lookupToken,
@@ -21,7 +22,7 @@ import { revokeOrphan, revokeTree } from '../../../model/tokens/revoke.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isServiceText, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { lostWarning, mayLackWrites } from '../../../replication/lost-items.ts';
-import { callerOf, depsOf, hasSudo } from './deps.ts';
+import { callerOf, depsOf } from './deps.ts';
 
 async function revoke(call: Context<typeof tokenRevoke>): Promise<Response> {
   const text = call.fields.token ?? '';

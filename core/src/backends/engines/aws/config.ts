@@ -4,11 +4,12 @@ import { awsRootConfig } from '@holdfast/api/endpoints/aws';
 import { isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
-import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
+import { announceAddress } from '../../../model/logical/new-address.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
-import { changedKeys, keptCredentials, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
+import { awsAddressChange } from '../../accounts/aws-address-change.ts';
+import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
 import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
@@ -22,8 +23,7 @@ const FALLBACKS_MAX = 16;
 
 async function update(call: Call): Promise<Response> {
   const { view, env, fields } = call;
-  const account = await findAccount(view);
-  const { root, settings: old } = account ?? UNCONFIGURED;
+  const { root, settings: old } = (await findAccount(view)) ?? UNCONFIGURED;
   const settings = await changedSettings(call, old);
   const keys = changedKeys(fields, root.keys);
   checkSize({ settings, keys });
@@ -38,20 +38,22 @@ async function update(call: Call): Promise<Response> {
     warnings.push('The engine cannot call AWS until both access_key and secret_key are set.');
   else if (keys.accessKeyId !== root.keys.accessKeyId && keys.secretAccessKey === root.keys.secretAccessKey)
     warnings.push('access_key has changed, but secret_key is still that of the previous key.');
-  const secrets = account === undefined ? [] : keptCredentials(fields.secret_key, keys);
-  const moved = announceAddress(call, {
-    secrets,
-    before: destinationsOf(old),
-    after: destinationsOf(settings),
-  });
+  const moved = announceAddress(
+    call,
+    awsAddressChange(
+      call,
+      { keys: root.keys, endpoints: endpointsOf(old) },
+      { keys, endpoints: endpointsOf(settings) },
+    ),
+  );
   putJson(view, SETTINGS, settings);
   warnings.push(...setRootKey(view, root, keys, env.clock.now()));
   if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
   return warnedWith200(warnings, moved);
 }
 
-function destinationsOf({ iamEndpoint, stsEndpoint, stsFallbacks }: Settings) {
-  return httpDestinations([iamEndpoint, stsEndpoint, ...stsFallbacks.map(({ endpoint }) => endpoint)]);
+function endpointsOf({ iamEndpoint, stsEndpoint, stsFallbacks }: Settings) {
+  return [iamEndpoint, stsEndpoint, ...stsFallbacks.map(({ endpoint }) => endpoint)];
 }
 
 async function changedSettings(call: Call, old: Settings): Promise<Settings> {

@@ -1,17 +1,20 @@
 /**
- * Detects whether a write to a connection would send its stored passwords to another address, or with weaker TLS, so that the
- * operator can be warned. A destination is a server address with its TLS mode (`tls`) and the settings that decide which server
+ * Detects whether a write to a connection would send its stored passwords to another address, or with weaker TLS.
+ * A destination is a server address with its TLS mode (`tls`) and the settings that decide which server
  * certificates are accepted (`trust`).
  */
 
+import { sameJson } from '../../../base/json.ts';
 import {
   type AddressChange,
   type Destination,
+  type KeptSecret,
   newAddressWarnings,
 } from '../../../model/logical/new-address.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Connection, type Details, dialectOf, redacted } from './connection.ts';
-import { addressOf, protectionOf } from './external/settings.ts';
+import { addressOf, credentialsOf, protectionOf } from './external/settings.ts';
 import { serversOf, staticRolesOf } from './shared-users.ts';
 
 /** A URL and a DSN of MySQL, with nothing in them that could override their hosts or encode a parameter. */
@@ -29,9 +32,10 @@ export async function addressChange(
   old: Connection | undefined,
   connection: Connection,
   keepsPassword: boolean,
+  body: Json,
 ): Promise<AddressChange> {
   const ofRoles = {
-    secrets: ['the passwords of the static roles'],
+    secrets: [{ name: 'the passwords of the static roles' }],
     before: old ? destinationsOf(old) : [],
     after: destinationsOf(connection),
   };
@@ -39,7 +43,11 @@ export async function addressChange(
     newAddressWarnings(ofRoles).length > 0 && (await staticRolesOf(view, [connection])).length > 0;
   return {
     ...ofRoles,
-    secrets: [keepsPassword && 'the stored password', ...(hasRoles ? ofRoles.secrets : [])],
+    secrets: [
+      keepsPassword && { name: 'the stored password', field: 'password' },
+      ...(old ? keptFields(old, connection, body) : []),
+      ...(hasRoles ? ofRoles.secrets : []),
+    ],
   };
 }
 
@@ -63,6 +71,20 @@ export function destinationsOf(connection: Connection): readonly Destination[] {
   const shown = redacted(url);
   const servers = serversOf({ ...connection, details: { connection_url: shown } });
   return [{ address: url, shown: `${servers.join()} (${shown})`, ...protection }];
+}
+
+/** Returns the secrets besides `password` that `connection` has from `old`, and not from the request's `body`. */
+function keptFields(old: Connection, connection: Connection, body: Json): readonly KeptSecret[] {
+  const { connection_url: url = '' } = connection.details;
+  const keepsUrl =
+    redacted(url) !== url && url === old.details.connection_url && body['connection_url'] !== url;
+  const stored = new Map(credentialsOf(old));
+  return [
+    ...(keepsUrl ? [{ name: 'the password in the stored URL', field: 'connection_url' }] : []),
+    ...(connection.external ? credentialsOf(connection) : [])
+      .filter(([field, value]) => sameJson(value, stored.get(field)) && !sameJson(value, body[field]))
+      .map(([field]) => ({ name: `the stored ${field}`, field })),
+  ];
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * config/{name}: reads, writes and deletes database connections. A connection uses a built-in plugin or an `external` one from
- * the catalog. A write first tests the login, and warns if it would send a stored password to a new address (`move`).
+ * the catalog. A write first checks that it may send the stored secrets to its address (`move`), and then tests the login.
  */
 
 import type { Field } from '@holdfast/api';
@@ -19,7 +19,12 @@ import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
 import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
-import { announceAddress, newAddressWarnings, tryAddress } from '../../../model/logical/new-address.ts';
+import {
+  admitAddress,
+  announceAddress,
+  newAddressWarnings,
+  tryAddress,
+} from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { admitPlugins } from '../../../model/logical/plugin-admission.ts';
 import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
@@ -119,7 +124,8 @@ async function updatedConnection(call: Call, ofPlugin: Json = {}) {
     )),
     ...(await missingPolicyWarnings(call)),
   ];
-  const move = await addressChange(view, old, connection, isKept);
+  const move = await addressChange(view, old, connection, isKept, call.request.body);
+  admitAddress(call, move);
   return {
     connection,
     password,

@@ -141,7 +141,7 @@ async function updateExisting(call: Call): Promise<Response | undefined> {
   const isKept = ((await getPassword(view, task))?.current ?? '') !== given;
   return warned(
     announceAddress(call, {
-      secrets: [isKept && 'the stored password of this role'],
+      secrets: [isKept && { name: 'the stored password of this role', field: 'password' }],
       before: former ? destinationsOf(former) : [],
       after: destinationsOf(connection),
     }),

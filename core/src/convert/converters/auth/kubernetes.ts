@@ -37,7 +37,7 @@ async function convertConfig(item: Item): Promise<void> {
     pem_keys: firstKeys('pem_keys', stored.texts('pem_keys'), (text) => item.note('config', text)),
     ...stored.rest(),
   };
-  await item.write('config', body, () => false);
+  await item.write('config', body, () => ({ sendsPodToken: false, podCa: '' }));
   if (!body.disable_local_ca_jwt && (body.kubernetes_ca_cert === '' || body.token_reviewer_jwt === ''))
     item.note(
       'config',

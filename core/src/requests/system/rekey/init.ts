@@ -8,9 +8,9 @@ import {
   sysRotateRecoveryInit,
   sysRotateRootInit,
 } from '@holdfast/api/endpoints/sys-rekey';
-import { hasSudo } from '../../../backends/auth/token/deps.ts';
 import { permissionDenied } from '../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { hasSudo } from '../../../model/logical/sudo.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 import { rekeyResponse } from './update.ts';

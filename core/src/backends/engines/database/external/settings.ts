@@ -84,6 +84,13 @@ export function secretsOf(connection: Connection): readonly string[] {
     .sort((a, b) => b.length - a.length);
 }
 
+/** Returns the secret fields with which the plugin may log in. The key of a client certificate never reaches the server. */
+export function credentialsOf(connection: Connection): readonly (readonly [name: string, value: unknown])[] {
+  return Object.entries(settingsOf(connection)).filter(
+    ([name, value]) => Boolean(value) && SECRET.test(name) && name !== 'tls_certificate_key',
+  );
+}
+
 /** The fields that seem to name the server, without passwords. */
 export function addressOf(connection: Connection): string {
   return [connection.plugin, ...fieldsLike(ADDRESS, connection)].join(' ');
