@@ -94,7 +94,8 @@ export function* repeatedKey(value: HclValue): Steps<HclItem['keys'][number] | u
 export function toPlainJson(value: HclValue): unknown {
   switch (value.kind) {
     case 'object': {
-      const out: Record<string, unknown> = Object.create(null);
+      // `Object.create(null)` would allocate a hash table, which triples the memory of a policy's small objects.
+      const out: Record<string, unknown> = Object.setPrototypeOf({}, null);
       for (const item of value.items) {
         const [key, ...labels] = item.keys;
         if (key !== undefined)

@@ -4,7 +4,7 @@ import { HCL_CHARACTERS_MAX, HCL_DEPTH_MAX } from '../limits.ts';
 import { runSync } from '../pace.ts';
 import { HclError } from './ast.ts';
 import { blocks, hclErrorText, lastItemNamed, onlyKeys, repeatedKey, toPlainJson } from './blocks.ts';
-import { parseHcl } from './parse.ts';
+import { hclTree, parseHcl } from './parse.ts';
 
 function fails(source: string, where: string, message: RegExp): void {
   assert.throws(
@@ -209,4 +209,9 @@ test('blocks refuses other shapes, onlyKeys names the unknown key, lastItemNamed
 test('an invisible character is named, in HCL and in JSON', () => {
   fails('a {\n\u00a0b = 1\n}', '2:1', /unexpected character "<U\+00A0>"/);
   fails('{\u200b"a": 1}', '1:2', /found "<U\+200B>"/);
+});
+
+test('blocks and labels are read in steps, although they have no values', () => {
+  for (const source of ['a {} '.repeat(10_000), `${'a '.repeat(10_000)}{}`])
+    assert.ok([...hclTree(source)].length >= 10);
 });

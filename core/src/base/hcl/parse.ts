@@ -45,7 +45,7 @@ function* keep(items: HclItem[], item: HclItem, take: TakeItem | undefined): Ste
   if (kept !== undefined) items.push(kept);
 }
 
-/** Values that are read in one step. */
+/** Keys and values that are read in one step. */
 const STEP_VALUES = 500;
 
 class Parser {
@@ -86,6 +86,7 @@ class Parser {
       const token = this.#token;
       if (token.kind === 'identifier' || token.kind === 'string') {
         keys.push({ text: token.text, position: token.position });
+        if (++this.#values % STEP_VALUES === 0) yield;
         this.#advance();
       } else if (token.kind === '=' && keys.length === 1) {
         this.#advance();

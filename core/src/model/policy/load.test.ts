@@ -9,6 +9,7 @@ import { parseInTurn } from './compiled-policy.ts';
 import { DEFAULT_POLICY } from './default-policies.ts';
 import { loadAcl } from './load.ts';
 import { createDefaultPolicies, deletePolicy, getPolicy, listPolicies, putPolicy } from './policies.ts';
+import { readPolicy } from './policy.ts';
 
 const memory = new Memory();
 const read = (path: string) => ({ operation: 'read' as const, path, body: {}, wrapTtlMs: undefined });
@@ -225,4 +226,10 @@ test('a request is charged for the policies that it compiles, and for its lookup
   assert.equal(charges.steps().held(), 0);
   acl.resultant();
   assert.ok(charges.steps().held() > 5000);
+});
+
+test('the values of one long constraint are read in steps', () => {
+  const values = `{ a = [${'1,'.repeat(20_000)}] }`;
+  const stepsOf = (name: string) => [...readPolicy(`path "a" { ${name} = ${values} }`)].length;
+  assert.ok(stepsOf('allowed_parameters') >= stepsOf('comment') + 10);
 });

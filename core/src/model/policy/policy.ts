@@ -96,6 +96,8 @@ export function parsePolicy(source: string): ParsedPolicy {
 
 /** Rules that are read in one step. */
 const STEP_RULES = 100;
+/** Names and values of parameters that are read in one step. */
+const STEP_VALUES = 2000;
 
 /**
  * Like `parsePolicy`, but yields in between, for long policies. `granted` is a cache through which rules with the same
@@ -114,7 +116,7 @@ export function* readPolicy(
     const root = yield* hclTree(source, function* (item) {
       try {
         for (const { labels, body } of eachBlock({ items: mistakes.length > 0 ? [] : [item] }, 'path', 1)) {
-          rules.push((isClosed ? closedRule : pathRule)(labels[0] ?? '', body, granted));
+          rules.push(yield* (isClosed ? closedRule : pathRule)(labels[0] ?? '', body, granted));
           hasNewSyntax ||= body.items.some(isNewSyntax);
           if (rules.length % STEP_RULES === 0) yield;
         }
@@ -153,14 +155,14 @@ function checkKeys(object: HclObject, known: ReadonlySet<string>): void {
   }
 }
 
-function pathRule(path: string, body: HclObject, granted: Map<string, Permissions>): PathRule {
+function* pathRule(path: string, body: HclObject, granted: Map<string, Permissions>): Steps<PathRule> {
   const template = parseTemplate(path);
   if (template === undefined)
     throw new PolicyError('failed to validate policy templating: unbalanced templating characters');
   try {
     checkKeys(body, PATH_KEYS);
     if (path.includes('+*')) throw new PolicyError("invalid use of wildcards ('+*' is forbidden)");
-    const rule = { path: template, permissions: sharedPermissionsOf(body, granted) };
+    const rule = { path: template, permissions: yield* sharedPermissionsOf(body, granted) };
     const expireTime = expirationOf(body);
     return expireTime === Infinity ? rule : { ...rule, expireTime };
   } catch (error) {
@@ -174,9 +176,9 @@ function pathRule(path: string, body: HclObject, granted: Map<string, Permission
  * but still overrides less specific rules, and constrains those for the same path. The rule that has the restriction becomes a
  * denial, because the restriction would also bind what other policies grant on that path.
  */
-function closedRule(path: string, body: HclObject, granted: Map<string, Permissions>): PathRule {
+function* closedRule(path: string, body: HclObject, granted: Map<string, Permissions>): Steps<PathRule> {
   try {
-    const rule = pathRule(path, body, granted);
+    const rule = yield* pathRule(path, body, granted);
     if (rule.permissions.capabilities.has('deny')) return rule;
     return { ...rule, permissions: { ...rule.permissions, capabilities: new Set(), eventTypes: [] } };
   } catch (error) {
@@ -202,7 +204,7 @@ function expirationOf(body: HclObject): number {
   return time;
 }
 
-function permissionsOf(body: HclObject): Permissions {
+function* permissionsOf(body: HclObject): Steps<Permissions> {
   const capabilities = new Set<Capability>();
   for (const name of texts(body, 'capabilities')) {
     const capability = CAPABILITIES.get(name);
@@ -218,8 +220,8 @@ function permissionsOf(body: HclObject): Permissions {
   }
   const permissions = {
     capabilities,
-    allowedParameters: parameters(body, 'allowed_parameters'),
-    deniedParameters: parameters(body, 'denied_parameters'),
+    allowedParameters: yield* parameters(body, 'allowed_parameters'),
+    deniedParameters: yield* parameters(body, 'denied_parameters'),
     requiredParameters: texts(body, 'required_parameters'),
     // Released versions have stored policies with any value here. A value that is not a string grants nothing.
     eventTypes: itemsNamed(body, 'subscribe_event_types')
@@ -236,8 +238,8 @@ function permissionsOf(body: HclObject): Permissions {
 }
 
 /** Thousands of rules grant the same capabilities and nothing else. They share the permissions of the first. */
-function sharedPermissionsOf(body: HclObject, earlier: Map<string, Permissions>): Permissions {
-  const permissions = permissionsOf(body);
+function* sharedPermissionsOf(body: HclObject, earlier: Map<string, Permissions>): Steps<Permissions> {
+  const permissions = yield* permissionsOf(body);
   if (!onlyHasCapabilities(permissions)) return permissions;
   const name = [...permissions.capabilities].sort().join();
   if (!earlier.has(name)) earlier.set(name, permissions);
@@ -258,19 +260,23 @@ function listed(value: HclValue): readonly HclValue[] {
   return value.kind === 'list' ? value.items : [value];
 }
 
-function parameters(body: HclObject, name: string): ParameterValues | undefined {
+function* parameters(body: HclObject, name: string): Steps<ParameterValues | undefined> {
   const found = itemsNamed(body, name);
   if (found.length === 0) return undefined;
   const values = new Map<string, unknown[]>();
+  let seen = 0;
   for (const object of found.flatMap(({ value }) => listed(value))) {
     if (object.kind !== 'object') throw new PolicyError(`"${name}" must be a map of lists`);
     for (const item of object.items) {
       if (item.keys.length !== 1) throw new PolicyError(`"${name}" must be a map of lists`);
       const parameter = (item.keys[0]?.text ?? '').toLowerCase();
-      const more = listed(item.value).map(toPlainJson);
-      const earlier = values.get(parameter);
-      if (earlier === undefined) values.set(parameter, more);
-      else for (const value of more) earlier.push(value);
+      const list = values.get(parameter) ?? [];
+      values.set(parameter, list);
+      if (++seen % STEP_VALUES === 0) yield;
+      for (const value of listed(item.value)) {
+        list.push(toPlainJson(value));
+        if (++seen % STEP_VALUES === 0) yield;
+      }
     }
   }
   return values;
