@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { text } from '../../base/bytes.ts';
 import { irrevocableLeases } from '../../model/leases/list.ts';
+import { testRequest } from '../../model/logical/testing/request.ts';
 import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { DR, Sites } from '../../testing/sites.ts';
@@ -392,6 +394,30 @@ test("a team's leases hide no irrevocable lease of its parent, and its tokens no
     return (await site.vault.core.store.read((tx) => irrevocableLeases(tx, 10, withDescendants))).length;
   };
   assert.deepEqual([await listed('blue/auth/token/', true), await listed('blue/db/', false)], [2, 1]);
+});
+
+test('the irrevocable leases of a child namespace are left out where the same request is denied', async () => {
+  const { site, red, root } = await cluster();
+  for (const team of [root, red]) {
+    await team.write('sys/mounts/db', { type: 'accounts' });
+    await team.read('db/creds/app');
+  }
+  await site.vault.core.store.transact(async (tx) => {
+    for (const key of await tx.scan(LEASE_PREFIX, 100))
+      if (key.includes('db/')) putJson(tx, key, { ...(await getJson<object>(tx, key)), irrevocable: true });
+  });
+  const policy =
+    'path "sys/leases/count" { capabilities = ["read"] }\npath "red/*" { capabilities = ["deny"] }';
+  await root.write('sys/policies/acl/counter', { policy });
+  const counter = root.with(await tokenOf(root, { policies: ['counter'] }));
+  const query = { type: ['irrevocable'], include_child_namespaces: ['true'] };
+  const count = async ({ token }: Team) => {
+    const { body } = await site.vault.handle(
+      testRequest({ operation: 'read', path: 'sys/leases/count', token, query }),
+    );
+    return JSON.parse(text(body)).data.lease_count;
+  };
+  assert.deepEqual([await count(root), await count(counter)], [2, 1]);
 });
 
 test("a namespace cannot start the cluster's tidy operation, nor see that one runs", async () => {
