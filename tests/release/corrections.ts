@@ -31,6 +31,14 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       reason:
         'By default, a caller without a token could cancel a rekey or a root generation. Vault 2.0 answers 403.',
     })),
+    {
+      change: /warning, POST auth\/approle-typo\/role\/a: status 200 became status 400/,
+      reason: 'The role was stored without the restriction whose name was misspelled.',
+    },
+    {
+      change: /.*, DELETE sys\/plugins\/catalog\/(?:absent|mistyped): status 200 became status 400/,
+      reason: 'Without the type of the plugin, the request succeeded and deregistered nothing.',
+    },
   ],
   '03d203d9': [
     {
