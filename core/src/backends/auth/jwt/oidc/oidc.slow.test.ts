@@ -6,7 +6,7 @@ import { handlerFixture } from '../../../../requests/kernel/testing/call.ts';
 import { jwtWorld } from '../../../../testing/backends/jwt.ts';
 import { CLIENT } from '../../jose/testing/issuer.ts';
 import { isAllowedRedirect } from './address.ts';
-import { beginLogin, takeLogin } from './started.ts';
+import { attachPosted, beginLogin, takeLogin } from './started.ts';
 
 const HERE = 'http://localhost:8250/oidc/callback';
 const ROLE = {
@@ -181,6 +181,29 @@ test('a client that floods pending logins evicts only its own', async () => {
   const first = beginLogin(at, { ...login, remoteAddress: '10.0.0.1' });
   for (let i = 0; i < 50_100; i++) beginLogin(at, { ...login, remoteAddress: '10.0.0.1' });
   assert.equal(takeLogin(at, first), undefined);
+  assert.equal(takeLogin(at, mine)?.remoteAddress, '192.0.2.1');
+});
+
+test("long posts count by their size, and evict only their client's logins", () => {
+  const at = handlerFixture();
+  const login = {
+    role: 'r',
+    redirectUri: HERE,
+    nonce: 'n',
+    verifier: 'v',
+    clientNonce: '',
+    loggedInSince: 0,
+  };
+  const mine = beginLogin(at, { ...login, remoteAddress: '192.0.2.1' });
+  const posted = { code: 'c'.repeat(1024 * 1024), idToken: '' };
+  const states = Array.from({ length: 60 }, () => {
+    const state = beginLogin(at, { ...login, remoteAddress: '10.0.0.1' });
+    assert.ok(attachPosted(at, state, posted));
+    return state;
+  });
+  const kept = states.filter((state) => takeLogin(at, state)?.posted?.code === posted.code);
+  // Each counts as 1,025 of 50,000.
+  assert.deepEqual(kept, states.slice(-48));
   assert.equal(takeLogin(at, mine)?.remoteAddress, '192.0.2.1');
 });
 
