@@ -500,6 +500,10 @@ async function wrap(pass: Pass): Promise<void> {
   if (requestedTtlMs === undefined || unwrapped === undefined) return;
   const ttlMs = Math.min(requestedTtlMs, forced?.ttlMs ?? requestedTtlMs);
   checkWrapTtl(ttlMs);
+  // Otherwise anybody could fill the storage by wrapping a public response. An unwrap has spent the token that it replaces.
+  const proof = pass.caller ?? pass.auth ?? response?.mfaRequirement ?? response?.envelope ?? forced;
+  if (proof === undefined)
+    throw new Refusal(403, 'response wrapping needs a valid token, except for a login');
   const wrappedAccessor = pass.auth?.accessor ?? response?.wrappedAccessor;
   const write = (tx: Tx) =>
     wrapResponse(tx, tokenDeps(core), {

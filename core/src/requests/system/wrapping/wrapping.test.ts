@@ -35,6 +35,19 @@ async function wrappingNode() {
   return { ...node, ask, rootToken, wrap };
 }
 
+test('only a caller with a valid token can have a public response wrapped, and so stored', async () => {
+  const { ask, rootToken, wrap } = await wrappingNode();
+  const wrapped = (token: string) => ask('read', 'sys/internal/ui/mounts', { token, wrapTtlMs: 300_000 });
+  assert.deepEqual(await wrapped(''), {
+    status: 403,
+    errors: ['response wrapping needs a valid token, except for a login'],
+  });
+  assert.match(String((await wrapped(rootToken)).wrap_info?.['token']), /^hvs\./);
+  const token = String((await wrap())['token']);
+  const again = await ask('update', 'sys/wrapping/unwrap', { token, wrapTtlMs: 300_000 });
+  assert.match(String(again.wrap_info?.['token']), /^hvs\./);
+});
+
 test('a wrapped response reveals only the wrap info', async () => {
   const { ask, rootToken } = await wrappingNode();
   const answer = await ask('read', 'auth/token/lookup-self', { token: rootToken, wrapTtlMs: 300_000 });
