@@ -7,6 +7,7 @@
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { asLastStored, ifKnown } from '../../../model/logical/recovery.ts';
 import { ACCOUNT_PREFIX, ORDER_PREFIX } from './acme/records.ts';
+import { UNPROVEN_PREFIX } from './acme/unproven.ts';
 import { CATALOG } from './catalog.ts';
 import { RECOVERED } from './crl-number.ts';
 import { accountPutBack, certificatePutBack, crlConfigPutBack, revocationPutBack } from './put-back.ts';
@@ -98,5 +99,6 @@ export const pkiKeys: KeyTable = keyTable([
   },
   { keys: 'acme/thumbprint/', class: 'index', isLocal: true, path: 'acme/new-account', recover: recoverAcme },
   { keys: 'acme/issued/', class: 'index', isLocal: true, ...ACME_ORDER, recover: recoverAcme },
+  { keys: UNPROVEN_PREFIX, class: 'ephemeral', isLocal: true, path: 'acme/new-account' },
   { keys: ORDER_PREFIX, class: 'ephemeral', isLocal: true, ...ACME_ORDER },
 ]);

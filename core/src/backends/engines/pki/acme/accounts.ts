@@ -8,6 +8,7 @@ import { checkSignature, clientKey, readJws, textAt } from './jws.ts';
 import { accountUrl, asAccount, checkAccountStatus, type Message } from './message.ts';
 import { problem } from './problem.ts';
 import { type Account, accountWithKey, deleteAccount, putAccount } from './records.ts';
+import { countNewAccount, recountAccount } from './unproven.ts';
 
 const CONTACTS_MAX = 20;
 const CONTACT_LENGTH_MAX = 320;
@@ -56,6 +57,7 @@ export function newAccount(message: Message): Promise<Response> {
       externalId: await spendExternalKey(view, message),
       activeTime: external.env.clock.now(),
     };
+    await countNewAccount(view, message, account);
     putAccount(view, account);
     return accountResponse(directory, account, 201);
   });
@@ -73,7 +75,10 @@ export function changeAccount(message: Message): Promise<Response> {
         activeTime: external.env.clock.now(),
       }),
     };
-    if (payload !== undefined) putAccount(view, account);
+    if (payload !== undefined) {
+      await recountAccount(view, message, account);
+      putAccount(view, account);
+    }
     return accountResponse(directory, account);
   });
 }
@@ -93,6 +98,7 @@ export async function changeKey(message: Message): Promise<Response> {
     const account = { ...old, jwk: key.jwk, thumbprint: key.thumbprint };
     if (await accountWithKey(view, account))
       throw problem('malformed', 'the new key already belongs to an account', 409);
+    await recountAccount(view, message, account);
     deleteAccount(view, old);
     putAccount(view, account);
     return accountResponse(directory, account);

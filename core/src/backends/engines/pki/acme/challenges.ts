@@ -10,11 +10,14 @@ import { asAccount, type Message } from './message.ts';
 import { orderResponse, ownOrder } from './orders.ts';
 import { problem, problemDocument } from './problem.ts';
 import { type Authorization, type ChallengeType, type Order, putOrder } from './records.ts';
+import { markProven } from './unproven.ts';
 import { challengesFor, hostIn, validationProblem } from './validation.ts';
 
 /** As in Vault. Together the attempts give a DNS record 20 s to propagate. */
 const ATTEMPTS_MAX = 5;
 const RETRY_MS = 5000;
+/** The error of an attempt is stored, and may quote a redirect that the client's host chose. */
+const ERROR_LENGTH_MAX = 500;
 
 type Found = { readonly order: Order; readonly authorization: Authorization };
 
@@ -32,6 +35,7 @@ function updateAuthorization(
     const authorization = change(old, before) ?? old;
     const order = { ...before, authorizations: before.authorizations.with(Number(index), authorization) };
     if (authorization !== old) putOrder(view, order);
+    if (authorization.status === 'valid' && old.status !== 'valid') await markProven(view, account, order);
     return { order, authorization, isChanged: authorization !== old };
   });
 }
@@ -62,7 +66,10 @@ async function validateIfDue(message: Message, id: string, chosen?: string): Pro
     return {
       ...old,
       status: latest.count < ATTEMPTS_MAX ? 'pending' : 'invalid',
-      attempt: { ...latest, error: problemDocument(wrong) },
+      attempt: {
+        ...latest,
+        error: { ...problemDocument(wrong), detail: wrong.message.slice(0, ERROR_LENGTH_MAX) },
+      },
     };
   });
 }

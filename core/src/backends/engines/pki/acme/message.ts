@@ -24,6 +24,7 @@ export type Exchange = {
   readonly directory: Directory;
   /** The URL of this request. */
   readonly url: string;
+  readonly remoteAddress: string;
   readonly charge: Charge | undefined;
 };
 

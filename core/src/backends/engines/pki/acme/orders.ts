@@ -14,9 +14,17 @@ import { wholeSeconds } from '../settings.ts';
 import { textAt } from './jws.ts';
 import { asAccount, type Exchange, type Message } from './message.ts';
 import { problem } from './problem.ts';
-import { type Account, getOrder, type Identifier, ORDER_PREFIX, type Order, putOrder } from './records.ts';
+import {
+  type Account,
+  getOrder,
+  type Identifier,
+  ORDER_MS,
+  ORDER_PREFIX,
+  type Order,
+  putOrder,
+} from './records.ts';
+import { countOrder } from './unproven.ts';
 
-const ORDER_MS: number = 24 * 3_600_000;
 /** The same limit as Let's Encrypt. */
 const IDENTIFIERS_MAX = 100;
 const LISTED_MAX = 1000;
@@ -97,6 +105,7 @@ export function newOrder(message: Message): Promise<Response> {
         status: 'pending',
       })),
     };
+    await countOrder(view, message, account, order);
     putOrder(view, order);
     return orderResponse(message, order, 201);
   });

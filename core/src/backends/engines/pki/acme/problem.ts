@@ -18,6 +18,7 @@ const STATUSES = {
   invalidContact: 400,
   malformed: 400,
   orderNotReady: 403,
+  rateLimited: 429,
   rejectedIdentifier: 400,
   serverInternal: 500,
   unauthorized: 401,

@@ -18,6 +18,8 @@ export type Account = {
   readonly contact: readonly string[];
   /** Id of the external account key that admitted it. */
   readonly externalId: string | undefined;
+  /** It has no binding, and has completed a challenge. */
+  readonly isValidated?: true;
   /** The time of its creation, its latest status change, or the expiry of its latest certificate. Tidy counts from here. */
   readonly activeTime: number;
 };
@@ -47,6 +49,9 @@ export type Order = {
   readonly authorizations: readonly Authorization[];
   readonly issued?: { readonly serial: string; readonly notAfter: number; readonly issuerId: string };
 };
+
+/** How long an order may stay unfinished. */
+export const ORDER_MS: number = 24 * 3_600_000;
 
 export const ACCOUNT_PREFIX = 'acme/account/';
 export const ORDER_PREFIX = 'acme/order/';

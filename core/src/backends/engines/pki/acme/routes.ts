@@ -5,7 +5,7 @@
 import { pkiAcmeMessage, pkiAcmeStart } from '@holdfast/api/endpoints/pki-acme';
 import { assert } from '../../../../base/assert.ts';
 import { EMPTY } from '../../../../base/bytes.ts';
-import { Refusal } from '../../../../base/refusal.ts';
+import { Refusal, RefusalWithHeaders } from '../../../../base/refusal.ts';
 import { type Context, type Handler, type Route, routes } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import type { Response } from '../../../../model/logical/request.ts';
@@ -77,8 +77,9 @@ function acmeHandler<E extends AcmeEndpoint>(
     // Both endpoints have these parameters.
     const directory = await external.read((view) => directoryAt(view, call.fields as DirectoryParameters));
     const url = directory.url + request.path.slice(mount.path.length + directory.path.length);
+    const { remoteAddress, charge } = request;
     const response = await respond(
-      { external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url, charge: request.charge },
+      { external, times: { env, defaultLeaseTtlMs, maxLeaseTtlMs }, directory, url, remoteAddress, charge },
       call,
     );
     return { ...response, headers: { link: `<${directory.url}directory>;rel="index"`, ...response.headers } };
@@ -95,8 +96,10 @@ function acmeHandler<E extends AcmeEndpoint>(
 
 function problemResponse(failure: unknown): Response {
   if (!(failure instanceof Refusal)) throw failure;
+  const response = rawResponse('application/problem+json', JSON.stringify(problemDocument(failure)));
   return {
-    ...rawResponse('application/problem+json', JSON.stringify(problemDocument(failure))),
+    ...response,
+    ...(failure instanceof RefusalWithHeaders && { headers: { ...response.headers, ...failure.headers } }),
     status: failure.status,
   };
 }

@@ -13,6 +13,7 @@ import {
   ORDER_PREFIX,
   type Order,
 } from '../../../../backends/engines/pki/acme/records.ts';
+import { UNPROVEN_PREFIX } from '../../../../backends/engines/pki/acme/unproven.ts';
 import { displayTime } from '../../../../base/as-migrated.ts';
 import { fromBase64, toBase64, utf8 } from '../../../../base/bytes.ts';
 import type { Json } from '../../../../model/logical/request.ts';
@@ -29,6 +30,7 @@ export const acmeExports: readonly ExportSection[] = [
   { keys: 'acme/eab/', path: () => 'eab', export: exportExternalKey, ifLeftOut: 'nothing' },
   { keys: 'acme/thumbprint/', skipped: 'an index of the accounts' },
   { keys: 'acme/issued/', skipped: 'an index of the completed orders' },
+  { keys: UNPROVEN_PREFIX, skipped: 'a count of the accounts and orders without a validation' },
 ];
 
 async function exportAccount(item: ExportItem): Promise<void> {
@@ -49,6 +51,7 @@ async function exportAccount(item: ExportItem): Promise<void> {
           ? null
           : { 'key-id': id, 'key-type': 'hs', 'acme-directory': directory, 'created-on': created },
     }),
+    isValidated: { omitted: 'the target does not limit accounts without a validation' },
     activeTime: (time) => ({
       'account-created-date': created,
       'account-max-cert-expiry': goTimeOf(time),
