@@ -14,10 +14,6 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       reason: 'Silence, or any input before the question, confirmed a command that replaces data.',
     },
     {
-      change: /arguments, holdfast operator dr backup restore absent: exit code 2 became exit code 1/,
-      reason: 'Without a terminal, as under ssh or kubectl exec, a restore ran without an answer or -yes.',
-    },
-    {
       change:
         /typed on a terminal, holdfast namespace delete absent: exit code 0 after 0 questions became exit code 0 after 1 questions/,
       reason: 'It deleted all data of a tenant without a question.',

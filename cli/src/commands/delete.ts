@@ -2,7 +2,7 @@
 import { sanitizePath } from '../client/address.ts';
 import { command } from '../command.ts';
 import { Failure } from '../failure.ts';
-import { confirmAtTerminal, yesFlag } from '../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../input/confirmation.ts';
 import { queryValues } from '../input/key-values.ts';
 import { questionBeforeDelete } from './replacements.ts';
 import { printWritten } from './write.ts';
@@ -34,7 +34,7 @@ Usage: {program} delete [options] PATH [K=V...]
     const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const query = await queryValues(stdin, call.args.slice(1), 'Failed to parse string list data');
     const question = questionBeforeDelete(path, query);
-    if (question !== undefined) await confirmAtTerminal(call, client, question);
+    if (question !== undefined) await confirmUnlessVault(call, client, question);
     return printWritten(
       call,
       path,

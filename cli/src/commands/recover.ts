@@ -13,7 +13,7 @@ import { parseSecret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
-import { type ConfirmedCall, confirmAtTerminal } from '../input/confirmation.ts';
+import { type ConfirmedCall, confirmUnlessVault } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
 import { listRecoverable, missingPath, missingTime } from './recover/guidance.ts';
 import { sourceFlags, sourceOf, withSnapshot } from './recover/loaded.ts';
@@ -105,7 +105,7 @@ async function recoverApiPath(
   request: RecoveryRequest,
 ): Promise<ExitCode> {
   const { path, to } = request;
-  await confirmAtTerminal(call, client, recoveryQuestion(request));
+  await confirmUnlessVault(call, client, recoveryQuestion(request));
   // There is no dry run, because the token may have one use. The warnings name what regains access.
   // A header holds bytes, and Go sends those of UTF-8.
   const source = ['X-Vault-Recover-Source-Path', Buffer.from(path).toString('latin1')] as const;

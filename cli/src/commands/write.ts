@@ -7,7 +7,7 @@ import { hasContent, type Secret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
-import { confirmAtTerminal, yesFlag } from '../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../input/confirmation.ts';
 import { keyValues } from '../input/key-values.ts';
 import { printSecret, printSecretField } from '../output/print.ts';
 import { awaitsMfa, completeMfa } from './login/mfa.ts';
@@ -58,7 +58,7 @@ Usage: {program} write [options] PATH [DATA K=V...]
     const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data', contentAt(path));
     const client = await call.connect();
     const question = questionBeforeWrite(path, data);
-    if (question !== undefined) await confirmAtTerminal(call, client, question);
+    if (question !== undefined) await confirmUnlessVault(call, client, question);
     const written = client
       .write(path, data)
       .then((answer) => (answer && awaitsMfa(answer) ? completeMfa(call, client, answer) : answer));

@@ -88,14 +88,17 @@ for (const [name, rest, answer] of [...OWN, ...VAULTS, ['operator dr promote', '
     assert.ok((await attempt(`${name} -yes ${rest}`, { typed: 'no', isTypedAhead: true })).wrote);
   });
 
-for (const [name, rest, answer] of OWN)
-  test(`"${name} ${rest}" needs the answer or -yes without a terminal too, and under any name`, async () => {
-    for (const program of ['holdfast', 'vault']) {
-      const { code, wrote } = await attempt(`${name} ${rest}`, NO_TERMINAL, undefined, program);
+for (const [name, rest] of OWN)
+  test(`"${name} ${rest}" asks under any name if one stream is a terminal, and otherwise does not`, async () => {
+    const line = `${name} ${rest}`;
+    for (const { code, wrote } of [
+      await attempt(line, { typed: 'no' }, undefined, 'vault'),
+      await attempt(line, { stdin: '' }),
+    ])
       assert.deepEqual([code, wrote], [1, false]);
-    }
-    assert.ok((await attempt(`${name} ${rest}`, { ...NO_TERMINAL, stdin: answer })).wrote);
-    assert.ok((await attempt(`${name} -yes ${rest}`, NO_TERMINAL)).wrote);
+    const { wrote, err } = await attempt(line, NO_TERMINAL);
+    assert.ok(wrote, err);
+    assert.doesNotMatch(err, /Type "/);
   });
 
 for (const [name, rest] of VAULTS)
@@ -115,7 +118,6 @@ test('an import that overwrites and a migration that starts over ask too', async
   const overwrite = 'operator import -overwrite -source-address=ADDRESS';
   for (const [line, pretence] of [
     [overwrite, { typed: 'no' }],
-    [overwrite, NO_TERMINAL],
     ['operator migrate -reset -config=FILE', { typed: 'no' }],
   ] as const)
     assert.match((await attempt(line, pretence)).err, /Nothing has changed/);

@@ -27,32 +27,37 @@ export const yesFlag = flags({
   yes: { kind: 'bool', usage: 'Do not ask for confirmation. It overrides no check.' },
 });
 
-/** For the commands that Vault has too. Vault never asks, so these ask only at a terminal, and not under the name `vault`. */
-export async function confirmAtTerminal(
+/** Whether there is nothing to ask: with -yes, when the request is only printed, or without a terminal. */
+export function isConfirmed(call: ConfirmedCall, client: Client | undefined): boolean {
+  const { stdin, stdout, stderr } = call.host;
+  return needsNoAnswer(call, client) || ![stdin, stdout, stderr].some(({ isTerminal }) => isTerminal);
+}
+
+/** Asks at a terminal. `client` is undefined for work without a server. Throws Failure 1 without the right answer. */
+export async function confirm(
   call: ConfirmedCall,
   client: Client | undefined,
   question: Question,
 ): Promise<void> {
-  const { stdin, stdout, stderr } = call.host;
-  if (call.program !== 'vault' && [stdin, stdout, stderr].some(({ isTerminal }) => isTerminal))
-    await confirm(call, client, question);
+  if (!isConfirmed(call, client)) await confirmAnywhere(call, client, question);
 }
 
-/** Whether there is nothing to ask: with -yes, or when the request is only printed. */
-export function isConfirmed({ flags }: ConfirmedCall, client: Client | undefined): boolean {
-  return flags.yes || client?.settings.generate !== undefined;
+/** For the commands that Vault has too. Vault never asks, so they do not ask under its name. */
+export async function confirmUnlessVault(
+  call: ConfirmedCall,
+  client: Client | undefined,
+  question: Question,
+): Promise<void> {
+  if (call.program !== 'vault') await confirm(call, client, question);
 }
 
-/**
- * Asks on standard input, even if that is a pipe. `client` is undefined for work without a server. Throws Failure 1 without the
- * right answer.
- */
-export async function confirm(
+/** Like `confirm`, but also asks a script, on its standard input. */
+export async function confirmAnywhere(
   call: ConfirmedCall,
   client: Client | undefined,
   { effect, byName, preview, verb = 'continue', declined }: Question,
 ): Promise<void> {
-  if (isConfirmed(call, client)) return;
+  if (needsNoAnswer(call, client)) return;
   const { host, terminal, nonInteractive } = call;
   const name = await clusterName(client);
   const expected = (byName && name) || 'yes';
@@ -69,6 +74,10 @@ export async function confirm(
       1,
       `Nothing has changed: the server no longer answers as ${name}. Check the address and your token.`,
     );
+}
+
+function needsNoAnswer({ flags }: ConfirmedCall, client: Client | undefined): boolean {
+  return flags.yes || client?.settings.generate !== undefined;
 }
 
 function targetText({ addressText, namespace }: Client, name: string): string {

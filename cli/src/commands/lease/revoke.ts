@@ -3,7 +3,7 @@ import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { confirmAtTerminal, yesFlag } from '../../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../../input/confirmation.ts';
 import { printBodyWarnings } from '../../output/print.ts';
 import { wrap } from '../../output/wrap.ts';
 import { FORCED_REVOCATION } from '../replacements.ts';
@@ -44,7 +44,7 @@ Usage: {program} lease revoke [options] ID
       call.terminal.warn(
         wrap('Warning! Force-removing leases can cause Vault to become out of sync with secret engines!'),
       );
-      await confirmAtTerminal(call, client, FORCED_REVOCATION);
+      await confirmUnlessVault(call, client, FORCED_REVOCATION);
     }
     const verb = force ? 'revoke-force' : prefix ? 'revoke-prefix' : 'revoke';
     const failed = force

@@ -2,7 +2,7 @@
 import { parseSecret } from '../../client/secret.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';
-import { confirmAtTerminal, yesFlag } from '../../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../../input/confirmation.ts';
 import { printSecret } from '../../output/print.ts';
 import { namespaceQuestion } from '../replacements.ts';
 import { childName } from './given.ts';
@@ -22,7 +22,7 @@ Usage: {program} namespace delete [options] PATH
   async run(call) {
     const name = childName(call.args);
     const client = await call.connect();
-    await confirmAtTerminal(call, client, namespaceQuestion(name));
+    await confirmUnlessVault(call, client, namespaceQuestion(name));
     const answer = await orFail(
       'Error deleting namespace',
       client.request('DELETE', `sys/namespaces/${name}`),

@@ -7,7 +7,7 @@ import { messageOf } from '@holdfast/api/values';
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { flags } from '../../flags/flag.ts';
-import { confirmAtTerminal, yesFlag } from '../../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../../input/confirmation.ts';
 
 export const migrate = command({
   name: 'operator migrate',
@@ -72,7 +72,7 @@ Usage: {program} operator migrate [options]
       return 1;
     }
     if (call.flags.reset)
-      await confirmAtTerminal(call, undefined, {
+      await confirmUnlessVault(call, undefined, {
         effect: `This discards what an earlier run wrote to the storage_destination of ${call.flags.config}.`,
       });
     // Not a static import: clients start without loading any of the server.

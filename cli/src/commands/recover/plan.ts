@@ -12,7 +12,12 @@ import {
 import type { Client } from '../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../command.ts';
 import { Failure, hinting } from '../../failure.ts';
-import { type ConfirmedCall, confirm, confirmAtTerminal, type Question } from '../../input/confirmation.ts';
+import {
+  type ConfirmedCall,
+  confirmAnywhere,
+  confirmUnlessVault,
+  type Question,
+} from '../../input/confirmation.ts';
 import { printMapField, printTree } from '../../output/print.ts';
 import type { Struct } from '../../output/tree.ts';
 import { deletionsOf } from '../operator/dr/deleted.ts';
@@ -46,8 +51,9 @@ export async function planAndRecover(
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
   const question = { ...recoveryQuestion(request), preview: outcomeText(call.program, plan, earlier) };
-  if (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1) await confirm(call, client, question);
-  else if (!request.isItemConfirmed) await confirmAtTerminal(call, client, question);
+  if (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1)
+    await confirmAnywhere(call, client, question);
+  else if (!request.isItemConfirmed) await confirmUnlessVault(call, client, question);
   const run = await runToCompletion(call, client, `Error recovering ${request.path}`, {
     ...requestOf(id, request),
     plan_id: plan.id,

@@ -8,7 +8,7 @@ import type { HttpResponse } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, hinting, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
-import { confirmAtTerminal, yesFlag } from '../../../../input/confirmation.ts';
+import { confirmUnlessVault, yesFlag } from '../../../../input/confirmation.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
 import { restoreQuestion } from '../../../replacements.ts';
@@ -110,7 +110,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     }
     const converts = force && (await isForeign(source));
     if (converts) terminal.warn(`WARNING! ${STOP_THE_SOURCE}.`);
-    await confirmAtTerminal(call, client, restoreQuestion(`the snapshot ${named}`, force));
+    await confirmUnlessVault(call, client, restoreQuestion(`the snapshot ${named}`, force));
     const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
     const { body } = await upload(
       session,
