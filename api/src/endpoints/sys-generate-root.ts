@@ -24,7 +24,7 @@ const ATTEMPT_FIELDS = {
     pasted: true,
     default: '',
     description:
-      'For a cancellation: nonce of the attempt to cancel. Cancellations with a nonce are not rate-limited. For a DR operation token, a caller without a token must give it.',
+      'For a cancellation: nonce of the attempt to cancel. Cancellations with a nonce are not rate-limited.',
   },
   attempt: { type: 'bool', deprecated: true, description: 'Sent by older user interfaces and not used.' },
 } as const satisfies Record<string, Field>;

@@ -44,12 +44,8 @@ const NOTHING: Endpoint = {
  * token. A DR secondary accepts only batch DR operation tokens. On a sealed node, the ceremony itself decides the response.
  */
 export async function requireUnlessOpen(context: SystemContext, group: OpenableGroup): Promise<void> {
-  if (!context.core.config.unauthenticatedAccess.includes(group)) await requireAnyToken(context);
-}
-
-/** Throws Refusal 403 unless the request has a token that allows it, of the kind that the node's state accepts. */
-export async function requireAnyToken(context: SystemContext): Promise<void> {
   const { core, request } = context;
+  if (core.config.unauthenticatedAccess.includes(group)) return;
   switch (core.nodeState()) {
     case 'uninitialized':
     case 'sealed':

@@ -148,29 +148,8 @@ describe('generate-operation-token', () => {
     refused(await node.ask('update', `${OPERATION_TOKEN}/update`, { body }), 400, elsewhere);
     for (const role of ['dr-secondary', 'fenced'] as const) {
       node.become(role);
-      const { nonce } = await start(node, OPERATION_TOKEN);
-      assert.equal((await node.ask('delete', `${OPERATION_TOKEN}/attempt`, { body: { nonce } })).status, 204);
-    }
-  });
-
-  test('is cancelled only with its nonce or a token', async () => {
-    const node = await systemNode();
-    const { rootToken } = await node.open();
-    const path = `${OPERATION_TOKEN}/attempt`;
-    for (const [role, token] of [
-      ['dr-secondary', 'batch-dr-token'],
-      ['fenced', rootToken],
-    ] as const) {
-      node.become(role);
-      assert.equal((await node.ask('delete', path)).status, 204, 'there is nothing to protect');
       await start(node, OPERATION_TOKEN);
-      for (const asked of [{}, { token: 'hvs.unknown' }]) {
-        const { status, body } = await node.ask('delete', path, asked);
-        assert.deepEqual([status, /nonce/.test(JSON.stringify(body))], [403, true]);
-      }
-      assert.equal(((await node.ask('read', path)).body as Body)['started'], true);
-      assert.equal((await node.ask('delete', path, { token })).status, 204);
-      assert.equal(((await node.ask('read', path)).body as Body)['started'], false);
+      assert.equal((await node.ask('delete', `${OPERATION_TOKEN}/attempt`)).status, 204);
     }
   });
 

@@ -2,25 +2,21 @@
  * The handlers of the key ceremonies that generate a root token or a DR operation token. They require a token unless the
  * configuration allows unauthenticated access to their `group`.
  */
-
 import type {
   sysGenerateRootAttempt,
   sysGenerateRootUpdate,
 } from '@holdfast/api/endpoints/sys-generate-root';
 import { wipe } from '../../../base/bytes.ts';
-import { Refusal } from '../../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { TokenCeremony } from '../../../storage/seal/ceremonies.ts';
 import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
-import type { Core, SystemContext, SystemHandler } from '../../kernel/core.ts';
-import { type OpenableGroup, requireAnyToken, requireUnlessOpen } from '../required-token.ts';
+import type { Core, SystemHandler } from '../../kernel/core.ts';
+import { type OpenableGroup, requireUnlessOpen } from '../required-token.ts';
 
 type AttemptHandler = SystemHandler<typeof sysGenerateRootAttempt>;
 type UpdateHandler = SystemHandler<typeof sysGenerateRootUpdate>;
 /** The ceremony on this node; throws where there is none. */
 type FindCeremony = (core: Core) => TokenCeremony;
-
-const NEEDS_NONCE = 'a cancellation needs the "nonce" of the attempt in its body, or a token that allows it';
 
 /** Builds the handlers that show, start and cancel a ceremony. */
 export function attemptHandlers(
@@ -44,27 +40,10 @@ export function attemptHandlers(
       const ceremony = find(context.core);
       await requireUnlessOpen(context, group);
       const { fields, request } = context;
-      if (group === 'generate-operation-token' && fields.nonce === '')
-        await checkBlindCancel(context, ceremony);
       ceremony.cancel({ nonce: fields.nonce, remoteAddress: request.remoteAddress });
       return NO_CONTENT;
     },
   };
-}
-
-/**
- * Operation tokens are generated without a token by default. Such a caller may cancel only the attempt that it names. Where the
- * group is closed, the token has been checked already.
- */
-async function checkBlindCancel(context: SystemContext, ceremony: TokenCeremony): Promise<void> {
-  const { core } = context;
-  const state = core.nodeState();
-  if (!core.config.unauthenticatedAccess.includes('generate-operation-token')) return;
-  if (state === 'uninitialized' || state === 'sealed' || !(await ceremony.status()).started) return;
-  await requireAnyToken(context).catch((failure: unknown) => {
-    if (!(failure instanceof Refusal) || failure.status !== 403) throw failure;
-    throw new Refusal(403, ['permission denied', NEEDS_NONCE]);
-  });
 }
 
 /** Builds the handler that submits one key share. */

@@ -2,7 +2,7 @@
  * Generation of a root token or a DR operation token by a quorum of key holders. Both kinds share one slot: one attempt at a time
  * on this node, kept in memory only.
  *
- * Where the configuration demands no token, anyone may start and watch an attempt, and cancel it with its nonce, within rate
+ * Where the configuration demands no token, anyone may start, cancel and watch an attempt, within rate
  * limits: see address-limit.ts. Wrong shares cannot spoil an attempt: see share-collection.ts.
  */
 
