@@ -8,8 +8,8 @@ import { getQuota, listQuotas, quotaNames } from '../../../model/mounts/quotas.t
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import {
   deleteQuota,
+  omittedScope,
   readWarnings,
-  refuseOmittedScope,
   scopeOf,
   shownScope,
   subjectOfQuota,
@@ -41,7 +41,11 @@ async function update(call: Call): Promise<Response> {
   const { core, tx, fields } = call;
   const { name, max_leases: maxLeases = 0 } = fields;
   if (maxLeases <= 0) throw badRequest("'max_leases' is invalid");
-  await refuseOmittedScope(call, TYPE);
+  const omitted = await omittedScope(call, TYPE);
+  if (omitted !== undefined)
+    throw badRequest(
+      `a write replaces the whole quota: repeat ${omitted}, or give an empty value to widen it`,
+    );
   const warnings = await writeQuota(core, tx, TYPE, {
     name,
     ...(await scopeOf(core, tx, TYPE, fields)),

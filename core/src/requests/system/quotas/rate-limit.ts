@@ -9,8 +9,8 @@ import { type Grouping, getQuota, quotaNames, type RateLimit } from '../../../mo
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import {
   deleteQuota,
+  omittedScope,
   readWarnings,
-  refuseOmittedScope,
   scopeOf,
   shownScope,
   subjectOfQuota,
@@ -52,7 +52,9 @@ async function update(call: Call): Promise<Response> {
   if (blockMs < 0) throw badRequest("'block' is invalid");
   const grouping = groupingOf(fields, rate);
   const scope = await scopeOf(core, tx, TYPE, fields);
-  await refuseOmittedScope(call, TYPE);
+  // A write that omits the quota's path or role widens it. That is only a warning, because earlier releases accepted such a
+  // write.
+  const omitted = await omittedScope(call, TYPE);
   const warnings = await writeQuota(core, tx, TYPE, {
     name,
     ...scope,
@@ -61,7 +63,11 @@ async function update(call: Call): Promise<Response> {
     blockMs,
     ...grouping,
   });
-  return warnedWith200(warnings);
+  if (omitted === undefined) return warnedWith200(warnings);
+  return {
+    status: 200,
+    warnings: [...warnings, `A write replaces the whole quota, so it is no longer limited to ${omitted}.`],
+  };
 }
 
 /** Returns NaN for anything but a finite number. */

@@ -176,7 +176,7 @@ test('a write that omits the path of a quota never widens it unnoticed', async (
   assert.equal((await root.write(leases, { max_leases: 700 })).status, 204);
   await limit(root, 'team', 'team', 5);
   assert.match(
-    (await root.send('update', `${LIMIT}/team`, { rate: 600 })).text('errors'),
-    /repeat path="team\/"/,
+    (await root.write(`${LIMIT}/team`, { rate: 600 })).text('warnings'),
+    /no longer limited to path="team\/"/,
   );
 });

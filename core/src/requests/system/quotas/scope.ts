@@ -102,18 +102,19 @@ export function shownScope(tx: ReadTx, type: QuotaType, quota: Quota): Json {
   };
 }
 
-/** Throws Refusal 400 if a write leaves out the stored `path` or `role`. The quota would cover more than its author expects. */
-export async function refuseOmittedScope(
+/**
+ * Names the `path` and `role` of the stored quota if a write leaves them out, or returns undefined. The quota would then cover
+ * more than its author expects.
+ */
+export async function omittedScope(
   { tx, given, fields }: { tx: ReadTx; given: ReadonlySet<string>; fields: { readonly name: string } },
   type: QuotaType,
-): Promise<void> {
+): Promise<string | undefined> {
   const stored = await getQuota(tx, type, fields.name);
-  if (stored === undefined) return;
+  if (stored === undefined) return undefined;
   const scope = { path: relativeTo(tx.namespace, stored.path), role: stored.role ?? '' };
   const omitted = Object.entries(scope).filter(([name, value]) => value !== '' && !given.has(name));
-  if (omitted.length === 0) return;
-  const missing = omitted.map(([name, value]) => `${name}=${quoted(value)}`).join(' ');
-  throw badRequest(`a write replaces the whole quota: repeat ${missing}, or give an empty value to widen it`);
+  return omitted.map(([name, value]) => `${name}=${quoted(value)}`).join(' ') || undefined;
 }
 
 /**
