@@ -15,10 +15,7 @@ test('a field in the wrong place of a batch request is named', () => {
     /only in each item of batch_input: \[context\]/,
   );
   for (const lost of [{ key_version: 1 }, { associated_data: 'YQ==' }])
-    assert.throws(() => warnings(transitEncrypt, { batch_input, ...lost }), {
-      status: 400,
-      message: /only in each item of/,
-    });
+    assert.match(warnings(transitEncrypt, { batch_input, ...lost }), /only in each item of/);
   assert.throws(() => warnings(transitSign, { batch_input: [{ input: 'YQ==', key_version: 1 }] }), {
     status: 400,
     message: /"key_version" counts only beside/,

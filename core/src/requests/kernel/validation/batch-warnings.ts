@@ -13,10 +13,10 @@ import type { Json } from '../../../model/logical/request.ts';
 /** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
 const ITEMS_EXAMINED_MAX = 1000;
 
-/** Without these, an item would be bound to nothing, or use another key than the client chose. */
+/** Without these, an item would be bound to nothing, or use another key. Beside the batch they only get a warning: hvac sends them there. */
 const NEVER_IGNORED: readonly string[] = ['associated_data', 'key_version'];
 
-/** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 for one of NEVER_IGNORED. */
+/** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 for one of NEVER_IGNORED in an item. */
 export function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
   const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
   const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
@@ -26,9 +26,9 @@ export function batchWarnings({ fields }: Endpoint, name: string, body: Json): r
   const ignoredInItems = Object.keys(fields).filter(
     (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
   );
+  const lost = ignoredInItems.find((field) => NEVER_IGNORED.includes(field));
+  if (lost !== undefined) throw badRequest(`"${lost}" counts only beside ${name}: move it there`);
   const warning = (ignored: readonly string[], where: string) => {
-    const lost = ignored.find((field) => NEVER_IGNORED.includes(field));
-    if (lost !== undefined) throw badRequest(`"${lost}" counts only ${where} ${name}: move it there`);
     return ignored.length === 0
       ? []
       : [`Endpoint ignored these parameters, which count only ${where} ${name}: [${ignored.join(' ')}]`];

@@ -20,12 +20,13 @@ import {
   parseJsonBody,
 } from '../../../base/json.ts';
 import { ENTITY_IDS_MAX, JSON_KEYS_MAX } from '../../../base/limits.ts';
-import { refuseMisspelled } from '../../../base/misspelling.ts';
+import { refuseMisspelled, typoText } from '../../../base/misspelling.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { batchWarnings } from './batch-warnings.ts';
+import { refuseMistaken } from './mistaken.ts';
 import { holdsPrivateKey } from './private-key.ts';
 import { refuseUnsupportedFields } from './unsupported.ts';
 
@@ -185,25 +186,37 @@ function privateKeyText(name: string): string {
   return `"${name}" contains a private key, but accepts only public keys and certificates. Nothing was stored; generate a new key if others may have seen this one`;
 }
 
-/** Maximum number of unknown names that are compared with the known ones. */
+/** Maximum number of suggestions in a response. */
 const SUGGESTED_MAX = 5;
 
-/** Returns suggestions for ignored parameters that look like typos. They are added to Vault's warning. */
+/** Each unknown name is compared with the known ones, which takes time. */
+const UNKNOWN_MAX = 200;
+
+/** Returns suggestions for ignored parameters that look like typos. Throws Refusal 400 for one that was meant to restrict. */
 function typoSuggestions(
   endpoint: Endpoint,
   unknown: readonly string[],
   given: ReadonlySet<string>,
   body: Json,
 ): string[] {
-  const free = Object.keys(endpoint.fields).filter(
-    (name) => endpoint.fields[name]?.in !== 'path' && !given.has(name),
-  );
-  return unknown.slice(0, SUGGESTED_MAX).flatMap((name) => {
+  const names = Object.keys(endpoint.fields).filter((name) => endpoint.fields[name]?.in !== 'path');
+  if (names.length === 0) return [];
+  if (unknown.length > UNKNOWN_MAX) throw badRequest(`more than ${UNKNOWN_MAX} unrecognized parameters`);
+  const free = names.filter((name) => !given.has(name));
+  const unset = names.filter((name) => !given.has(name) || isBlank(body[name]));
+  const typos = unknown.flatMap((name) => {
+    if (!unsupportedAt(endpoint).has(name)) {
+      refuseMistaken(endpoint, name, body);
+      refuseMisspelled(name, body[name], unset);
+    }
     const near = suggestion(name, free);
-    if (near === undefined) return [];
-    if (!unsupportedAt(endpoint).has(name)) refuseMisspelled(name, body[name], [near]);
-    return [`"${name}" is an unrecognized parameter; did you mean "${near}"?`];
+    return near === undefined ? [] : [typoText(name, near)];
   });
+  return typos.slice(0, SUGGESTED_MAX);
+}
+
+function isBlank(value: unknown): boolean {
+  return empty(value) || (Array.isArray(value) && value.length === 0);
 }
 
 /**

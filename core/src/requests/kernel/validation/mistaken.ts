@@ -1,0 +1,29 @@
+/** Refuses a restriction that is sent under the name that it has at another endpoint. */
+
+import type { Endpoint } from '@holdfast/api';
+import { isSetIn } from '@holdfast/api/unsupported-fields';
+import { typoText } from '../../../base/misspelling.ts';
+import { badRequest } from '../../../base/refusal.ts';
+import type { Json } from '../../../model/logical/request.ts';
+
+/** Throws Refusal 400 if the unknown parameter `name` stands for a restriction that the request does not set. */
+export function refuseMistaken({ backend, path, fields }: Endpoint, name: string, body: Json): void {
+  // Terraform sends `cas` here in every write, but always beside `options`.
+  if (backend === 'kv-v2' && path.startsWith('data/') && name === 'cas') {
+    if (body['cas'] !== null && body['options'] === undefined)
+      throw badRequest(typoText(name, 'options.cas'));
+    return;
+  }
+  const meant = meantName(backend, path, name);
+  if (meant === undefined || !Object.hasOwn(fields, meant)) return;
+  if (isSetIn({}, body[name]) && !isSetIn({}, body[meant])) throw badRequest(typoText(name, meant));
+}
+
+function meantName(backend: string, path: string, name: string): string | undefined {
+  if (backend === 'token' && path.startsWith('create'))
+    return /^token_(policies|ttl|explicit_max_ttl|num_uses|no_default_policy|period)$/.exec(name)?.[1];
+  if (backend === 'approle' && ['ttl', 'max_ttl', 'num_uses'].includes(name)) return `token_${name}`;
+  if (backend !== 'sys' || !path.endsWith('/tune')) return undefined;
+  if (name === 'max_ttl') return 'max_lease_ttl';
+  return name === 'ttl' || name === 'default_ttl' ? 'default_lease_ttl' : undefined;
+}
