@@ -245,7 +245,9 @@ function callOf(
   const parsed = found.passthrough
     ? { values: {}, given: new Set<string>(), rest: args }
     : parseFlags(declared, args, host.env);
-  if (!found.passthrough && !found.wraps) checkLateFlags(screen, declared, args, parsed.rest);
+  // Vault only warns of a late flag, so none is refused under its name.
+  if (!found.passthrough && !found.wraps)
+    checkLateFlags(screen, program === 'vault' ? {} : declared, args, parsed.rest);
   if (screen.format === 'raw' && !found.raw) {
     throw new FlagError('This command does not support the -format=raw option.');
   }

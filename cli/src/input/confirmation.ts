@@ -29,8 +29,12 @@ export const yesFlag = flags({
 
 /** Whether there is nothing to ask: with -yes, when the request is only printed, or without a terminal. */
 export function isConfirmed(call: ConfirmedCall, client: Client | undefined): boolean {
-  const { stdin, stdout, stderr } = call.host;
-  return needsNoAnswer(call, client) || ![stdin, stdout, stderr].some(({ isTerminal }) => isTerminal);
+  return needsNoAnswer(call, client) || !isAtTerminal(call);
+}
+
+/** Whether any standard stream is a terminal. A person may pipe a token in, or the output out. */
+export function isAtTerminal({ host: { stdin, stdout, stderr } }: Pick<BaseCall, 'host'>): boolean {
+  return [stdin, stdout, stderr].some(({ isTerminal }) => isTerminal);
 }
 
 /** Asks at a terminal. `client` is undefined for work without a server. Throws Failure 1 without the right answer. */

@@ -23,12 +23,10 @@ export async function promptForClusterName(
 export async function confirmByName(call: BaseCall, plan: Plan): Promise<void> {
   const { cluster_name, cluster_id } = plan.cluster;
   const answer = await promptForClusterName(call, plan);
-  if (answer === '')
-    throw new Failure(
-      1,
-      `Nothing has changed. In a script, confirm with -cluster=${cluster_name || cluster_id} or -yes.`,
-    );
-  checkName(plan, answer);
+  const advice = ` In a script, confirm with -cluster=${cluster_name || cluster_id} or -yes.`;
+  if (answer === '') throw new Failure(1, `Nothing has changed.${advice}`);
+  // A piped line may have been meant as a token or a key share.
+  checkName(plan, answer, call.host.stdin.isTerminal ? '' : advice);
 }
 
 export function isNameOf({ cluster }: Plan, text: string): boolean {
@@ -38,11 +36,11 @@ export function isNameOf({ cluster }: Plan, text: string): boolean {
 }
 
 /** Throws Failure 1 unless `meant` is the name or ID of the plan's cluster. */
-export function checkName(plan: Plan, meant: string): void {
+export function checkName(plan: Plan, meant: string, advice = ''): void {
   // The typed text stays out of the message: it may be a key share that came too early.
   if (!isNameOf(plan, meant))
     throw new Failure(
       1,
-      `This cluster is ${clusterWithAddress(plan.cluster)}, which is not the name you gave. Nothing has changed.`,
+      `This cluster is ${clusterWithAddress(plan.cluster)}, which is not the name you gave. Nothing has changed.${advice}`,
     );
 }

@@ -15,7 +15,7 @@ import { DR_STATUS, drStatusIn, isStatusClosed } from '../../../client/dr-status
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
-import { confirm } from '../../../input/confirmation.ts';
+import { confirm, isAtTerminal } from '../../../input/confirmation.ts';
 import { askForAnswer } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
 import { textOf } from '../../../output/tree.ts';
@@ -53,7 +53,7 @@ Usage: {program} operator dr promote [options]
 
   With an existing token, read from stdin:
 
-      $ {program} operator dr promote -dr-token=- < token.txt
+      $ {program} operator dr promote -yes -dr-token=- < token.txt
 
   If your own token is a batch token that allows a failover, the command uses
   it after you type the name of the cluster. A script confirms with -yes.
@@ -98,7 +98,7 @@ Usage: {program} operator dr promote [options]
         : await splitBrainWarning(token.reader, status);
       const isConfirmed = danger !== '' && (await warnOfPrimary(call, danger, call.flags.yes));
       // Entering key shares shows intent, and RoleChangeToken asks for confirmation before it uses the caller's own token.
-      if (!isConfirmed && flag !== '' && call.host.stdin.isTerminal)
+      if (!isConfirmed && flag !== '' && isAtTerminal(call))
         await confirm(call, client.with({ token: await token.prepared() }), PROMOTION);
       const address = call.flags['primary-cluster-addr'];
       const body = {

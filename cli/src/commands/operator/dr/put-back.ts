@@ -47,7 +47,7 @@ Usage: {program} operator dr put-back [options] [PATH...]
 
       $ {program} operator dr put-back
 
-  Put back selected writes, or all that are ready. A script needs -yes:
+  Put back selected writes, or all that are ready. At a terminal it asks first:
 
       $ {program} operator dr put-back secret/data/app sys/policies/acl/app
       $ {program} operator dr put-back -all

@@ -14,6 +14,7 @@ import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail } from '../../../failure.ts';
 import { type FlagValues, flags } from '../../../flags/flag.ts';
+import { isAtTerminal } from '../../../input/confirmation.ts';
 import { printData } from '../../../output/print.ts';
 import type { Struct } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
@@ -148,8 +149,8 @@ function lacksOverride({ flags }: WorkflowCall, { needs, possible }: Plan): bool
   return possible !== 'done' && needs.includes('without_witness') && flags['without-witness'] === false;
 }
 
-function isInteractive({ flags, host }: WorkflowCall): boolean {
-  return !flags.yes && flags.cluster === '' && host.stdin.isTerminal;
+function isInteractive(call: WorkflowCall): boolean {
+  return !call.flags.yes && call.flags.cluster === '' && isAtTerminal(call);
 }
 
 async function planText(call: WorkflowCall, client: Client, plan: Plan): Promise<string> {

@@ -22,7 +22,7 @@ export const backupRestore = command({
 Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
   WARNING: This replaces the live data of the cluster and its DR secondaries.
-  It asks first, so a script needs -yes. Preview it with -dry-run.
+  At a terminal it asks first. Preview it with -dry-run.
   For one secret, mount or namespace, use "{program} recover" instead.
 
   The server stages the restored data and verifies its Merkle root before it

@@ -16,8 +16,8 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
 
   Replaces all data, tokens and key shares of this cluster with those of the
   source, and keeps them up to date. This cluster then serves no clients until
-  it is promoted. Your token needs the sudo capability. It asks first, so a
-  script needs -yes.
+  it is promoted. Your token needs the sudo capability. At a terminal it asks
+  first.
 
       $ {program} operator dr source enable \\
           -source-address=https://vault:8200 -source-ca-cert=ca.pem
