@@ -36,8 +36,11 @@ export function batchItems(
   input: unknown,
   names: readonly string[],
   required?: RequiredField,
+  defaultKeyVersion = 0,
 ): Promise<readonly Item[]> {
-  return readItems(env, input, names, (field) => field, required);
+  const withDefault = (field: unknown, name: string) =>
+    name === 'key_version' && (field ?? 0) === 0 ? defaultKeyVersion : field;
+  return readItems(env, input, names, withDefault, required);
 }
 
 /** Parses a list of items. `coerce` converts the value of each field. */

@@ -76,10 +76,16 @@ async function read(call: Call): Promise<EncryptInput> {
   const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
   if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
   const items = isBatch
-    ? await batchItems(env, fields.batch_input, NAMES, {
-        name: 'plaintext',
-        missing: 'missing plaintext to encrypt',
-      })
+    ? await batchItems(
+        env,
+        fields.batch_input,
+        NAMES,
+        {
+          name: 'plaintext',
+          missing: 'missing plaintext to encrypt',
+        },
+        fields.key_version,
+      )
     : single({ plaintext, context, nonce, associated_data, padding_scheme }, fields.key_version);
   requireSameContext(items);
   const key = await usableKey(view, fields.name);

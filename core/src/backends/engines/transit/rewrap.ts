@@ -23,7 +23,7 @@ async function rewrap({ env, view, fields }: Context<typeof transitRewrap>): Pro
   const { ciphertext = '', context, nonce, decrypt_padding_scheme, encrypt_padding_scheme } = fields;
   if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
   const items = isBatch
-    ? await batchItems(env, fields.batch_input, NAMES)
+    ? await batchItems(env, fields.batch_input, NAMES, undefined, fields.key_version)
     : single(
         { ciphertext, context, nonce, decrypt_padding_scheme, encrypt_padding_scheme },
         fields.key_version,

@@ -14,8 +14,8 @@ test('a field in the wrong place of a batch request is named', () => {
     warnings(transitEncrypt, { batch_input, context: 'YQ==' }),
     /only in each item of batch_input: \[context\]/,
   );
-  for (const lost of [{ key_version: 1 }, { associated_data: 'YQ==' }])
-    assert.match(warnings(transitEncrypt, { batch_input, ...lost }), /only in each item of/);
+  assert.match(warnings(transitEncrypt, { batch_input, associated_data: 'YQ==' }), /only in each item of/);
+  assert.equal(warnings(transitEncrypt, { batch_input, key_version: 1 }), '');
   assert.throws(() => warnings(transitSign, { batch_input: [{ input: 'YQ==', key_version: 1 }] }), {
     status: 400,
     message: /"key_version" counts only beside/,

@@ -13,15 +13,19 @@ import type { Json } from '../../../model/logical/request.ts';
 /** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
 const ITEMS_EXAMINED_MAX = 1000;
 
-/** Without these, an item would be bound to nothing, or use another key. Beside the batch they only get a warning: hvac sends them there. */
+/** Without these, an item would be bound to nothing, or use another key. Only an item is refused: hvac sends both beside the batch. */
 const NEVER_IGNORED: readonly string[] = ['associated_data', 'key_version'];
 
 /** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 for one of NEVER_IGNORED in an item. */
 export function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
   const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
   const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
+  // A `key_version` at the top level is the default of each item.
   const ignoredAtTopLevel = ofItems.filter(
-    (field) => isSetIn({}, body[field]) && items.some((item) => item[field] !== body[field]),
+    (field) =>
+      field !== 'key_version' &&
+      isSetIn({}, body[field]) &&
+      items.some((item) => item[field] !== body[field]),
   );
   const ignoredInItems = Object.keys(fields).filter(
     (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
