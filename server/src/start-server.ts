@@ -97,7 +97,11 @@ export async function startServer(options: {
   const log = openLog(config, clock, gate, files);
   const registry = openMetrics(config, clock, log.named('telemetry'));
   openThreadPrograms();
-  const env: Env = {
+  const machine = thisMachine();
+  const plan = planWorkers(config.requestWorkers, machine);
+  const memory = requestMemoryFor(machine.memoryBytes, plan.workersMax);
+  const charges = new Charges(clock, memory.nodeBytes);
+  const env: Env & { readonly charges: Charges } = {
     clock,
     entropy: systemEntropy(),
     timers: systemTimers(),
@@ -105,6 +109,7 @@ export async function startServer(options: {
     ...sumThread(),
     libraries: threadLibraries,
     budget: new BackgroundBudget(measureCpuFactor(clock)),
+    charges,
     jobs: new Set(),
     threadsOf,
     log,
@@ -115,11 +120,9 @@ export async function startServer(options: {
   let handler: Vault | undefined;
   const start = Promise.withResolvers<void>();
   let isConverting = false;
-  const machine = thisMachine();
-  const plan = planWorkers(config.requestWorkers, machine);
   const budgets: Budgets = {
     requestsInFlight: sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX, 1 + plan.workersMax),
-    memory: requestMemoryFor(machine.memoryBytes, plan.workersMax),
+    memory,
   };
   const nodeHeaders = nodeHeadersOf(config, () => handler);
   const limit = machine.descriptors;
@@ -427,7 +430,7 @@ type Budgets = { readonly requestsInFlight: SharedBudget; readonly memory: Reque
 
 function openFront(
   config: ServerConfig,
-  env: Env,
+  env: Env & { readonly charges: Charges },
   budgets: Budgets,
   node: Pick<FrontDeps, 'started' | 'isConverting' | 'nodeHeaders' | 'subscribersMax'> & {
     handler(): Vault | undefined;
@@ -444,7 +447,7 @@ function openFront(
       return core === undefined || ['uninitialized', 'sealed', 'fenced'].includes(clusterState(core));
     },
     requestsInFlight: new Budget(budgets.requestsInFlight),
-    charges: new Charges(env.clock, budgets.memory.nodeBytes),
+    charges: env.charges,
     async ownerOf(token) {
       const core = node.handler()?.core;
       return core && findOwner(core, token);

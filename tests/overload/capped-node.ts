@@ -5,6 +5,7 @@ import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
+import { until } from '../../tools/cluster/node.ts';
 import { procFile } from '../../tools/processes.ts';
 import { type Cleanup, type Site, startSite, staticSeal } from '../acceptance/site.ts';
 import { type Flood, flood, type Target } from './flood.ts';
@@ -18,6 +19,8 @@ const PEAK_BYTES_MAX = MEMORY_BYTES / 2;
 const AUDIT_BYTES_MAX = 256 * MIB;
 const LOG_BYTES_MAX = 16 * MIB;
 const SERIES_MAX = 20_000;
+/** A gauge of the server's own, which only a DR primary has. */
+const LATE_GAUGE = /^vault_logshipper_buffer_size/m;
 const REST_MS = 100;
 /** Large enough to need a share of the memory. */
 const VALUE = 'x'.repeat(100_000);
@@ -101,13 +104,20 @@ export class CappedNode {
   async assertIntact(): Promise<void> {
     const isAudited = this.#auditFiles().some((file) => readFileSync(file).includes(this.#firstRequest));
     assert.ok(isAudited, 'the floods have erased the audit entry of a served request');
-    const { text } = await this.#site.call('GET', 'sys/metrics?format=prometheus');
-    const series = text.match(/^\w/gm)?.length ?? 0;
+    await this.#site.must('POST', 'sys/replication/dr/primary/enable', {});
+    await until('a gauge that is new after the floods appears', async () =>
+      LATE_GAUGE.test(await this.#metrics()),
+    );
+    const series = (await this.#metrics()).match(/^\w/gm)?.length ?? 0;
     assert.ok(series > 0 && series <= SERIES_MAX, `${series} metric series`);
     const bugs = (await this.#site.node.log()).match(
       /.*(?:request failed|could not handle a request).{0,500}/g,
     );
     assert.deepEqual([...new Set(bugs?.map((line) => line.replace(/.*?path=/, '')))], []);
+  }
+
+  async #metrics(): Promise<string> {
+    return (await this.#site.call('GET', 'sys/metrics?format=prometheus')).text;
   }
 
   async #prepare(): Promise<void> {

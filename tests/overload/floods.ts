@@ -39,13 +39,13 @@ export function floodOf(
   return { request, token, delivery, connections, depth, holdMs: volume.holdMs };
 }
 
-/** Each of these is within the limits, and has ended a server with 4 GiB or erased its audit log. */
+/** Each of these is within the limits, and grows a server by gigabytes unless it is charged for what it becomes. */
 export function knownFloods({ namespace, tokens }: Tenant): readonly Flood[] {
-  const post = (shape: string, path: string, value: string): Expensive => ({
+  const post = (shape: string, path: string, value: string, count = 240_000): Expensive => ({
     shape,
     method: 'POST',
     path,
-    body: `{"batch_input":${wide(value, 240_000)}}`,
+    body: `{"batch_input":${wide(value, count)}}`,
   });
   const get = (shape: string, name: string): Expensive => ({
     shape,
@@ -58,9 +58,11 @@ export function knownFloods({ namespace, tokens }: Tenant): readonly Flood[] {
     { ...floodOf(numbers, '', 'pipelined', FULL), connections: 1, depth: 12 },
     floodOf(post('empty objects', 'nothing/here', '{}'), '', 'burst', FULL),
     floodOf(post('empty objects', 'nothing/here', '{}'), 'hvs.invented', 'abandoned', FULL),
+    floodOf(post('a few kilobytes of objects', 'sys/unseal', '{}', 2200), '', 'pipelined', PROBE),
     { ...unread, request: get('a long secret', 'x'), connections: 1, depth: 3000 },
-    { ...unread, request: get('a long secret', 'x'), connections: 1000, depth: 8 },
-    { ...unread, request: get('a wide secret', 'wide'), connections: 1000, depth: 2 },
+    { ...unread, request: get('a long secret', 'x'), connections: 600, depth: 8 },
+    { ...unread, request: get('a wide secret', 'wide'), connections: 600, depth: 2 },
+    { ...unread, request: get('long names', '?list=true'), connections: 600, depth: 8 },
     { ...unread, request: get('a refusal', 'x'), token: '', connections: 200, depth: 3000, holdMs: 2000 },
   ];
 }

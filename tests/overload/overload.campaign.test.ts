@@ -47,7 +47,7 @@ test('the most expensive requests to every endpoint leave a server serving', asy
 test("requests that multiply a tenant's patterns leave a server serving", async (t) => {
   const random = new Random(SEED);
   const node = await CappedNode.start(t);
-  for (const { name, setup } of PATTERNS.filter(() => random.chance(PATTERNS_TRIED))) {
+  for (const { name, setup, status = 413 } of PATTERNS.filter(() => random.chance(PATTERNS_TRIED))) {
     const { namespace, tokens } = await node.emptyTenant();
     const call = node.as(tokens.administrator);
     const prepared = await setup((method, path, body) => call(method, `${namespace}/${path}`, body)).catch(
@@ -55,7 +55,7 @@ test("requests that multiply a tenant's patterns leave a server serving", async 
       (error: unknown) => (error instanceof assert.AssertionError ? error : Promise.reject(error)),
     );
     if (prepared instanceof Error) {
-      t.diagnostic(`${name}: ${prepared.message.slice(0, 200)}`);
+      assert.match(prepared.message, new RegExp(`: (?:${status}|429) `), name);
       continue;
     }
     const { method, path, body, token = tokens.administrator } = prepared;

@@ -51,6 +51,9 @@ export async function furnish({ namespace, tokens }: Tenant, as: (token: string)
     await post('cubbyhole/x', LONG, token);
     await post('cubbyhole/wide', WIDE, token);
   }
+  await Promise.all(
+    Array.from({ length: 100 }, (_, n) => post(`cubbyhole/${n}${'x'.repeat(4000)}`, { n }, tokens.default)),
+  );
   await post('kv-v1/x', WIDE);
   await post('kv-v2/data/x', { data: LONG });
   await post('transit/keys/x', {});

@@ -24,7 +24,7 @@ export const certConfig = declare({
     },
     role_cache_size: {
       type: 'int',
-      description: 'Size of the role cache. The default is 200; -1 disables it.',
+      description: '-1 disables the role cache. Other values have no effect: all mounts share 32 MiB.',
     },
   },
   operations: {

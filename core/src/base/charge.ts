@@ -12,7 +12,7 @@ import { OverShare, type Owner, Shares } from './shares.ts';
 
 /** The request slots bound the memory of requests up to this size. */
 export const FREE_BYTES: number = 32 * 1024;
-/** A byte of a body, entry or response is held in several forms at once, such as bytes, text and ciphertext. */
+/** A byte of a body or entry is held in several forms at once, such as bytes, text and ciphertext. */
 export const COPIES = 4;
 /** The part of the memory that one request may use. A caller in a deeply nested namespace still has as much on an idle node. */
 const REQUEST_FRACTION = 0.3;
@@ -27,9 +27,12 @@ const WINDOW_MS = 1000;
 /** The parts of a request that are counted once, however often it is parsed or its transaction runs. */
 export type Part = 'head' | 'body' | 'values' | 'reads' | 'document' | 'response';
 
-/** The owner of requests without a valid token. All of them are one tenant. */
-export function anonymous(address: string): Owner {
-  return ['anonymous', address];
+/**
+ * The owner of requests without a valid token. All of them are one tenant, and each use has a share of its own, so that a flood of
+ * bodies leaves room for CRLs and the Web UI.
+ */
+export function anonymous(use: 'bodies' | 'pipelined' | 'responses', address: string): Owner {
+  return ['anonymous', use, address];
 }
 
 /** The budgets of one thread. */
@@ -74,7 +77,7 @@ export class Charge {
   /** Until `identify`, memory counts for the anonymous callers and is not refused, because the caller may be another. */
   constructor(charges: Charges, address: string) {
     this.#charges = charges;
-    this.#owner = anonymous(address);
+    this.#owner = anonymous('bodies', address);
   }
 
   get owner(): Owner {
@@ -129,6 +132,11 @@ export class Charge {
     if (this.#isEnforced && due > window.available(this.#owner))
       this.#refuse(new OverShare('steps', 429, overShare('time for evaluating policies and patterns')));
     window.change(this.#owner, due);
+  }
+
+  /** Counts the steps for the bound anew, because each transaction of a request repeats its evaluation. */
+  restartSteps(): void {
+    this.#steps = 0;
   }
 
   /** Throws the refusal again, if there was one. */

@@ -5,6 +5,7 @@
 
 import type { BackgroundBudget } from './budget.ts';
 import type { Bytes } from './bytes.ts';
+import type { Charges } from './charge.ts';
 import type { Crypto } from './crypto.ts';
 import type { JobStatus } from './jobs.ts';
 import type { Libraries } from './libraries.ts';
@@ -79,6 +80,8 @@ export type Env = {
   readonly faults?: () => readonly string[];
   /** Divides the node's time between client requests and background work. */
   readonly budget: BackgroundBudget;
+  /** The main thread's budgets for the memory and the steps of requests. Absent where no client connects. */
+  readonly charges?: Charges;
   /** The background jobs of this node. `Jobs` keeps it current. */
   readonly jobs: Set<Readonly<JobStatus>>;
   /**

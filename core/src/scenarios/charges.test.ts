@@ -1,6 +1,6 @@
 /** What the pipeline charges a caller for, once it knows the token. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { Charge, Charges } from '../base/charge.ts';
 import type { Json } from '../model/logical/request.ts';
@@ -37,7 +37,7 @@ async function charged() {
     for (let n = 0; n < 20 && status === 200; n++) status = await send(token, 'read', path);
     assert.equal(status, 503);
   };
-  return { vault, call, send, tokenIn, exhaust, [Symbol.asyncDispose]: () => vault.close() };
+  return { vault, env, call, send, tokenIn, exhaust, [Symbol.asyncDispose]: () => vault.close() };
 }
 
 test('the tokens of a namespace share its part of the memory, and leave room for other callers', async () => {
@@ -47,6 +47,16 @@ test('the tokens of a namespace share its part of the memory, and leave room for
   assert.equal(await node.send(second, 'read', 'shop/kv/long'), 503);
   assert.equal(await node.send(second, 'read', 'shop/kv/small'), 200);
   assert.equal(await node.send(await node.tokenIn(''), 'read', 'shop/kv/long'), 200);
+});
+
+test('a token gains no share by creating others, and a refusal spends none of their uses', async () => {
+  await using node = await charged();
+  for (let n = 0; n < 8; n++) await node.exhaust(await node.tokenIn(''), 'kv/long');
+  const { json } = await node.call('update', 'auth/token/create-orphan', { policies: ['all'], num_uses: 1 });
+  const once = Object(json['auth']).client_token;
+  assert.equal(await node.send(once, 'read', 'kv/long'), 503);
+  assert.equal(await node.send(once, 'read', 'kv/small'), 200);
+  assert.equal(await node.send(await node.tokenIn('shop/'), 'read', 'shop/kv/long'), 200);
 });
 
 test('a write whose response has no room changes nothing', async () => {
@@ -59,13 +69,22 @@ test('a write whose response has no room changes nothing', async () => {
   assert.equal((await node.call('update', 'sys/wrapping/unwrap', wrapped)).status, 200);
 });
 
-test('a secret is charged for its values, and a listing for its names', async () => {
+test('a secret is charged for its values', async () => {
   await using node = await charged();
   const token = await node.tokenIn('');
   await node.call('update', 'kv/wide', { value: Array.from({ length: 14_000 }, () => ({})) });
   assert.equal(await node.send(token, 'read', 'kv/wide'), 413);
-  for (let n = 0; n < 200; n++) await node.call('update', `kv/many/${n}${'x'.repeat(3000)}`, { value: n });
-  assert.equal(await node.send(await node.tokenIn(''), 'list', 'kv/many/'), 413);
+});
+
+test('a list is charged for its names while they are read', async () => {
+  await using node = await charged();
+  for (let n = 0; n < 700; n++) await node.call('update', `kv/many/${n}${'x'.repeat(3900)}`, { value: n });
+  const charge = new Charge(new Charges(node.env.clock, 2 * MIB), '127.0.0.1');
+  const raised = mock.method(charge, 'raise');
+  charge.hold();
+  const request = testRequest({ operation: 'list', path: 'kv/many/', token: await node.tokenIn(''), charge });
+  assert.equal((await node.vault.handle(request)).status, 413);
+  assert.equal(raised.mock.calls.at(-1)?.arguments[0], 'reads');
 });
 
 test('only a valid token has an owner before its request is read', async () => {

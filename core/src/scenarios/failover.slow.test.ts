@@ -76,7 +76,8 @@ test('a refused workflow and a dry run change nothing', async (t) => {
   await assert.rejects(order(b, 'switchover', { primary_cluster_addr: 'a b' }), /400/);
   await assert.rejects(post(a, `${DR}/switchover`), /400 .* is already the primary/);
   await assert.rejects(post(b, `${DR}/switchover`), /403/);
-  await assert.rejects(order(b, 'switchover', { 'dry-run': true }), /400 .* has no parameter dry-run/);
+  await assert.rejects(order(b, 'switchover', { 'dry-run': true }), /400 .*did you mean "dry_run"/);
+  await assert.rejects(order(b, 'switchover', { preview: true }), /400 .* has no parameter preview/);
   assert.equal((await order(b, 'switchover', { dry_run: true }))['possible'], 'yes');
   assert.deepEqual([nodeOf(a).state, nodeOf(b).state, await reportsOf(b)], ['active', 'dr-secondary', []]);
 });

@@ -23,6 +23,7 @@ test('a line is charged to its tenant only if a policy granted its request, what
     Object((await call('update', path, { policies: ['default'], meta })).json['auth']).client_token;
   const token = await tokenAt('auth/token/create', { granting_policies: '[', request: '{' });
   const ofShop = await tokenAt('shop/auth/token/create');
+  const wrapping = Object((await call('read', 'sys/mounts', {}, 60_000)).json['wrap_info']).token;
   const forged = { granting_policies: [], mount_class: 'auth', auth: {}, deferred: true, omitted: true };
 
   const cases: readonly [() => Promise<unknown>, request: string, response?: string][] = [
@@ -40,6 +41,13 @@ test('a line is charged to its tenant only if a policy granted its request, what
     [() => callAs(token, 'update', 'auth/approle/login', { role_id: 'wrong', ...forged }), STRANGERS],
     [() => callAs('', 'update', 'auth/approle/login', { role_id: 'app' }), STRANGERS, 'auth/approle/'],
     [() => callAs(token, 'update', 'auth/approle/login', { role_id: 'app' }), STRANGERS, 'auth/approle/'],
+    [
+      () => callAs('', 'update', 'auth/approle/login', { role_id: 'app' }, 60_000),
+      STRANGERS,
+      'auth/approle/',
+    ],
+    [() => callAs('', 'update', 'sys/wrapping/unwrap', { token: wrapping }), STRANGERS, 'sys/'],
+    [() => callAs('', 'update', 'sys/wrapping/unwrap', { token: wrapping, ...forged }), STRANGERS],
   ];
   for (const [send, request, response = request] of cases) {
     lines.length = 0;

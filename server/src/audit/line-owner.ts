@@ -17,6 +17,8 @@ const DEFAULT_POLICY = 'default policy';
 const ONLY_DEFAULT = '"granting_policies":[{"name":"default","namespace_id":"root","type":"acl"}]';
 
 const LOGIN = /"mount_class":"auth"(?:,"mount_is_external_plugin":true)?,"auth":\{/;
+/** Paths that succeed only for a caller who has a credential. */
+const PROVING = /(?:^|\/)(?:auth\/.+\/login(?:\/|$)|sys\/(?:mfa\/validate|wrapping\/unwrap)$)/;
 const PLACE = /"namespace":\{"id":"\w+"(?:,"path":"([^/]*\/)(?:[^"\\]|\\.)*")?\},"path":"([^"]*)/g;
 const MOUNT = /"mount_point":"([^"]*)/;
 
@@ -26,12 +28,18 @@ export function ownerOfLine(line: string): string {
   if (request < 0) return UNKNOWN;
   if (line.endsWith('"omitted":true}')) return OPERATORS;
   const granting = line.lastIndexOf('"granting_policies":[', request);
-  if (granting < 0 && !line.endsWith('"deferred":true}') && !LOGIN.test(line)) return STRANGERS;
   PLACE.lastIndex = request;
   const place = PLACE.exec(line);
   if (place === null) return UNKNOWN;
   const [, tenant, path = ''] = place;
+  if (granting < 0 && !hasProof(line, path)) return STRANGERS;
   if (tenant !== undefined) return tenant;
   if (line.startsWith(ONLY_DEFAULT, granting)) return DEFAULT_POLICY;
   return isOperatorPath(path) ? OPERATORS : (MOUNT.exec(line.slice(request, place.index))?.[1] ?? UNKNOWN);
+}
+
+/** Whether a caller without a token has shown a credential. The line of a refusal ends with its error. */
+function hasProof(line: string, path: string): boolean {
+  if (line.endsWith('"deferred":true}') || LOGIN.test(line)) return true;
+  return line.endsWith('}}') && /^[^,]*,"type":"response"/.test(line) && PROVING.test(path);
 }

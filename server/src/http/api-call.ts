@@ -103,7 +103,7 @@ export function createApiCalls(deps: {
   const identify = async ({ request, client, charge }: ApiCall): Promise<void> => {
     if (charge.isIdentified) return;
     const token = tokenOf({ headers: request.headersDistinct });
-    charge.identify((token && (await deps.ownerOf?.(token))) || anonymous(client.address));
+    charge.identify((token && (await deps.ownerOf?.(token))) || anonymous('bodies', client.address));
     if (request.destroyed && !request.complete) throw new BodyAborted('client closed the connection');
   };
   /** A response to a write is relayed even beyond the share, because the write has run. */
@@ -129,7 +129,10 @@ export function createApiCalls(deps: {
       return bufferedBody;
     };
     const read = async (content: Uint8Array): Promise<Request> => {
-      const parsed = await runPaced(parse(call, content, certificates, deps.entropy), pace);
+      // A small body can have so many values that it needs a share.
+      const next: Pace = () => (charge.isLarge() ? identify(call).then(pace) : pace());
+      const parsed = await runPaced(parse(call, content, certificates, deps.entropy), next);
+      if (charge.isLarge()) await identify(call);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
       // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
       if (content.length > SMALL_BODY_BYTES_MAX) await yieldToEventLoop();

@@ -6,6 +6,8 @@ import { Charges } from '@holdfast/core/base/charge';
 import { type EdgeOptions, exchange, OK, openEdge, RawClient } from './testing/edge.ts';
 
 const MIB = 1024 * 1024;
+/** Only decides how late a test notices a hang. */
+const NEVER_MS = 60_000;
 const VALID = 'X-Vault-Token: valid';
 /** More than the kernel buffers for a client that does not read. */
 const LARGE = { ...OK, body: new Uint8Array(16 * MIB) };
@@ -17,7 +19,8 @@ async function chargedEdge(bytes: number, options: EdgeOptions = {}) {
 }
 
 async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await pause(5);
+  const never = AbortSignal.timeout(NEVER_MS);
+  while (!condition()) await pause(5, undefined, { signal: never });
 }
 
 function post(port: number, body: string, ...headers: string[]) {
@@ -34,9 +37,9 @@ test('callers without a valid token share one part of the memory, which returns 
   await using edge = await chargedEdge(16 * MIB);
   const body = JSON.stringify({ a: 'x'.repeat(900_000) });
   {
-    using _first = beginBody(edge.port, 900_000);
-    using _second = beginBody(edge.port, 900_000, 'X-Vault-Token: invented');
-    await until(() => edge.memory.held() > 6 * MIB);
+    using _first = beginBody(edge.port, 800_000);
+    using _second = beginBody(edge.port, 800_000, 'X-Vault-Token: invented');
+    await until(() => edge.memory.held() > 5 * MIB);
     const refused = await post(edge.port, body, 'X-Vault-Token: another');
     assert.deepEqual([refused?.status, refused?.headers['retry-after']], [503, '1']);
     assert.match(refused?.body ?? '', /has used its share of memory/);
@@ -62,6 +65,12 @@ test('a body is charged for its values, also when it is chunked', async () => {
   );
   assert.equal((await chunked.answer())?.status, 413);
   assert.equal(edge.requests.length, 1);
+});
+
+test('a body of a few kilobytes needs a share if it has many values', async () => {
+  await using edge = await chargedEdge(MIB);
+  assert.equal((await post(edge.port, `{"a":[${Array.from({ length: 2000 }, () => '{}')}]}`))?.status, 413);
+  assert.equal(edge.requests.length, 0);
 });
 
 test('a request stays charged while it runs, although its client has left', async () => {

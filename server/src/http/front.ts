@@ -283,7 +283,7 @@ async function respondTo(exchange: Exchange, deps: FrontDeps, api: ApiCalls): Re
     if (rules.metrics === 'alone') throw notFound();
     if (deps.ui === undefined) throw uiDisabled(target.path);
     const file = await deps.ui.answer(target.path, request.method ?? 'GET', request.headers);
-    charge.identify(anonymous(client.address));
+    charge.identify(anonymous('responses', client.address));
     charge.raise('response', unsentBytes(file));
     return file;
   }

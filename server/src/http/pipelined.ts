@@ -20,7 +20,7 @@ export function takeTurns(
     const address = socket.remoteAddress ?? '';
     const charge = new Charge(charges, address);
     charge.hold();
-    charge.identify(anonymous(address));
+    charge.identify(anonymous('pipelined', address));
     socket.once('close', () => charge.release());
     return charge;
   };

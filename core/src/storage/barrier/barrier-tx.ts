@@ -11,7 +11,6 @@ import type { Namespace } from '../../base/namespace.ts';
 import { LARGE_BYTES, paceOf } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { slabUtf8 } from '../../base/slab.ts';
-import type { Entry, Range } from '../engine/engine.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
 import { Conflict, type LedgerTransaction, type Position } from '../ledger/ledger.ts';
 import { UNENCRYPTED_KEYS } from './barrier.ts';
@@ -102,12 +101,6 @@ export class BarrierTx implements Tx {
     this.#meter?.(this.#readBytes);
   }
 
-  async #keys(range: Range): Promise<readonly Entry[]> {
-    const entries = await this.#parts.ledgerTx.range(range);
-    this.#count(entries.reduce((sum, { key }) => sum + key.length, 0));
-    return entries;
-  }
-
   #cached(key: string): CachedEntry | undefined {
     const { ledgerTx, cache } = this.#parts;
     const cached = cache.get(key);
@@ -158,10 +151,16 @@ export class BarrierTx implements Tx {
     isKept = true,
   ): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
-    const { env } = this.#parts;
+    const { ledgerTx, env } = this.#parts;
     const begun = env.clock.monotonic();
     this.reads += 2;
-    const read = () => listNames((range) => this.#keys(range), prefix, page);
+    const read = () =>
+      listNames(
+        (range) => ledgerTx.range(range),
+        prefix,
+        page,
+        (bytes) => this.#count(bytes),
+      );
     const form = `list ${page?.limit} ${JSON.stringify(page?.after)}`;
     const names = await (isKept ? this.#listing(prefix, form, reader, read) : read());
     env.metrics.sample('vault.barrier.list', env.clock.monotonic() - begun);
@@ -171,7 +170,14 @@ export class BarrierTx implements Tx {
   async scan(prefix: string, limit: number, after?: string, reader?: Namespace): Promise<readonly string[]> {
     this.#assertPrefix(prefix);
     this.reads += 2;
-    const read = () => scanKeys((range) => this.#keys(range), prefix, limit, after);
+    const read = () =>
+      scanKeys(
+        (range) => this.#parts.ledgerTx.range(range),
+        prefix,
+        limit,
+        after,
+        (bytes) => this.#count(bytes),
+      );
     // Only the first page is cached: later pages belong to a scan over much data.
     return after === undefined ? this.#listing(prefix, `scan ${limit}`, reader, read) : read();
   }

@@ -6,14 +6,17 @@ import type { ReadTx } from './store.ts';
 /** Pages grow from the first to the second size, so that a short list does not read much. */
 const PAGE_KEYS_MIN = 64;
 const PAGE_KEYS_MAX = 1024;
+/** The memory of a name besides its characters. */
+const NAME_BYTES = 32;
 
 export type ReadRange = (range: Range) => Promise<readonly Entry[]>;
 
-/** Names directly below `prefix`; folders end with "/". At most `limit`, above `after`. */
+/** Names directly below `prefix`; folders end with "/". At most `limit`, above `after`. `count` is told their memory, page by page. */
 export async function listNames(
   read: ReadRange,
   prefix: string,
   page: { readonly after?: string; readonly limit?: number } = {},
+  count?: (bytes: number) => void,
 ): Promise<readonly string[]> {
   const { after, limit = Number.POSITIVE_INFINITY } = page;
   const names: string[] = [];
@@ -24,11 +27,13 @@ export async function listNames(
     const entries = await read({ from, to, limit: size, keysOnly: true, checksKeys: true });
     const last = entries.at(-1);
     if (last === undefined) return names;
+    const known = names.length;
     for (const { key } of entries) {
       const name = nameOf(key.slice(prefix.length));
       const early = name === '' || (after !== undefined && compareKeys(name, after) <= 0);
       if (!early && name !== names.at(-1) && names.length < limit) names.push(name);
     }
+    count?.(bytesOf(names.slice(known)));
     if (entries.length < size) return names;
     const folder = nameOf(last.key.slice(prefix.length));
     from = keyAfterName(prefix + folder);
@@ -45,6 +50,7 @@ export async function scanKeys(
   prefix: string,
   limit: number,
   after?: string,
+  count?: (bytes: number) => void,
 ): Promise<readonly string[]> {
   const keys: string[] = [];
   const to = prefixEnd(prefix);
@@ -52,7 +58,9 @@ export async function scanKeys(
   while (keys.length < limit) {
     const size = Math.min(PAGE_KEYS_MAX, limit - keys.length);
     const entries = await read({ from, to, limit: size, keysOnly: true });
-    keys.push(...entries.map(({ key }) => key));
+    const page = entries.map(({ key }) => key);
+    count?.(bytesOf(page));
+    keys.push(...page);
     const last = keys.at(-1);
     if (entries.length < size || last === undefined) return keys;
     from = keyAfter(last);
@@ -82,6 +90,10 @@ export async function* eachKey(
     yield* keys;
     after = keys[limit - 1];
   } while (after !== undefined);
+}
+
+function bytesOf(names: readonly string[]): number {
+  return names.reduce((sum, { length }) => sum + NAME_BYTES + length, 0);
 }
 
 function nameOf(below: string): string {

@@ -1,6 +1,7 @@
 /** The cache that a cert mount keeps between logins. */
 
 import type { Slot } from '../../../base/memory.ts';
+import type { Cache } from '../../../base/recently-used.ts';
 import type { StepMeter } from '../../../base/step-meter.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import type { ValidPaths } from '../../../base/x509/chain.ts';
@@ -11,7 +12,7 @@ import { certificatesIn } from './role.ts';
 
 export type LoginCache = {
   /** Parsed certificates, by their PEM. */
-  readonly certificates: Map<string, readonly Certificate[]>;
+  readonly certificates: Cache<readonly Certificate[]>;
   /** Certificate paths (chains) that have already been validated. */
   readonly paths: ValidPaths;
   /** OCSP statuses, by request. */
@@ -22,24 +23,29 @@ export type LoginCache = {
   readonly failures: Map<string, number>;
 };
 
-const MEMORY: Slot<Omit<LoginCache, 'paths'>> = {
-  create: () => ({ certificates: new Map(), verdicts: new Map(), revoked: new Map(), failures: new Map() }),
+const MEMORY: Slot<Omit<LoginCache, 'certificates' | 'paths'>> = {
+  create: () => ({ verdicts: new Map(), revoked: new Map(), failures: new Map() }),
 };
 
 /** The size of the certificate path cache for all mounts together: some 3,000 clients. */
 const PATHS_BYTES_MAX: number = 2 * 1024 * 1024;
 
+/** The size of the cache of parsed certificates for all mounts together: some 2,000 roles. */
+const CERTIFICATES_BYTES_MAX: number = 32 * 1024 * 1024;
+/** The memory of a parsed certificate and its text, for each character of that. */
+const BYTES_PER_PEM_CHARACTER = 8;
+
+const certificatesOf = pooledCache<readonly Certificate[]>(CERTIFICATES_BYTES_MAX);
 const pathsOf = pooledCache<number>(PATHS_BYTES_MAX);
 
 /** The maximum number of cached URLs and CRLs; more than a mount has. */
 export const OTHERS_MAX = 1024;
 const OCSP_CACHE_SIZE_DEFAULT = 100;
-const ROLES_DEFAULT = 200;
 /** Steps of evaluation for parsing certificates. */
 export const PEM_CHARACTER_STEPS = 2;
 
 export function loginCacheOf(instance: MountInstance): LoginCache {
-  return { paths: pathsOf(instance), ...instance.memory(MEMORY) };
+  return { certificates: certificatesOf(instance), paths: pathsOf(instance), ...instance.memory(MEMORY) };
 }
 
 /** Inserts `value` as the newest entry, and evicts the oldest beyond `max`. */
@@ -63,8 +69,10 @@ export function rememberedCertificates(
   { roles }: Config,
   spend: StepMeter,
 ): readonly Certificate[] {
-  spend(certificates.has(pem) ? pem.length >> 8 : PEM_CHARACTER_STEPS * pem.length);
-  const found = certificates.get(pem) ?? certificatesIn(pem);
-  remember(certificates, pem, found, roles < 0 ? 0 : roles || ROLES_DEFAULT);
+  const known = roles < 0 ? undefined : certificates.get(pem);
+  spend(known ? pem.length >> 8 : PEM_CHARACTER_STEPS * pem.length);
+  if (known) return known;
+  const found = certificatesIn(pem);
+  if (roles >= 0) certificates.set(pem, found, BYTES_PER_PEM_CHARACTER * pem.length);
   return found;
 }

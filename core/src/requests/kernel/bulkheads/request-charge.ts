@@ -14,8 +14,10 @@ import type { Core } from '../core.ts';
 import { hasEffect, type Pass } from '../matrix/pass.ts';
 import { isOperatorPath } from './operator-paths.ts';
 
-/** A transaction that reads more is a scan, and keeps little of it. What it keeps for its response is charged with that. */
+/** A transaction that reads more is a scan, and keeps little of it, unless it lists. */
 const READ_BYTES_MAX = 8 * 1024 * 1024;
+/** A response is held in parts, and then whole. */
+const RESPONSE_COPIES = 2;
 /** A node must also read bodies while its storage hangs. */
 const LOOKUP_MS_MAX = 1000;
 /** Requests without a token that operators send, such as a scrape of the metrics. */
@@ -32,25 +34,39 @@ export async function findOwner(core: Core, token: string): Promise<Owner | unde
 /** Charges a request without a valid token. */
 export function chargeAnonymous({ charge, namespace, path, remoteAddress }: Request): undefined {
   if (charge === undefined || charge.isIdentified) return;
-  charge.identify(namespace === undefined && isOperatorPath(path) ? OPERATORS : anonymous(remoteAddress));
+  charge.identify(
+    namespace === undefined && isOperatorPath(path) ? OPERATORS : anonymous('responses', remoteAddress),
+  );
 }
 
-/** Charges what `tx` reads. */
+/** Begins a transaction of the request, and charges what it reads. */
 export function chargeReads(pass: Pass, tx: ReadTx): void {
-  const { charge } = pass.request;
+  const { charge, operation } = pass.request;
   if (charge === undefined) return;
   if (hasEffect(pass)) charge.commit();
-  tx.measure?.((bytes) => charge.raise('reads', COPIES * Math.min(bytes, READ_BYTES_MAX)));
+  charge.restartSteps();
+  tx.measure?.((bytes) =>
+    charge.raise('reads', operation === 'list' ? bytes : COPIES * Math.min(bytes, READ_BYTES_MAX)),
+  );
 }
 
 /** Charges the response before its transaction commits, so that a refusal changes nothing. */
 export function chargeResponse({ request: { charge }, envelope, response }: Pass): void {
   if (charge === undefined) return;
   charge.confirm();
-  charge.raise('response', COPIES * (response?.raw?.bytes.length ?? jsonLength(envelope ?? response?.bare)));
+  charge.raise(
+    'response',
+    RESPONSE_COPIES * (response?.raw?.bytes.length ?? jsonLength(envelope ?? response?.bare)),
+  );
 }
 
-/** All tokens of an entity are one caller, and so are the children of a token. In the root namespace, each caller is a tenant. */
-export function ownerOfToken({ namespace, entityId, parent, id, path }: TokenEntry): Owner {
-  return ownerOf(namespace, entityId || parent || id || path);
+/**
+ * All tokens of an entity are one caller, and so are the children of a token. In the root namespace each entity is a tenant, and
+ * the tokens without one are a single tenant, because a token can create any number of them.
+ */
+export function ownerOfToken(
+  token: Pick<TokenEntry, 'namespace' | 'entityId' | 'id'> & { readonly parent?: string },
+): Owner {
+  const { namespace, entityId, parent, id } = token;
+  return entityId ? ownerOf(namespace, entityId) : ownerOf(namespace, 'tokens', parent || id);
 }

@@ -8,6 +8,7 @@
 import { isObject } from '@holdfast/api/values';
 import { assert } from '../../../base/assert.ts';
 import { text } from '../../../base/bytes.ts';
+import { Charge } from '../../../base/charge.ts';
 import { readJsonExact } from '../../../base/json.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest, permissionDenied, Refusal } from '../../../base/refusal.ts';
@@ -20,6 +21,7 @@ import type { Json, Request } from '../../../model/logical/request.ts';
 import { mountByAccessor } from '../../../model/mounts/table.ts';
 import type { PeerCall } from '../../../replication/performance/deps.ts';
 import type { HttpResult } from '../answer.ts';
+import { ownerOfToken } from '../bulkheads/request-charge.ts';
 import type { Core } from '../core.ts';
 import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import type { Pass } from '../matrix/pass.ts';
@@ -41,13 +43,21 @@ const UNSET = {
 } as const;
 
 /** Runs a forwarded client request through `handle`, and returns the reply for the secondary. */
-export function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
+export async function serveRequestCall(core: Core, call: PeerCall, handle: Handle): Promise<Json> {
   const message = readRequestMessage(call.body);
   const { operation, path, body, query, wrapTtlMs, mountUuid, caller, client } = message;
   const { secondaryId, mounts } = call;
   const forwarded: Forwarded = { kind: 'request', secondaryId, mounts, mountUuid, caller, client };
-  const requestFields = { operation, path, body, query, wrapTtlMs };
-  return replyTo(core, handle({ ...UNSET, ...originOf(message), ...requestFields, forwarded }));
+  // The secondary has charged the body. The primary charges what the handler reads, evaluates and returns.
+  const charge = core.env.charges && new Charge(core.env.charges, secondaryId);
+  const requestFields = { operation, path, body, query, wrapTtlMs, charge };
+  charge?.hold();
+  try {
+    if (caller !== undefined) charge?.identify(ownerOfToken({ ...caller, id: secondaryId }));
+    return await replyTo(core, handle({ ...UNSET, ...originOf(message), ...requestFields, forwarded }));
+  } finally {
+    charge?.release();
+  }
 }
 
 /** Runs a forwarded identity change through `handle`, and returns the reply for the secondary. */

@@ -5,6 +5,7 @@
 
 import { namespacePath } from '../../../base/namespace.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import { OverShare } from '../../../base/shares.ts';
 import { dropLease, revokeUndelivered } from '../../../model/leases/revoke.ts';
 import { NothingCreated } from '../../../model/logical/external-call.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
@@ -13,7 +14,7 @@ import { confirmRead } from '../consistency/standby-read.ts';
 import { refusalByExport } from '../durability/await-secondaries.ts';
 import { refusalOf } from '../response/respond.ts';
 import { countFailedLogin } from './lockout.ts';
-import { auditRecord, type Pass } from './pass.ts';
+import { auditRecord, hasEffect, type Pass } from './pass.ts';
 import { tokenDeps } from './steps.ts';
 
 export type FailureStep = keyof typeof FAILURE_STEPS;
@@ -66,7 +67,8 @@ async function abandonSecret(pass: Pass, refusal: Refusal): Promise<Refusal> {
 /** Spends one token use for a refused request. A request that the write guard refused has already spent it, or may not write. */
 async function spendUse(pass: Pass, refusal: Refusal): Promise<Refusal> {
   const { core, caller, forwarding } = pass;
-  if (pass.settledCaller !== undefined) return refusal;
+  // A request that only lacked its share is meant to be repeated.
+  if (pass.settledCaller !== undefined || (refusal instanceof OverShare && !hasEffect(pass))) return refusal;
   if (forwarding?.kind === 'sent' || forwarding?.kind === 'answered') return refusal;
   if (
     isAudited(pass) &&
