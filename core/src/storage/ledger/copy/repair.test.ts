@@ -122,6 +122,35 @@ describe('repair', () => {
     }
   });
 
+  for (const state of ['interrupted', 'running']) {
+    it(`does not return to the old head of a staged repair that was ${state} when it began`, async () => {
+      const { ledger, disk } = await open();
+      await write(ledger, { 'shared/a': '1' });
+      await ledger.stageRepair();
+      if (state === 'interrupted') await ledger.endRepair();
+      assert.equal(ledger.repairing(), state === 'running');
+      await ledger.beginRepair();
+      await ledger.endRepair();
+      assert.equal(ledger.repairing(), true);
+      await ledger.close();
+      const again = await open(disk);
+      await again.ledger.endRepair();
+      assert.equal(again.ledger.repairing(), true, 'nor after a restart');
+    });
+  }
+
+  it('lets a staged repair whose differences are complete reach its new head', async () => {
+    const source = await filled('a', 20);
+    const { ledger } = await open();
+    const staged = await ledger.stageRepair();
+    await staged.patchFromWal(await source.read(1, 1e9));
+    await staged.commit(source.head(), { keys: [], adopt: (_, commit) => commit([]) });
+    await ledger.beginRepair();
+    await ledger.endRepair();
+    assert.equal(ledger.repairing(), false);
+    assert.deepEqual(ledger.head(), source.head());
+  });
+
   it('has begun only when that is durable', async () => {
     let held: ReturnType<typeof heldEngine> | undefined;
     const { ledger } = await open(new MemoryDisk(), (engine) => {

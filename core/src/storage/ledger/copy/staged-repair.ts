@@ -182,6 +182,17 @@ export async function endRepair(machine: StateMachine): Promise<boolean> {
   return true;
 }
 
+/**
+ * Keeps `endRepair` from returning to the old head. Call it within `exclusive`, before a repair that is not staged. The Merkle
+ * root cannot show that the plan is outdated: with an index that was rebuilt from damaged data, a reindex leaves it the same.
+ */
+export async function abandonOldHead(machine: StateMachine): Promise<void> {
+  const { repairing } = machine.content;
+  const plan = await planOf(machine);
+  const isApplying = repairing && plan?.to !== undefined;
+  if (plan !== undefined && !isApplying) await write(machine, [NO_PLAN], 'urgent', repairing);
+}
+
 /** Deletes the stored differences and the plan. */
 export async function dropDifferences(machine: StateMachine): Promise<void> {
   const drop = (writes: readonly Write[]) =>

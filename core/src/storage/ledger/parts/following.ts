@@ -9,7 +9,7 @@ import { Mutex } from '../../../base/mutex.ts';
 import { applyWalEntries, patch, patchFromWal } from '../apply/from-primary.ts';
 import { BulkLoader } from '../copy/bulk-load.ts';
 import { beginRepair, settle } from '../copy/repair.ts';
-import { Differences, dropDifferences, endRepair } from '../copy/staged-repair.ts';
+import { abandonOldHead, Differences, dropDifferences, endRepair } from '../copy/staged-repair.ts';
 import type { Following, Inbox } from '../ledger.ts';
 import type { StateMachine } from '../state-machine.ts';
 import type { StoredLog } from '../wal/stored-log.ts';
@@ -42,6 +42,8 @@ export function following({ machine, log, inbox, isFillable, sweep }: FollowingD
 
     async beginRepair() {
       await inbox?.drain();
+      // A staged ledger has had no earlier sync.
+      if (!isFillable) await endings.run(() => machine.exclusive(() => abandonOldHead(machine)));
       return machine.exclusive(() => beginRepair(machine));
     },
     patch: (writes) => machine.exclusive(() => patch(machine, writes)),
