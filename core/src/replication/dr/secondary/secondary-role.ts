@@ -101,7 +101,7 @@ export class DrSecondaryRole {
    */
   async endInterruptedSync(): Promise<void> {
     const { barrier } = this.#parts.deps;
-    if (!barrier.ledger.repairing() || this.view().progress !== undefined) return;
+    if (!barrier.ledger.repairing() || this.#tracker.isSyncing) return;
     await barrier.ledger.endRepair();
     await loadStoredKeyring(barrier);
   }

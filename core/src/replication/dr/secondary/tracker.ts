@@ -75,6 +75,11 @@ export class SecondaryTracker {
     };
   }
 
+  /** Also while the sync waits for the seal, which the view shows as idle. */
+  get isSyncing(): boolean {
+    return this.#phase.kind === 'syncing';
+  }
+
   connecting(): void {
     this.#enter({ kind: 'connecting' });
   }
