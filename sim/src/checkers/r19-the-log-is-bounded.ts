@@ -23,6 +23,8 @@ export const R19: Invariant = {
     const lastLook = new Map<string, number>();
     /** For each multi-node cluster, the core that truncates the WAL. A node gets a new one each time it becomes active. */
     const actives = new Map<string, object | undefined>();
+    /** When each disk stored WAL entries, and its head before that. */
+    const appended = new Map<string, { readonly time: number; readonly after: number }[]>();
     const checkBudget = (machine: Machine): void => {
       const budget = world.scenario.logRetainedBytesMax;
       const { name, disk } = machine;
@@ -32,14 +34,14 @@ export const R19: Invariant = {
       const standing = world.history.standing(name);
       const settled = machine.serving && (upSince.get(name) ?? world.now) + HOUSEKEEPING_MS < world.now;
       if (budget === undefined || standing === undefined || standing.repairing || !settled) return;
-      const prefix = new RowKeys(standing.generation).log;
+      // Entries that this disk has stored since the last size check do not count yet. A secondary may get old ones late.
+      const recent = (appended.get(disk.name) ?? []).filter(({ time }) => time > world.now - HOUSEKEEPING_MS);
+      appended.set(disk.name, recent);
+      const last = recent.reduce((least, { after }) => Math.min(least, after), standing.head.index);
+      const keys = new RowKeys(standing.generation);
+      const end = keys.logRow(last + 1);
       let bytes = 0;
-      for (const [, value] of disk.rows.entries(prefix, `${prefix}~`)) bytes += value.length - HASH_BYTES;
-      // Entries written since the last size check do not count yet.
-      const { facts } = world.history;
-      for (let at = facts.length - 1; at >= 0 && (facts[at]?.time ?? 0) > world.now - HOUSEKEEPING_MS; at--) {
-        bytes -= facts[at]?.bytes.length ?? 0;
-      }
+      for (const [, value] of disk.rows.entries(keys.log, end)) bytes += value.length - HASH_BYTES;
       if (bytes > budget + SLACK_BYTES) {
         world.violate('R19', `${name} keeps ${bytes} bytes of old log, and its budget is ${budget}`);
       }
@@ -49,7 +51,13 @@ export const R19: Invariant = {
         upSince.set(machine.name, world.now);
       },
       committed({ disk, generation, before, after, current }) {
-        if (!current || before === undefined || before.repairing || after.repairing) return;
+        const isAppend = current && before !== undefined && !before.repairing && !after.repairing;
+        // A copy or a sync can replace the whole WAL.
+        if (!isAppend || after.head.index > before.head.index)
+          appended
+            .getOrInsert(disk.name, [])
+            .push({ time: world.now, after: isAppend ? before.head.index : -1 });
+        if (!isAppend) return;
         if (world.now - (lastLook.get(disk.name) ?? 0) > POLL_MS) {
           lastLook.set(disk.name, world.now);
           // Checked during faults too: a disconnected secondary must not prevent truncation.
