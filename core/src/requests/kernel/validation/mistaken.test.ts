@@ -16,6 +16,7 @@ const others = (count: number) => Object.fromEntries(Array.from({ length: count 
 test('a restriction under a wrong name is refused', () => {
   for (const [backend, path, field, body] of [
     ['token', 'create', 'policies', { token_policies: 't' }],
+    ['token', 'create', 'policies', { policy: 't' }],
     ['token', 'create-orphan', 'ttl', { token_ttl: '1h', ttl: '' }],
     ['kv-v2', 'data/x', 'options', { cas: 0 }],
     ['sys', 'mounts/x/tune', 'max_lease_ttl', { max_ttl: '1h' }],

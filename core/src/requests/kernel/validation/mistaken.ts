@@ -20,8 +20,11 @@ export function refuseMistaken({ backend, path, fields }: Endpoint, name: string
 }
 
 function meantName(backend: string, path: string, name: string): string | undefined {
-  if (backend === 'token' && path.startsWith('create'))
+  if (backend === 'token' && path.startsWith('create')) {
+    // `policy` is the name of the CLI's flag. Without `policies`, the token gets those of its parent.
+    if (name === 'policy') return 'policies';
     return /^token_(policies|ttl|explicit_max_ttl|num_uses|no_default_policy|period)$/.exec(name)?.[1];
+  }
   if (backend === 'approle' && ['ttl', 'max_ttl', 'num_uses'].includes(name)) return `token_${name}`;
   if (backend !== 'sys' || !path.endsWith('/tune')) return undefined;
   if (name === 'max_ttl') return 'max_lease_ttl';
