@@ -71,9 +71,7 @@ export type ApiCalls = (call: ApiCall) => Promise<HttpResult | Relayed | Decline
 const RESTORE = '/v1/sys/replication/dr/backup/restore';
 /** A body up to this size is read before it is forwarded, so that a slow client holds no connection to the active node. */
 const BUFFERED_BYTES_MAX = 256 * 1024;
-/** A body up to this size is parsed within half a millisecond, whatever it holds. */
-const SMALL_BODY_BYTES_MAX = 8 * 1024;
-/** Larger bodies that are parsed at a time. Each takes a time slice from every iteration of the event loop. */
+/** Requests with large headers or bodies that are parsed at a time. Each takes a time slice from every iteration of the event loop. */
 const PARSING_MAX = 4;
 /** The streams of a relayed response buffer about this much while its client does not read. */
 const RELAY_BYTES_MAX = 256 * 1024;
@@ -134,15 +132,19 @@ export function createApiCalls(deps: {
       const parsed = await runPaced(parse(call, content, certificates, deps.entropy), next);
       if (charge.isLarge()) await identify(call);
       if (rules.requestLimits !== undefined) await runPaced(checkLimits(parsed, rules.requestLimits), pace);
-      // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
-      if (content.length > SMALL_BODY_BYTES_MAX) await yieldToEventLoop();
       return parsed;
     };
+    const readInTurn = (content: Uint8Array): Promise<Request> =>
+      parsing.run(charge.owner, async () => {
+        const parsed = await read(content);
+        // Yield to the event loop first: core's handler starts its own time slice, which would add to the parser's last one.
+        await yieldToEventLoop();
+        return parsed;
+      });
     const here = async (): Promise<HttpResult> => {
       const content = isSnapshotTransfer ? EMPTY : (bufferedBody ?? (await body()));
       await awaitCohortStart(deps.isOnWorker && content.length > 0 ? COHORT_WORKER_WRITES_MAX : undefined);
-      const isSmall = content.length <= SMALL_BODY_BYTES_MAX;
-      const parsed = await (isSmall ? read(content) : parsing.run(charge.owner, () => read(content)));
+      const parsed = await (charge.isLarge() ? readInTurn(content) : read(content));
       // A self-initialization may have begun while the body arrived.
       if (deps.isStarting()) throw startingRefusal();
       if (isSnapshotTransfer) {
