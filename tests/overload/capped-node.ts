@@ -4,7 +4,6 @@ import { globSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
 import { until } from '../../tools/cluster/node.ts';
 import { procFile } from '../../tools/processes.ts';
 import { type Cleanup, type Site, startSite, staticSeal } from '../acceptance/site.ts';
@@ -35,12 +34,12 @@ export class CappedNode {
   #tenants = 0;
 
   private constructor(site: Site) {
-    const ca = readFileSync(site.node.tls.caFile);
+    const ca = readFileSync(site.node.tls.caFile, 'utf8');
     this.#site = site;
     this.#target = {
       host: site.node.host,
       port: site.node.apiPort,
-      secureContext: createSecureContext({ ca }),
+      ca,
     };
     this.#agent = new Agent({ ca });
   }
@@ -79,7 +78,7 @@ export class CappedNode {
     const names = floods.map(nameOf).join('; ');
     let isOver = false;
     let longestMs = 0;
-    const flooding = Promise.all(floods.map((one) => flood(this.#target, one))).finally(() => {
+    const flooding = flood(this.#target, ...floods).finally(() => {
       isOver = true;
     });
     try {

@@ -1,6 +1,8 @@
 /** Sends one request many times over raw connections, in ways that no well-behaved client would. */
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { connect, type SecureContext, type TLSSocket } from 'node:tls';
+import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from 'node:tls';
+import { parentPort, Worker, workerData } from 'node:worker_threads';
 import type { Expensive } from './requests.ts';
 
 export const DELIVERIES = ['burst', 'pipelined', 'never read', 'abandoned', 'unfinished'] as const;
@@ -16,13 +18,27 @@ export type Flood = {
   readonly holdMs: number;
 };
 
-export type Target = { readonly host: string; readonly port: number; readonly secureContext: SecureContext };
+export type Target = { readonly host: string; readonly port: number; readonly ca: string };
 
 /** The limit for a silent connection, which only decides how late a test notices a hang. */
 const NEVER_MS = 180_000;
 
-/** Resolves when every connection has ended, with the number of responses of each status that were read. */
-export async function flood(target: Target, plan: Flood): Promise<ReadonlyMap<number, number>> {
+type Statuses = ReadonlyMap<number, number>;
+
+/**
+ * Sends the floods together from another thread, so that they delay the test's other clients only through the server. Resolves when
+ * every connection has ended, with the number of responses of each status that each flood has read.
+ */
+export async function flood(target: Target, ...plans: readonly Flood[]): Promise<readonly Statuses[]> {
+  const [statuses] = await once(
+    new Worker(import.meta.filename, { workerData: { target, plans }, execArgv: [] }),
+    'message',
+  );
+  return statuses;
+}
+
+async function sendAll({ host, port, ca }: Target, plan: Flood): Promise<Statuses> {
+  const target = { host, port, secureContext: createSecureContext({ ca }) };
   const statuses = new Map<number, number>();
   const body = Buffer.from(plan.request.body ?? '');
   const sockets = await Promise.all(Array.from({ length: plan.connections }, () => open(target)));
@@ -30,7 +46,7 @@ export async function flood(target: Target, plan: Flood): Promise<ReadonlyMap<nu
   return statuses;
 }
 
-async function open(target: Target): Promise<TLSSocket> {
+async function open(target: ConnectionOptions): Promise<TLSSocket> {
   const socket: TLSSocket = connect(target).setTimeout(NEVER_MS, () => socket.destroy());
   socket.on('error', () => socket.destroy());
   await new Promise((resolve) => socket.once('secureConnect', resolve).once('close', resolve));
@@ -82,3 +98,7 @@ function headOf(
   if (body.length > 0) lines.push(`Content-Length: ${body.length}`);
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
+
+parentPort?.postMessage(
+  await Promise.all(workerData.plans.map((plan: Flood) => sendAll(workerData.target, plan))),
+);

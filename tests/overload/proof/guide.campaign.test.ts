@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
 import { SEED } from '../../../tools/campaign.ts';
 import { install } from '../../../tools/cluster/production/install.ts';
 import { needBundledEtcd, needEtcd, needPrograms } from '../../../tools/need.ts';
@@ -39,11 +38,11 @@ test('the five steps succeed under floods, and no acknowledged write is lost', a
   const tenant = await createTenant(as(call.primary.token), 'flooded');
   await furnish(tenant, as);
 
-  const secureContext = createSecureContext({ ca: readFileSync(deployment.caFile) });
+  const ca = readFileSync(deployment.caFile, 'utf8');
   const nodes = deployment.sites.flatMap(({ servers }) => servers.map(({ node }) => node.address));
   const targets = [...nodes, deployment.publicAddress, deployment.publicAddress]
     .map((address) => new URL(address))
-    .map(({ hostname, port }) => ({ host: hostname, port: Number(port), secureContext }));
+    .map(({ hostname, port }) => ({ host: hostname, port: Number(port), ca }));
   const [all, known, random] = [await operations(), knownFloods(tenant), new Random(SEED)];
   let isOver = false;
   let responses = 0;
@@ -53,8 +52,8 @@ test('the five steps succeed under floods, and no acknowledged write is lost', a
         ? random.pick(known)
         : generatedFlood(random.pick(all), tenant, caller, PROBE, random);
       const connections = Math.min(plan.connections, CONNECTIONS_MAX);
-      for (const count of (await flood(random.pick(targets), { ...plan, connections })).values())
-        responses += count;
+      const [statuses] = await flood(random.pick(targets), { ...plan, connections });
+      for (const count of statuses?.values() ?? []) responses += count;
       await pause(REST_MS);
     }
   });
