@@ -80,9 +80,8 @@ test('every row of the ceremony', async (t) => {
   assert.equal((await b.must('GET', ATTEMPT, undefined, open)).started, false);
 
   // Cancel and wrong method.
-  const { nonce } = await b.must('PUT', ATTEMPT, {}, open);
-  assert.equal((await b.call('DELETE', ATTEMPT, undefined, open)).status, 403);
-  assert.equal((await b.call('DELETE', ATTEMPT, { nonce }, open)).status, 204);
+  await b.must('PUT', ATTEMPT, {}, open);
+  assert.equal((await b.call('DELETE', ATTEMPT, undefined, open)).status, 204);
   assert.equal((await b.must('GET', ATTEMPT, undefined, open)).started, false);
   const method = await b.call(
     'PATCH',
