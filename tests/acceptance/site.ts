@@ -216,6 +216,5 @@ export async function joinPerformanceSet(primary: Site, secondary: Site, filter?
 
 /** Cancels the generation of an operation token, if one is in progress, as a caller without a token can. */
 export async function cancelOperationToken(site: Pick<Site, 'call'>): Promise<void> {
-  const { json } = await site.call('GET', `${OPERATION}/attempt`, undefined, { token: '' });
-  await site.call('DELETE', `${OPERATION}/attempt`, { nonce: json?.nonce }, { token: '' });
+  await site.call('DELETE', `${OPERATION}/attempt`, undefined, { token: '' });
 }

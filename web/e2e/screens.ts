@@ -1360,7 +1360,7 @@ const READY_STANDBY: readonly Screen[] = [
     path: '/dr/failover',
     act: async (visitor, { dublin }) => {
       await visitor.see('Another request has 0 of 3 keys.');
-      await dublin.must('DELETE', ATTEMPT, { nonce: (await dublin.must('GET', ATTEMPT)).nonce });
+      await dublin.must('DELETE', ATTEMPT);
       await visitor.see('frankfurt is running and serving clients.');
     },
   },

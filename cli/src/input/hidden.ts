@@ -31,7 +31,7 @@ export function askHidden(host: Host, prompt: Prompt): Promise<string> {
 
 /**
  * Prompts with echo for the answer to a confirmation; '' at the end of the input. Throws Failure 1 if a line is already waiting at
- * the terminal, because whoever sent it has not seen the question.
+ * the terminal, because its sender has not seen the question.
  */
 export async function askForAnswer(host: Host, text: string): Promise<string> {
   if (host.stdin.isTerminal && (await host.hasTypeAhead())) throw new Failure(1, TYPED_AHEAD);
