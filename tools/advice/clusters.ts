@@ -6,7 +6,7 @@ import { pretendedHost } from '@holdfast/cli/testing/pretended-host';
 import { selfSigned } from '@holdfast/cli/testing/self-signed';
 import { toBase64 } from '@holdfast/core/base/bytes';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
-import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
+import { tokenDeps } from '@holdfast/core/requests/kernel/core';
 import { FIRST } from '@holdfast/core/testing/convert/source-cluster';
 import { addressOf, RaftNodes } from '@holdfast/core/testing/raft-nodes';
 import { NOW, type Site, type Step, type World } from './world.ts';

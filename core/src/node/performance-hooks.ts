@@ -6,14 +6,13 @@ import type { Json } from '../model/logical/request.ts';
 import { createLocalMounts } from '../model/mounts/builtin.ts';
 import type { PeerCall, PerformanceHooks } from '../replication/performance/deps.ts';
 import { POSITION_CALL } from '../replication/performance/protocol/position.ts';
-import type { Core } from '../requests/kernel/core.ts';
+import { type Core, tokenDeps } from '../requests/kernel/core.ts';
 import {
   type Handle,
   serveIdentityCall,
   serveRequestCall,
 } from '../requests/kernel/forwarding/from-secondary.ts';
 import { IDENTITY_CALL, REQUEST_CALL } from '../requests/kernel/forwarding/messages.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import { secretsOutliveMove } from '../requests/kernel/mounts/deps.ts';
 import { MOUNT_MESSAGE_CALL, serveMountMessage } from '../requests/kernel/mounts/messages.ts';
 import { PLUGIN_LEASE_CALL, servePluginLease } from '../requests/kernel/plugins/lease-calls.ts';

@@ -3,8 +3,7 @@
 import { createDefaultMounts } from '../model/mounts/builtin.ts';
 import { createDefaultPolicies } from '../model/policy/policies.ts';
 import { createRootToken } from '../model/tokens/create.ts';
-import type { Core } from '../requests/kernel/core.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { type Core, tokenDeps } from '../requests/kernel/core.ts';
 import { recordVersion } from '../requests/system/version-history.ts';
 import type { SealHooks } from '../storage/seal/control.ts';
 import type { QuorumSubmissions } from '../storage/seal/key-proofs.ts';

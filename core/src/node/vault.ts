@@ -23,12 +23,11 @@ import { PluginBinaries } from '../replication/operations/readiness/plugin-binar
 import { createReplication } from '../replication/replication.ts';
 import type { RequestHandler, RequestHead } from '../requests/kernel/answer.ts';
 import { createInFlight } from '../requests/kernel/bulkheads/in-flight.ts';
-import type { Core } from '../requests/kernel/core.ts';
+import { type Core, tokenDeps } from '../requests/kernel/core.ts';
 import { EventBus } from '../requests/kernel/events/bus.ts';
 import { createRelay } from '../requests/kernel/forwarding/peer-commands.ts';
 import { createPipeline } from '../requests/kernel/main-thread.ts';
 import type { HelpDeps } from '../requests/kernel/matrix/help.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
 import type { Serving } from '../requests/kernel/pipeline.ts';
 import { LeaseQuotas } from '../requests/kernel/quotas/lease-quotas.ts';
 import { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';

@@ -8,8 +8,7 @@ import { createExpiry } from '../model/leases/expiry.ts';
 import type { Json } from '../model/logical/request.ts';
 import { leaseExpiryKey } from '../model/tokens/keys.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../requests/kernel/bulkheads/external-runner.ts';
-import type { Capacity } from '../requests/kernel/core.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { type Capacity, tokenDeps } from '../requests/kernel/core.ts';
 import { stage } from '../testing/stage.ts';
 
 /** Roles whose names begin with "hung" hang in the operation `hangsAt`. */

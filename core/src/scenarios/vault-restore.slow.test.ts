@@ -8,7 +8,7 @@ import { testEnv } from '../base/testing/env.ts';
 import { memoryFile, TestVault } from '../convert/source/testing/vault.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { createRootToken } from '../model/tokens/create.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { tokenDeps } from '../requests/kernel/core.ts';
 import type { ArchiveFile } from '../storage/archive/archive.ts';
 import { NoFreeSpace } from '../storage/engine/engine.ts';
 import { memoryEngine } from '../storage/engine/memory.ts';

@@ -1,7 +1,7 @@
 /** Sites of one performance replication set. */
 
 import { createRootToken } from '../model/tokens/create.ts';
-import { tokenDeps } from '../requests/kernel/matrix/steps.ts';
+import { tokenDeps } from '../requests/kernel/core.ts';
 import { PERFORMANCE, type Site, Sites } from './sites.ts';
 import { LAYOUTS, type Layout } from './stores.ts';
 

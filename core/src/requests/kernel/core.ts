@@ -26,6 +26,8 @@ import {
 } from '../../model/logical/external-call.ts';
 import type { Mounts } from '../../model/logical/instance.ts';
 import type { Response } from '../../model/logical/request.ts';
+import type { TokenDeps } from '../../model/tokens/deps.ts';
+import { jwtTokenText } from '../../model/wrapping/jwt.ts';
 import type { ReplicationControl } from '../../replication/control.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
@@ -232,4 +234,9 @@ export function systemRoutes<E extends Endpoint>(
   handlers: Parameters<typeof systemRoute<E>>[1],
 ): readonly Route[] {
   return endpoints.map((endpoint) => systemRoute(endpoint, handlers));
+}
+
+/** Builds the dependencies of the token functions from a core. */
+export function tokenDeps(core: Core): TokenDeps {
+  return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
 }

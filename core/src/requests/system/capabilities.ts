@@ -2,8 +2,7 @@
 import { sysCapabilities } from '@holdfast/api/endpoints/sys-capabilities';
 import { badRequest } from '../../base/refusal.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
-import { systemRoute } from '../kernel/core.ts';
-import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { systemRoute, tokenDeps } from '../kernel/core.ts';
 import { aclOfToken, tokenOrGuest } from './acl-of-token.ts';
 import { capabilitiesOn } from './capabilities-on.ts';
 

@@ -7,7 +7,7 @@ import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/routes.ts';
 import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
 import { expireDue } from '../../model/leases/testing/expire.ts';
-import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { tokenDeps } from '../kernel/core.ts';
 import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown> & { readonly data: Record<string, unknown> };

@@ -17,7 +17,7 @@ import { route } from '../../model/logical/context.ts';
 import { findMount, storeMount } from '../../model/mounts/table.ts';
 import { createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
-import { tokenDeps } from '../kernel/matrix/steps.ts';
+import { tokenDeps } from '../kernel/core.ts';
 import { type RequestOptions, systemNode } from './testing/system-node.ts';
 
 /** A stub engine whose responses the pipeline has to handle. */

@@ -21,9 +21,8 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
-import { type Core, type SystemContext, systemRoute } from '../kernel/core.ts';
+import { type Core, type SystemContext, systemRoute, tokenDeps } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
-import { tokenDeps } from '../kernel/matrix/steps.ts';
 import { mountDeps, secretsOutliveMove } from '../kernel/mounts/deps.ts';
 import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
 

@@ -15,7 +15,7 @@ import { StartChecks } from '../../model/mounts/start-checks.ts';
 import { createRootToken } from '../../model/tokens/create.ts';
 import { HANDLERS } from '../../node/handlers.ts';
 import { createVault } from '../../node/vault.ts';
-import { tokenDeps } from '../../requests/kernel/matrix/steps.ts';
+import { tokenDeps } from '../../requests/kernel/core.ts';
 import { checkStoredKeys } from '../../requests/system/testing/declared-keys.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
 import { VolumeDisk } from '../../storage/engine/testing/memory-volume.ts';

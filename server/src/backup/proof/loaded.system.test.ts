@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { archiveOf } from '@holdfast/core/backup/archive-of';
 import { EMPTY, text } from '@holdfast/core/base/bytes';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
-import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
+import { tokenDeps } from '@holdfast/core/requests/kernel/core';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { encodeMessages, messagesIn } from '@holdfast/core/storage/archive/message';
 import { writeState } from '@holdfast/core/storage/archive/write';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRootToken } from '@holdfast/core/model/tokens/create';
-import { tokenDeps } from '@holdfast/core/requests/kernel/matrix/steps';
+import { tokenDeps } from '@holdfast/core/requests/kernel/core';
 import { until } from '../../../../tools/cluster/node.ts';
 import { DR, OPERATION_TOKEN, type Site, sites } from '../testing/sites.ts';
 

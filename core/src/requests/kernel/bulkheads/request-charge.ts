@@ -10,7 +10,7 @@ import type { Request } from '../../../model/logical/request.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import type { Core } from '../core.ts';
+import { type Core, tokenDeps } from '../core.ts';
 import { hasEffect, type Pass } from '../matrix/pass.ts';
 import { isOperatorPath } from './operator-paths.ts';
 
@@ -26,7 +26,7 @@ const OPERATORS: Owner = ['operators'];
 /** Returns the owner of a token before its request is read, or undefined if this node cannot tell that it is valid. */
 export async function findOwner(core: Core, token: string): Promise<Owner | undefined> {
   const entry = await withDeadline(core.env.timers, LOOKUP_MS_MAX, 'the token lookup took too long', () =>
-    core.store.read((tx) => lookupToken(tx, { env: core.env, cipher: core.barrier.cipher }, token)),
+    core.store.read((tx) => lookupToken(tx, tokenDeps(core), token)),
   ).catch(() => undefined);
   return entry && ownerOfToken(entry);
 }

@@ -25,8 +25,7 @@ import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import type { Core } from '../core.ts';
-import { tokenDeps } from '../matrix/steps.ts';
+import { type Core, tokenDeps } from '../core.ts';
 import { confirmNamespace } from '../namespaces/enter.ts';
 
 /** The events that a subscriber has asked for. */

@@ -11,11 +11,11 @@ import { NothingCreated } from '../../../model/logical/external-call.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import { confirmRead } from '../consistency/standby-read.ts';
+import { tokenDeps } from '../core.ts';
 import { refusalByExport } from '../durability/await-secondaries.ts';
 import { refusalOf } from '../response/respond.ts';
 import { countFailedLogin } from './lockout.ts';
 import { auditRecord, hasEffect, type Pass } from './pass.ts';
-import { tokenDeps } from './steps.ts';
 
 export type FailureStep = keyof typeof FAILURE_STEPS;
 

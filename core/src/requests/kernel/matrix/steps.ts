@@ -34,10 +34,8 @@ import { mountPrefix, mountRequestPath, publicType } from '../../../model/mounts
 import { setsGatedField, useMountFeature } from '../../../model/mounts/restrictions.ts';
 import { createToken } from '../../../model/tokens/create.ts';
 import { countCreation } from '../../../model/tokens/creation-metric.ts';
-import type { TokenDeps } from '../../../model/tokens/deps.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
-import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
 import { wrapResponse } from '../../../model/wrapping/wrap.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
@@ -47,7 +45,7 @@ import { EXTERNAL_CALL_MS_MAX } from '../bulkheads/external-runner.ts';
 import { chargeAnonymous, ownerOfToken } from '../bulkheads/request-charge.ts';
 import { takeCall } from '../bulkheads/request-shares.ts';
 import { confirmRead, confirmSharedData } from '../consistency/standby-read.ts';
-import { clusterState } from '../core.ts';
+import { clusterState, tokenDeps } from '../core.ts';
 import { awaitKeys } from '../durability/await-keys.ts';
 import { awaitSecondaries } from '../durability/await-secondaries.ts';
 import { confirmConsistent } from '../forwarding/freshness.ts';
@@ -63,11 +61,6 @@ import { markDeleted } from './endings.ts';
 import { forgetFailures, refuseLocked } from './lockout.ts';
 import { refuseCommitted, requireMfa } from './mfa.ts';
 import { auditedRequest, auditRecord, contextOf, effectiveTtls, type Pass } from './pass.ts';
-
-/** Builds the dependencies of the token functions from a core. */
-export function tokenDeps(core: Pass['core']): TokenDeps {
-  return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
-}
 
 /**
  * If the node fails while it creates a dynamic secret, the secret is revoked after this time. A running request extends the time

@@ -13,8 +13,7 @@ import { mountOwner } from '../../../model/tokens/owner.ts';
 import { currentEpoch } from '../../../replication/performance/rows.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import type { Core } from '../core.ts';
-import { tokenDeps } from '../matrix/steps.ts';
+import { type Core, tokenDeps } from '../core.ts';
 
 const HAS_SECRETS =
   'the mount was not moved: its leases must be revoked before it changes its namespace. Try again when sys/leases/revoke-prefix has finished, or abandon them with sys/leases/revoke-force';

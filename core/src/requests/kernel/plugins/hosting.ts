@@ -8,10 +8,9 @@ import { Refusal } from '../../../base/refusal.ts';
 import type { Hosting } from '../../../model/logical/delegate.ts';
 import { localPrefix, parseMountPrefix } from '../../../model/mounts/mount.ts';
 import type { ExternalCallTracker } from '../bulkheads/outside-calls.ts';
-import type { Core } from '../core.ts';
+import { type Core, tokenDeps } from '../core.ts';
 import { demandOfMount } from '../durability/mount-demands.ts';
 import { effectiveTtls } from '../matrix/pass.ts';
-import { tokenDeps } from '../matrix/steps.ts';
 import { forwardLeaseCall } from './lease-calls.ts';
 
 const PERFORMANCE_STATES = {

@@ -9,8 +9,7 @@ import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.t
 import { mountOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
-import type { Core } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type Core, tokenDeps } from '../../kernel/core.ts';
 
 /** The maximum number of secrets, and the maximum time, that a caller waits for. */
 export const AWAITED_SECRETS_MAX = 256;

@@ -10,7 +10,7 @@ import { expireDue } from '../../../model/leases/testing/expire.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { tokenDeps } from '../../kernel/core.ts';
 import { systemNode } from '../testing/system-node.ts';
 
 type Body = Record<string, unknown> & { readonly data: Record<string, unknown> | null };

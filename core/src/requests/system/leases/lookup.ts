@@ -18,8 +18,7 @@ import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
   const id = context.fields.lease_id ?? '';

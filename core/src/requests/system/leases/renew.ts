@@ -27,9 +27,8 @@ import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_LEASE, UNCONVERTED } from '../../../model/mounts/closed.ts';
 import { markUnassumable } from '../../../model/tokens/assumed-renewal.ts';
 import { externalRunnerForLease } from '../../kernel/bulkheads/lease-runner.ts';
-import { type SystemContext, systemRoute } from '../../kernel/core.ts';
+import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/matrix/pass.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
 
 type RenewFields = {
   readonly lease_id: string | undefined;

@@ -15,8 +15,7 @@ import type { Response } from '../../../model/logical/request.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 import { AWAITED_SECRETS_MAX, awaitedAmong, revokeAwaited } from './awaited.ts';
 import { revocationRefusal } from './revoke.ts';
 

@@ -27,8 +27,7 @@ import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../../kernel/bulkheads/external-runner.ts';
 import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
-import { type SystemContext, systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
 type RevokeFields = {
   readonly lease_id: string | undefined;

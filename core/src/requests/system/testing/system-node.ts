@@ -32,10 +32,9 @@ import { createCeremonies } from '../../../storage/seal/ceremonies/token-ceremon
 import { Seal } from '../../../storage/seal/seal.ts';
 import { memoryBarrier } from '../../../storage/seal/testing/memory-barrier.ts';
 import { createInFlight } from '../../kernel/bulkheads/in-flight.ts';
-import { type Core, type CoreConfig, roleState } from '../../kernel/core.ts';
+import { type Core, type CoreConfig, roleState, tokenDeps } from '../../kernel/core.ts';
 import { EventBus } from '../../kernel/events/bus.ts';
 import { createPipeline } from '../../kernel/main-thread.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
 import { LeaseQuotas } from '../../kernel/quotas/lease-quotas.ts';
 import { Gate } from '../../kernel/routing/gate.ts';
 import { createRouter } from '../../kernel/routing/path-router.ts';

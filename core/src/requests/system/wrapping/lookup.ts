@@ -1,7 +1,6 @@
 import { sysWrappingLookup } from '@holdfast/api/endpoints/sys-wrapping';
 import { lookupWrapping } from '../../../model/wrapping/wrap.ts';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type SystemHandler, systemRoute, tokenDeps } from '../../kernel/core.ts';
 import { presentedToken } from './presented.ts';
 
 const show: SystemHandler<typeof sysWrappingLookup> = async (context) => ({

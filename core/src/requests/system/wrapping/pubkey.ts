@@ -2,8 +2,7 @@ import { sysWrappingPubkey } from '@holdfast/api/endpoints/sys-wrapping';
 import { AssertionError } from '../../../base/assert.ts';
 import { fromBase64, toHex } from '../../../base/bytes.ts';
 import { wrappingPublicKey } from '../../../model/wrapping/jwt.ts';
-import { type SystemHandler, systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { type SystemHandler, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
 const read: SystemHandler<typeof sysWrappingPubkey> = async ({ tx, core }) => {
   const { x, y } = await wrappingPublicKey(tx, tokenDeps(core));

@@ -1,7 +1,6 @@
 import { sysWrappingRewrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { rewrap } from '../../../model/wrapping/wrap.ts';
-import { systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { systemRoute, tokenDeps } from '../../kernel/core.ts';
 import { wrappedEnvelope } from '../../kernel/response/envelope.ts';
 import { presentedToken } from './presented.ts';
 

@@ -7,8 +7,7 @@ import { sysWrappingUnwrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { rawResponseIn } from '../../../model/wrapping/raw.ts';
 import { lookupWrapping, unwrap } from '../../../model/wrapping/wrap.ts';
 import { activationKindAt } from '../../../replication/activations.ts';
-import { systemRoute } from '../../kernel/core.ts';
-import { tokenDeps } from '../../kernel/matrix/steps.ts';
+import { systemRoute, tokenDeps } from '../../kernel/core.ts';
 import { presentedToken } from './presented.ts';
 
 export const wrappingUnwrapRoute = systemRoute(sysWrappingUnwrap, {

@@ -15,8 +15,7 @@ import {
   ownTokenChecks,
   withTokenChecks,
 } from '../../../../replication/operations/doctor/on-call-token.ts';
-import { type Core, systemRoute } from '../../../kernel/core.ts';
-import { tokenDeps } from '../../../kernel/matrix/steps.ts';
+import { type Core, systemRoute, tokenDeps } from '../../../kernel/core.ts';
 import { unregisteredChecks } from '../../plugins/unregistered.ts';
 
 export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {

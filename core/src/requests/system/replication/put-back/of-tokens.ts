@@ -36,8 +36,7 @@ import {
 } from '../../../../model/tokens/keys.ts';
 import type { TokenEntry } from '../../../../model/tokens/token.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
-import type { Core } from '../../../kernel/core.ts';
-import { tokenDeps } from '../../../kernel/matrix/steps.ts';
+import { type Core, tokenDeps } from '../../../kernel/core.ts';
 
 const TOKENS =
   'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again. "holdfast operator dr revived" lists lost revocations and spent uses.';

@@ -18,8 +18,7 @@ import { mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { LEASE_PREFIX } from '../../../../model/tokens/keys.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
-import type { Core } from '../../../kernel/core.ts';
-import { tokenDeps } from '../../../kernel/matrix/steps.ts';
+import { type Core, tokenDeps } from '../../../kernel/core.ts';
 import type { LostChange } from '../stranded/lost-changes.ts';
 import { hasMark, putMark } from '../stranded/marks.ts';
 
