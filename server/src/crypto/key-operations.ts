@@ -31,6 +31,8 @@ export type Signatures = {
     key: KeyObject,
     scheme: SignatureScheme,
   ): readonly [algorithm: string | null, options: { key: KeyObject }] | undefined;
+  /** RFC 8017 demands the length of the modulus, but OpenSSL also accepts a PSS signature without its leading zeros. */
+  hasWrongLength(key: KeyObject, signature: Uint8Array): boolean;
 };
 
 export function keyOperations(
@@ -166,6 +168,10 @@ export function keyOperations(
     key.asymmetricKeyType ===
     { 'rsa-pkcs1v15': 'rsa', 'rsa-pss': 'rsa', ecdsa: 'ec', dsa: 'dsa', ed25519: 'ed25519' }[scheme.kind];
 
+  const hasWrongLength = (key: KeyObject, signature: Uint8Array): boolean =>
+    key.asymmetricKeyType === 'rsa' &&
+    signature.length !== Math.ceil((key.asymmetricKeyDetails?.modulusLength ?? 0) / 8);
+
   /** Runs `work`. Returns undefined if OpenSSL reports that the data does not fit the key. */
   function unlessTooLarge<T>(work: () => T): T | undefined {
     try {
@@ -189,6 +195,7 @@ export function keyOperations(
   }
 
   return {
+    hasWrongLength,
     argumentsOf: (key, scheme) =>
       matchesScheme(key, scheme) && hashesMessage(scheme)
         ? [algorithmOf(scheme), { key, ...optionsOf(scheme, key.type === 'private') }]
@@ -221,7 +228,7 @@ export function keyOperations(
       if (!hashesMessage(scheme)) ofDigests();
       try {
         const key = publicOf(given);
-        if (!matchesScheme(key, scheme)) return false;
+        if (!matchesScheme(key, scheme) || hasWrongLength(key, signature)) return false;
         return hashesMessage(scheme)
           ? crypto.verify(algorithmOf(scheme), message, { key, ...optionsOf(scheme, false) }, signature)
           : verifyHashed(key, scheme, message, signature);

@@ -256,6 +256,21 @@ describe('threads', () => {
     }
   });
 
+  test('an RSA signature is invalid without its leading zero, on every thread', async () => {
+    const { privateKey, publicKey } = await pair(direct, 'rsa-2048');
+    const pss = { kind: 'rsa-pss', hash: 'sha2-256', saltLength: 'auto' } as const;
+    let signature = await direct.sign(privateKey, pss, MESSAGE);
+    while (signature[0] !== 0) signature = await direct.sign(privateKey, pss, MESSAGE);
+    for (const keys of [direct, threadKeys()])
+      for (const [scheme, message] of [
+        [pss, MESSAGE],
+        [{ ...pss, prehashed: true }, hashed('sha2-256')],
+      ] as const) {
+        assert.equal(await keys.verify(publicKey, scheme, message, signature), true);
+        assert.equal(await keys.verify(publicKey, scheme, message, signature.subarray(1)), false);
+      }
+  });
+
   test('eight RSA-4096 keys are generated without blocking the main thread, and a signature overtakes them', async () => {
     const keys = threadKeys();
     // Two at once start both threads: a lucky key could be quicker than the start of the second.

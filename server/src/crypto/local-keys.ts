@@ -24,6 +24,7 @@ export function onPool(name: string, input: readonly unknown[]): Promise<unknown
   const found = isBrief(key, message) ? localKeys.argumentsOf(key, scheme) : undefined;
   if (found === undefined) return undefined;
   const [algorithm, options] = found;
+  if (name === 'verify' && localKeys.hasWrongLength(options.key, signature)) return Promise.resolve(false);
   const running = new Promise((resolve, reject) => {
     const done = (error: Error | null, value: unknown) => (error ? reject(error) : resolve(value));
     if (name === 'sign') crypto.sign(algorithm, message, options, done);
