@@ -14,6 +14,13 @@ export function refuseMistaken({ backend, path, fields }: Endpoint, name: string
       throw badRequest(typoText(name, 'options.cas'));
     return;
   }
+  if (backend === 'token' && path.startsWith('create') && /^(token_)?bound_cidrs$/.test(name)) {
+    if (isSetIn({}, body[name]))
+      throw badRequest(
+        `unknown parameter "${name}": only a token role binds a token to addresses, with "token_bound_cidrs"`,
+      );
+    return;
+  }
   const meant = meantName(backend, path, name);
   if (meant === undefined || !Object.hasOwn(fields, meant)) return;
   if (isSetIn({}, body[name]) && !isSetIn({}, body[meant])) throw badRequest(typoText(name, meant));
@@ -23,6 +30,7 @@ function meantName(backend: string, path: string, name: string): string | undefi
   if (backend === 'token' && path.startsWith('create')) {
     // `policy` is the name of the CLI's flag. Without `policies`, the token gets those of its parent.
     if (name === 'policy') return 'policies';
+    if (name === 'max_ttl' || name === 'token_max_ttl') return 'explicit_max_ttl';
     return /^token_(policies|ttl|explicit_max_ttl|num_uses|no_default_policy|period)$/.exec(name)?.[1];
   }
   if (backend === 'approle' && ['ttl', 'max_ttl', 'num_uses'].includes(name)) return `token_${name}`;
