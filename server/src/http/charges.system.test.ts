@@ -145,3 +145,30 @@ test('a full listener closes a connection whose client neither sends nor reads, 
   finish.resolve(OK);
   assert.equal((await waiting.answer())?.status, 200);
 });
+
+test('a caller that uses all connections gives way to others, however many tokens it has', async () => {
+  const connectionsMax = 40;
+  await using edge = await chargedEdge(256 * MIB, {
+    connectionsMax,
+    handle: async ({ path, charge }) => {
+      charge?.identify(path.split('/'));
+      return OK;
+    },
+  });
+  using clients = new DisposableStack();
+  const ask = async (client: RawClient, owner: string) => {
+    client.send([`GET /v1/${owner} HTTP/1.1`, 'Host: x', '']);
+    return (await client.answer())?.status;
+  };
+  const connect = async (owner: string) => {
+    const client = clients.use(new RawClient(edge.port));
+    return { client, status: await ask(client, owner) };
+  };
+  const earlier = await connect('small/a');
+  for (let count = 1; count < connectionsMax; count++)
+    assert.equal((await connect(`large/${count}`)).status, 200);
+  const later = await connect('small/b');
+  assert.equal(later.status, 200);
+  for (let count = 0; count < 2 * connectionsMax; count++) await connect(`large/${count}`);
+  assert.deepEqual([await ask(earlier.client, 'small/a'), await ask(later.client, 'small/b')], [200, 200]);
+});

@@ -1,10 +1,12 @@
 /**
  * Limits the connections of all listeners together, so that they never use the descriptors that storage, audit and replication
  * need. When the pool is full, a new connection evicts one whose client is slow to send its body or to read its response, one
- * that has never carried a request, or one that has been idle for a while. Otherwise one client could keep everyone else out.
+ * that has never carried a request, one that has been idle for a while, or one of the caller that has the most. Otherwise one
+ * client could keep everyone else out.
  */
 import type { Socket } from 'node:net';
 import type { Clock, Log } from '@holdfast/core/base/env';
+import { Shares } from '@holdfast/core/base/shares';
 import { SNAPSHOT_PATHS } from '../snapshot/upload.ts';
 import type { HttpSocket } from './list-method.ts';
 
@@ -12,6 +14,12 @@ import type { HttpSocket } from './list-method.ts';
 const IDLE_MS = 10_000;
 /** How long a request that waits for its client is safe from eviction, ms. */
 const STALLED_MS = 2000;
+/** The part of a full pool that connections without a request may take from those in use, so that a handshake has time to end. */
+const SILENT_FRACTION = 1 / 4;
+/** A caller with at most this many connections loses none that is in use. */
+const KEPT_PER_CALLER = 16;
+/** How long the choice of the caller with the most connections holds, ms. */
+const LARGEST_MS = 100;
 /** The interval between log lines about a full pool, ms. */
 const LOG_INTERVAL_MS = 60_000;
 
@@ -29,6 +37,11 @@ export class ConnectionPool {
   /** Connections of event subscribers. They are never evicted, and do not count as load to balance. */
   readonly #upgraded = new Set<Socket>();
   readonly #onOtherThreads: () => number;
+  /** Connections to evict next, the last one first, with the monotonic time of that choice. */
+  #surplus: { readonly sockets: Socket[]; readonly at: number } = {
+    sockets: [],
+    at: Number.NEGATIVE_INFINITY,
+  };
   #moves = 0;
   #answered = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
@@ -40,11 +53,15 @@ export class ConnectionPool {
     this.#onOtherThreads = onOtherThreads;
   }
 
-  /** Admits a new connection, or closes it if all others are in use. */
+  /** Admits a new connection, or closes it if all others are in use and no caller has many. */
   admit(socket: Socket): void {
     if (this.isFull()) {
       this.#warnOfLimit();
-      const longest = this.#stalled() ?? this.#silent.keys().next().value ?? this.#longIdle();
+      const inUse = () => this.#longIdle() ?? this.#ofLargestCaller();
+      const [silent] = this.#silent.keys();
+      const longest =
+        this.#stalled() ??
+        (this.#silent.size < SILENT_FRACTION * this.#open.size ? (inUse() ?? silent) : (silent ?? inUse()));
       if (longest === undefined) {
         socket.destroy();
         return;
@@ -104,10 +121,10 @@ export class ConnectionPool {
     return this.#open.size - this.#upgraded.size - before(this.#silent) - before(this.#idle);
   }
 
-  /** Closes up to `count` connections that are stalled or have been idle for long, to free capacity on another thread. */
+  /** Closes up to `count` connections that are stalled, long idle or the largest caller's, to free capacity on another thread. */
   closeIdle(count: number): void {
     for (let closed = 0; closed < count; closed++) {
-      const socket = this.#stalled() ?? this.#longIdle();
+      const socket = this.#stalled() ?? this.#longIdle() ?? this.#ofLargestCaller();
       if (socket === undefined) return;
       this.#leave(socket);
       socket.destroy();
@@ -126,13 +143,13 @@ export class ConnectionPool {
     return true;
   }
 
-  /** The oldest connection that waits for its client. The transfer of a snapshot takes long, and has its own limit. */
+  /** The oldest connection that waits for its client. */
   #stalled(): Socket | undefined {
     const before = this.#clock.monotonic() - STALLED_MS;
     for (const [socket, since] of this.#busy) {
       if (since > before) break;
       const request = socket._httpMessage?.req;
-      if (request === undefined || SNAPSHOT_PATHS.has(request.url ?? '')) continue;
+      if (request === undefined || carriesSnapshot(socket)) continue;
       if (!request.complete || socket.writableLength > 0) return socket;
     }
     return undefined;
@@ -141,6 +158,21 @@ export class ConnectionPool {
   #longIdle(): Socket | undefined {
     const [first] = this.#idle;
     return first !== undefined && this.#clock.monotonic() - first[1] >= IDLE_MS ? first[0] : undefined;
+  }
+
+  /** A connection of the caller that has the most: an idle one if there is any, and otherwise the one that has been busy longest. */
+  #ofLargestCaller(): Socket | undefined {
+    const at = this.#clock.monotonic();
+    if (at - this.#surplus.at >= LARGEST_MS) {
+      const used: HttpSocket[] = [
+        ...this.#idle.keys(),
+        ...[...this.#busy.keys()].filter((one) => !carriesSnapshot(one)),
+      ].reverse();
+      this.#surplus = { sockets: surplusOf(used), at };
+    }
+    const { sockets } = this.#surplus;
+    while (sockets.length > 0 && !this.#open.has(sockets.at(-1) as Socket)) sockets.pop();
+    return sockets.pop();
   }
 
   #add(socket: Socket): void {
@@ -167,4 +199,24 @@ export class ConnectionPool {
       open: this.#open.size + this.#onOtherThreads(),
     });
   }
+}
+
+/** The last of `sockets` that belong to the caller with the most, and that it can spare. A connection belongs to the caller of its latest response. */
+function surplusOf(sockets: readonly HttpSocket[]): Socket[] {
+  const shares = new Shares();
+  const ownerOf = (socket: HttpSocket) => socket.owner ?? ['anonymous'];
+  for (const socket of sockets) shares.change(ownerOf(socket), 1);
+  // A tenant cannot hide its connections among many tokens: the level above counts when no caller below it has many.
+  for (let owner = shares.largest(); owner.length > 0; owner = owner.slice(0, -1)) {
+    const count = shares.held(owner);
+    if (count <= KEPT_PER_CALLER) continue;
+    const owned = sockets.filter((socket) => owner.every((name, level) => ownerOf(socket)[level] === name));
+    return owned.slice(Math.max(KEPT_PER_CALLER, count / 2));
+  }
+  return [];
+}
+
+/** The transfer of a snapshot takes long, and has its own limit, so it is never evicted. */
+function carriesSnapshot(socket: HttpSocket): boolean {
+  return SNAPSHOT_PATHS.has(socket._httpMessage?.req.url ?? '');
 }

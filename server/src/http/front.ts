@@ -33,6 +33,7 @@ import { EventStreams } from './events/streams.ts';
 import { createForwarder, relay } from './forward.ts';
 import { CLOSE_HEADER, type Ingress, type ListenerRules } from './forward-protocol.ts';
 import { clientAddress } from './forwarded-for.ts';
+import type { HttpSocket } from './list-method.ts';
 import { type HttpRequest, type HttpResponse, headBytes } from './messages.ts';
 import { readTarget } from './path.ts';
 import { API_PREFIX } from './read-request.ts';
@@ -174,6 +175,7 @@ export function createFront(deps: FrontDeps): Front {
         if (refusal !== undefined) return send(refusal);
         releaseInFlightEarly();
       }
+      (request.socket as HttpSocket).owner = charge.owner;
       charge.settle('relayed' in answer ? relayedBytes(answer.relayed) : unsentBytes(answer));
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);

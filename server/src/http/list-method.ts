@@ -3,15 +3,21 @@
  * that uses it continues through a stream that rewrites it to LINK, a method of the same length that the parser knows and Vault
  * does not use. Connections that never send LIST pay nothing. SCAN is rewritten to BIND, and RECOVER to REBIND.
  */
+
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import type { Owner } from '@holdfast/core/base/shares';
 
 /** Node's error for bytes that its parser rejected. */
 type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 /** Node's HTTP server attaches the response to its socket until the response is finished. */
-export type HttpSocket = Socket & { readonly _httpMessage?: ServerResponse | null };
+export type HttpSocket = Socket & {
+  readonly _httpMessage?: ServerResponse | null;
+  /** The caller that was charged for the latest response. */
+  owner?: Owner;
+};
 
 /** Each method that Node's parser rejects, with the substitute (`shown`) that the parser gets in its place. */
 const STAND_INS = [
