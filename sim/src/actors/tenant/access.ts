@@ -53,10 +53,16 @@ export class Passwords {
       writes: accessorRow,
       judge: ({ status, body, held }): CheckResult => {
         const right = inHistory(this.#changes, held).at(-1) === password;
+        // A rejoin or a restore applies the last password of a lost history, or its deletion.
+        const lost = this.#changes.filter(({ fact }) => !held(fact));
         if (status === 200)
-          return right ? undefined : ['R24', 'a password opened that is not the one in force'];
+          return right || lost.some(({ what }) => what === password)
+            ? undefined
+            : ['R24', 'a password opened that is not the one in force'];
         const refused = status === 400 && JSON.stringify(body).includes('invalid username or password');
-        return refused && right ? ['R6', 'the password in force was refused'] : undefined;
+        return refused && right && lost.length === 0
+          ? ['R6', 'the password in force was refused']
+          : undefined;
       },
     });
     if (done.ok && done.fact !== undefined) tokens.adopt(done.body, done.fact);
@@ -110,7 +116,9 @@ export class Policies {
         if (status === 404 || status === 200) {
           return allowed ? undefined : ['R24', 'it was answered, and no policy in force allows it'];
         }
-        return status === 403 && allowed
+        // A rejoin applies a lost restriction.
+        const mayBeForbidden = this.#changes.some(({ fact, what }) => !what && !held(fact));
+        return status === 403 && allowed && !mayBeForbidden
           ? ['R6', 'it was refused, and the policy in force allows it']
           : undefined;
       },

@@ -39,6 +39,13 @@ function alive(token: Token, held: Held): boolean {
   return parent === undefined || parent.orphaned.some(held) || alive(parent, held);
 }
 
+/** Whether a lost write may have ended the token. A rejoin applies it, at a moment that a client cannot know. */
+function mayHaveEnded({ revoked, orphaned, spent, parent }: Token, held: Held): boolean {
+  return (
+    ![...revoked, ...orphaned, ...spent].every(held) || (parent !== undefined && mayHaveEnded(parent, held))
+  );
+}
+
 export class Tokens {
   readonly #tokens: Token[] = [];
   #written = 0;
@@ -149,7 +156,9 @@ export class Tokens {
       writes: new RegExp(`^local/token/id/${token.id}$`),
       mayDoNothing: true,
       judge: ({ status, held, fact }): CheckResult =>
-        status === 204 && fact === undefined && alive(token, held) ? ['R1', 'no record has it'] : undefined,
+        status === 204 && fact === undefined && alive(token, held) && !mayHaveEnded(token, held)
+          ? ['R1', 'no record has it']
+          : undefined,
     });
     if (!done.ok || done.fact === undefined) return;
     token.revoked.push(done.fact);
@@ -171,7 +180,9 @@ export class Tokens {
       writes: new RegExp(`^local/token/id/${token.id}$`),
       mayDoNothing: true,
       judge: ({ status, held, fact }): CheckResult =>
-        status === 204 && fact === undefined && alive(token, held) ? ['R1', 'no record has it'] : undefined,
+        status === 204 && fact === undefined && alive(token, held) && !mayHaveEnded(token, held)
+          ? ['R1', 'no record has it']
+          : undefined,
     });
     if (done.ok && done.fact !== undefined) token.orphaned.push(done.fact);
   }
@@ -214,7 +225,10 @@ export class Tokens {
   #check(token: Token | undefined, status: number, held: Held): CheckResult {
     if (token === undefined || (status !== 200 && status !== 204 && status !== 403)) return undefined;
     const lives = alive(token, held);
-    if (status === 403) return lives ? ['R6', 'the token was refused, and nobody has ended it'] : undefined;
+    if (status === 403)
+      return lives && !mayHaveEnded(token, held)
+        ? ['R6', 'the token was refused, and nobody has ended it']
+        : undefined;
     return lives ? undefined : ['R21', 'the token was taken, and it or one above it was ended'];
   }
 }
@@ -321,7 +335,9 @@ export class Wrappings {
       judge: ({ status, body, held }): CheckResult => {
         const there = held(wrapped.made) && !wrapped.taken.some(held);
         if (status === 400 && JSON.stringify(body).includes('wrapping token is not valid')) {
-          return there ? ['R6', 'refused, and nobody has unwrapped it'] : undefined;
+          return there && wrapped.taken.length === 0
+            ? ['R6', 'refused, and nobody has unwrapped it']
+            : undefined;
         }
         if (status !== 200) return undefined;
         if (!there) return ['R21', 'a wrapped answer was given out twice'];
