@@ -1,7 +1,7 @@
 /** Token renewal for role-based auth methods: the role's current TTLs apply. */
 
 import { badRequest } from '../../base/refusal.ts';
-import type { Backend } from '../../model/logical/backend.ts';
+import type { RenewedTimes } from '../../model/logical/backend.ts';
 import { sanitizePolicies } from '../../model/tokens/policies.ts';
 import type { TokenEntry } from '../../model/tokens/token.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -13,7 +13,7 @@ type RoleOf = (view: Tx, name: string) => Promise<{ readonly token: TokenParamet
  * Builds the renewal for methods whose tokens have their role's name in the metadata `role`. It throws Refusal 400 if the role is
  * deleted.
  */
-export function renewalByRole(roleOf: RoleOf): NonNullable<Backend['renewedTimes']> {
+export function renewalByRole(roleOf: RoleOf): (view: Tx, token: TokenEntry) => Promise<RenewedTimes> {
   return async (view, { metadata }) => {
     const name = metadata['role'] ?? '';
     const role = await roleOf(view, name.toLowerCase());

@@ -147,7 +147,7 @@ export function createExpiry(
     const limit = batches * EXPIRED_PER_BATCH_MAX;
     const { leases, after } = await readUnvalidated(store, (tx) => scanDue(tx, cursor, limit));
     cursor.after = after;
-    const unextended = await storeAssumed(store, leases, clock.now());
+    const unextended = await storeAssumed(store, leases, clock.now(), deps);
     const found = await withGrace(unextended);
     const tokens = found
       .filter(({ id, expireTime }) => expireTime <= clock.now() && TOKEN_LEASE_ID_PATTERN.test(id))
@@ -172,7 +172,8 @@ export function createExpiry(
  * Creates a function that replaces each lease's expiry time with the end of its grace period. Such leases stay in the index, and
  * each step sees them again. So it caches their ends for one interval, within which it notices a revocation.
  */
-function createGraces(store: Store, { env }: TokenDeps) {
+function createGraces(store: Store, deps: TokenDeps) {
+  const { env } = deps;
   const ends = new Map<string, number | undefined>();
   let since = 0;
   return async (leases: readonly DueLease[]): Promise<readonly DueLease[]> => {
@@ -189,7 +190,7 @@ function createGraces(store: Store, { env }: TokenDeps) {
     for (let at = 0; at < unknown.length; at += EXPIRED_PER_BATCH_MAX) {
       const page = unknown.slice(at, at + EXPIRED_PER_BATCH_MAX);
       await store.read((tx) =>
-        Promise.all(page.map(async ({ id, key }) => ends.set(key, await graceEndOf(tx, id, now)))),
+        Promise.all(page.map(async ({ id, key }) => ends.set(key, await graceEndOf(tx, id, now, deps)))),
       );
       await pace();
     }

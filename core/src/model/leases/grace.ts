@@ -4,8 +4,10 @@
  * it had left when the window began, less a reserve for its revocation. It therefore never outlives its lease by more than the
  * outage.
  */
+
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { IssuerDeps } from '../tokens/deps.ts';
 import { extendedExpiryUnderGrace, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
@@ -30,12 +32,13 @@ export async function graceEnd(
   tx: ReadTx,
   lease: Lease | LeaseRow | undefined,
   now: number,
+  deps?: IssuerDeps,
 ): Promise<number | undefined> {
   if (lease?.kind === 'auth')
-    return tokenGraceEnd(tx, await getFrozenJson<TokenEntry>(tx, tokenKey(lease.tokenId)), now);
+    return tokenGraceEnd(tx, await getFrozenJson<TokenEntry>(tx, tokenKey(lease.tokenId)), now, deps);
   // A lease has `attempts` once its revocation has been requested.
   if (lease?.kind !== 'secret' || !lease.renewable || lease.attempts !== undefined) return undefined;
-  const asAssumed = await leaseAsAssumed(tx, lease, now);
+  const asAssumed = await leaseAsAssumed(tx, lease, now, deps);
   const assumed = asAssumed !== lease && asAssumed.expireTime > now ? asAssumed.expireTime : undefined;
   const grace = await graceAt(tx, now);
   if (grace === undefined) return assumed;
@@ -52,6 +55,11 @@ export async function graceEnd(
 }
 
 /** Like `graceEnd`, for a lease ID. */
-export async function graceEndOf(tx: ReadTx, leaseId: string, now: number): Promise<number | undefined> {
-  return graceEnd(tx, await getFrozenJson<LeaseRow>(tx, leaseKey(leaseId)), now);
+export async function graceEndOf(
+  tx: ReadTx,
+  leaseId: string,
+  now: number,
+  deps: IssuerDeps,
+): Promise<number | undefined> {
+  return graceEnd(tx, await getFrozenJson<LeaseRow>(tx, leaseKey(leaseId)), now, deps);
 }

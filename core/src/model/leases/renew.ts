@@ -99,7 +99,7 @@ export async function renewedLease(
 ): Promise<RenewedLease & { readonly before: SecretLease }> {
   const now = deps.env.clock.now();
   const lease = await getLease(tx, deps, id);
-  const refusal = renewalRefusal(lease, now, await graceEnd(tx, lease, now));
+  const refusal = renewalRefusal(lease, now, await graceEnd(tx, lease, now, deps));
   if (lease === undefined || refusal !== undefined) throw badRequest(refusal ?? 'lease not found');
   if (lease.kind === 'auth') throw badRequest('tokens cannot be renewed through this endpoint');
   // Its token was revoked, and the job has not reached this lease yet.

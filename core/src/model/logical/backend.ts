@@ -109,6 +109,11 @@ export type Backend = Plugin & {
    */
   readonly renewedTimes?: (view: Tx, token: TokenEntry, call: RenewalCall) => Promise<RenewedTimes>;
   /**
+   * Auth methods: the part of `renewedTimes` that needs neither a request nor an external server, and writes nothing. A failover
+   * assumes no renewal for which it throws Refusal 400.
+   */
+  readonly mustAdmitRenewal?: (view: Tx, token: TokenEntry) => Promise<unknown>;
+  /**
    * Auth methods: a check with an external server that runs before `renewedTimes`; undefined when the token needs none.
    * It runs outside of every transaction, and throws Refusal 400 when the token may not be renewed.
    */

@@ -1,12 +1,14 @@
 /**
  * With automatic failover, a primary acknowledges a renewal that its DR secondary may lack. The promoted cluster makes up for that:
  * it assumes that each renewable token and lease was renewed once more, for its last duration, at the last moment at which the
- * former primary can have served. That is one row, whatever the number of tokens (docs/decisions/0154-assumed-renewals.md).
+ * former primary can have served, unless its user or role would refuse that. That is one row, whatever the number of tokens
+ * (docs/decisions/0154-assumed-renewals.md).
  *
  * Invariant
  *   R58  A renewal ends no later than the one that would be assumed in its place, or else it writes `UNASSUMABLE_KEY`, and waits
  *        for the secondary.
  */
+
 import { EMPTY } from '../../base/bytes.ts';
 import { namespacePath } from '../../base/namespace.ts';
 import { isFarFuture } from '../../base/steady-clock.ts';
@@ -14,6 +16,7 @@ import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
 import { findMountInCluster } from '../mounts/table.ts';
+import type { IssuerDeps } from './deps.ts';
 import { authLeaseId, leaseExpiryKey, tokenKey } from './keys.ts';
 import type { TokenEntry } from './token.ts';
 
@@ -129,11 +132,17 @@ export async function lifetimeOfToken(tx: ReadTx, token: TokenEntry): Promise<Li
 }
 
 /** The token with the renewal that is assumed for it, or else `token` itself. */
-export async function tokenAsAssumed(tx: ReadTx, token: TokenEntry, now: number): Promise<TokenEntry> {
+export async function tokenAsAssumed(
+  tx: ReadTx,
+  token: TokenEntry,
+  now: number,
+  { issuers }: IssuerDeps = {},
+): Promise<TokenEntry> {
   const failovers = token.renewable ? await failoversAt(tx, now) : [];
   const lifetime = failovers.length === 0 ? undefined : await lifetimeOfToken(tx, token);
   const assumed = lifetime && assumedRenewal(failovers, lifetime);
-  return assumed ? { ...token, expireTime: assumed.expireTime, lastRenewalTime: assumed.time } : token;
+  if (assumed === undefined || (await issuers?.refuseToken(tx, token))) return token;
+  return { ...token, expireTime: assumed.expireTime, lastRenewalTime: assumed.time };
 }
 
 /** Stores a token with another expiry time, and moves its row of the expiry index. */

@@ -9,6 +9,7 @@ import { isFarFuture } from '../../base/steady-clock.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { lifetimeOfToken, tokenAsAssumed } from './assumed-renewal.ts';
+import type { IssuerDeps } from './deps.ts';
 import type { TokenEntry } from './token.ts';
 
 /** Times are ms since 1970. */
@@ -75,9 +76,10 @@ export async function tokenGraceEnd(
   tx: ReadTx,
   stored: TokenEntry | undefined,
   now: number,
+  deps?: IssuerDeps,
 ): Promise<number | undefined> {
   if (stored?.expireTime === undefined || !stored.renewable) return undefined;
-  const token = await tokenAsAssumed(tx, stored, now);
+  const token = await tokenAsAssumed(tx, stored, now, deps);
   const { expireTime = stored.expireTime, lastRenewalTime: renewed = token.creationTime } = token;
   const assumed = token !== stored && expireTime > now ? expireTime : undefined;
   const grace = await graceAt(tx, now);

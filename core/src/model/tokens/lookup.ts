@@ -13,7 +13,7 @@ import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
-import type { TokenDeps } from './deps.ts';
+import type { IssuerDeps, TokenDeps } from './deps.ts';
 import { tokenGraceEnd } from './grace.ts';
 import { openImportedBatch } from './imported/batch.ts';
 import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
@@ -28,7 +28,7 @@ export type RevokedToken = {
   readonly children: 'die' | 'orphan';
 };
 
-type ClockDeps = { readonly env: Pick<TokenDeps['env'], 'clock'> };
+type ClockDeps = IssuerDeps & { readonly env: Pick<TokenDeps['env'], 'clock'> };
 
 /** The entry behind a token text; undefined when it grants nothing, or belongs above or beside the namespace of `tx`. */
 export async function lookupToken(
@@ -58,7 +58,7 @@ export async function lookupTokenById(
 ): Promise<TokenEntry | undefined> {
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   const now = tokenNow(deps, entry);
-  if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now))))
+  if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now, deps))))
     return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
   if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return undefined;
@@ -135,7 +135,7 @@ export async function ancestors(
       return { alive: revoked?.children === 'orphan', depth };
     }
     const now = tokenNow(deps, entry);
-    const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now));
+    const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now, deps));
     if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
     if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return { alive: false, depth };
     id = entry.parent;

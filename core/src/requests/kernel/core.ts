@@ -6,6 +6,7 @@
 import type { Endpoint, NodeState } from '@holdfast/api';
 import type { Lockout } from '../../backends/auth/lockout/lockout.ts';
 import type { LockoutConfig } from '../../backends/auth/lockout/settings.ts';
+import { issuersOf } from '../../backends/auth/token/issuers.ts';
 import type { Backups } from '../../backup/backups.ts';
 import type { Drills } from '../../backup/drill/drills.ts';
 import type { Env, LogLevel } from '../../base/env.ts';
@@ -238,5 +239,5 @@ export function systemRoutes<E extends Endpoint>(
 
 /** Builds the dependencies of the token functions from a core. */
 export function tokenDeps(core: Core): TokenDeps {
-  return { env: core.env, cipher: core.barrier.cipher, jwtTokenText };
+  return { env: core.env, cipher: core.barrier.cipher, jwtTokenText, issuers: issuersOf(core) };
 }

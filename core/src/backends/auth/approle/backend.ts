@@ -19,6 +19,7 @@ export const approleBackend: Backend = {
   routes: served(SERVING, approleRoutes),
   roleOfToken: ({ metadata }) => metadata['role_name'],
   renewedTimes: approleRenewal,
+  mustAdmitRenewal: approleRenewal,
   userOf: ({ role_id: roleId }) => (typeof roleId === 'string' ? roleId : undefined),
   jobs: [secretIdExpiry, orphanedSecretIds],
   recovery: approleRecovery,

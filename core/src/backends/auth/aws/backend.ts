@@ -5,7 +5,7 @@ import type { Backend } from '../../../model/logical/backend.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { awsAuthRecovery } from './recovery.ts';
-import { awsRenewal, awsRenewalCheck } from './renewal.ts';
+import { awsRenewal, awsRenewalCheck, loginOf } from './renewal.ts';
 import { rotationJob } from './rotate-root.ts';
 import { awsAuthRoutes } from './routes.ts';
 import { awsAuthKeys } from './storage-keys.ts';
@@ -22,6 +22,7 @@ export const awsAuthBackend: Backend = {
   routes: served(SERVING, awsAuthRoutes),
   roleOfToken: ({ internal }) => (isObject(internal) ? String(internal['roleName']) : undefined),
   renewedTimes: awsRenewal,
+  mustAdmitRenewal: loginOf,
   renewalCheck: awsRenewalCheck,
   jobs: [tidyJob, rotationJob],
   recovery: awsAuthRecovery,

@@ -52,7 +52,11 @@ export const awsRenewal: NonNullable<Backend['renewedTimes']> = async (view, tok
   return { ttlMs, maxTtlMs: maxTtlOf(role, login), periodMs };
 };
 
-async function loginOf(view: ReadTx, token: TokenEntry): Promise<{ login: IamLogin | Ec2Login; role: Role }> {
+/** Returns the login of a token, and its role. Refusal 400 if that is deleted. */
+export async function loginOf(
+  view: ReadTx,
+  token: TokenEntry,
+): Promise<{ login: IamLogin | Ec2Login; role: Role }> {
   // This backend's login stored it.
   const login = token.internal as IamLogin | Ec2Login | undefined;
   const role = login && (await getRole(view, login.roleName));

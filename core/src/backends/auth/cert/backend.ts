@@ -5,7 +5,7 @@ import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { crlRefreshJob } from './crl-refresh.ts';
 import { certRecovery } from './recovery.ts';
-import { certRenewal, certRenewalCheck } from './renewal.ts';
+import { certRenewal, certRenewalCheck, roleOfRenewal } from './renewal.ts';
 import { certRoutes } from './routes.ts';
 import { certKeys } from './storage-keys.ts';
 
@@ -19,6 +19,7 @@ export const certBackend: Backend = {
   routes: served(SERVING, certRoutes),
   roleOfToken: ({ metadata }) => metadata['cert_name'],
   renewedTimes: certRenewal,
+  mustAdmitRenewal: roleOfRenewal,
   renewalCheck: certRenewalCheck,
   jobs: [crlRefreshJob],
   recovery: certRecovery,

@@ -2,6 +2,8 @@
 
 import { badRequest } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
+import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { reasonOf } from '../jose/fetch.ts';
 import { checkPolicies } from '../role-renewal.ts';
 import { getConfig } from './config.ts';
@@ -9,7 +11,7 @@ import { isListed } from './lists.ts';
 import { matchingRole, metadataOf, presented, type RevocationChecker } from './matching.ts';
 import { loginCacheOf, ocspCacheSize } from './memory.ts';
 import { isRevoked } from './responders.ts';
-import { getRole } from './role.ts';
+import { getRole, type Role } from './role.ts';
 
 /** The metadata that identifies a certificate among all that the role trusts: a CA issues each serial number once. */
 const IDENTITY = ['serial_number', 'common_name', 'subject_key_id', 'authority_key_id'] as const;
@@ -40,11 +42,7 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   token,
   { tx, env, request, instance },
 ) => {
-  const name = token.metadata['cert_name'] ?? '';
-  const role = await getRole(view, name);
-  if (role === undefined)
-    throw badRequest(`failed to renew entry: role ${name} does not exist during renewal`);
-  checkPolicies(role.token.policies, token);
+  const { name, role } = await roleOfRenewal(view, token);
   const config = await getConfig(view);
   if (!config.disableBinding) {
     const memory = loginCacheOf(instance);
@@ -69,3 +67,16 @@ export const certRenewal: NonNullable<Backend['renewedTimes']> = async (
   const { ttlMs, maxTtlMs, periodMs } = role.token;
   return { ttlMs, maxTtlMs, periodMs };
 };
+
+/** Returns the role of a token. Refusal 400 if it is deleted, or has other policies now. */
+export async function roleOfRenewal(
+  view: ReadTx,
+  token: TokenEntry,
+): Promise<{ readonly name: string; readonly role: Role }> {
+  const name = token.metadata['cert_name'] ?? '';
+  const role = await getRole(view, name);
+  if (role === undefined)
+    throw badRequest(`failed to renew entry: role ${name} does not exist during renewal`);
+  checkPolicies(role.token.policies, token);
+  return { name, role };
+}

@@ -20,6 +20,7 @@ export const jwtBackend: Backend = {
   routes: served(SERVING, jwtRoutes),
   roleOfToken: ({ metadata }) => metadata['role'],
   renewedTimes: renewalByRole(getRole),
+  mustAdmitRenewal: renewalByRole(getRole),
   recovery: {
     items: () => [recoverableDocuments('role', ROLES, 'role/')],
     caveat: ({ later }) => (later.isKnown ? undefined : REPLACEMENTS_UNKNOWN),

@@ -23,12 +23,13 @@ export const kubernetesBackend: Backend = {
   callsPerRequest: true,
   routes: served(SERVING, kubernetesRoutes),
   roleOfToken: ({ metadata }) => metadata['role'],
+  mustAdmitRenewal: timesByRole,
   renewedTimes: async (view, token, call) => {
     // The built-in groups follow from the account's namespace, so they need no token review. Other groups stay as the latest
     // login left them.
     const { service_account_namespace: namespace = '' } = token.metadata;
     const groupAliases = [...groupsOfNamespace(namespace), ...(await call.presentGroups())];
-    return { ...(await timesByRole(view, token, call)), groupAliases };
+    return { ...(await timesByRole(view, token)), groupAliases };
   },
   recovery: {
     items: () => [recoverableDocuments('role', ROLES, 'role/')],

@@ -7,10 +7,11 @@ import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { issuersOf } from './issuers.ts';
 
 /** Builds the dependencies of the token functions from a handler's context. */
-export function depsOf(context: Pick<Context, 'env' | 'cipher'>): TokenDeps {
-  return { env: context.env, cipher: context.cipher, jwtTokenText };
+export function depsOf(context: Pick<Context, 'env' | 'cipher' | 'backends'>): TokenDeps {
+  return { env: context.env, cipher: context.cipher, jwtTokenText, issuers: issuersOf(context) };
 }
 
 /** The caller, which these endpoints always have. */

@@ -52,9 +52,9 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
  */
 async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
   const now = tokenNow(call, stored);
-  const entry = await tokenAsAssumed(call.tx, stored, now);
+  const entry = await tokenAsAssumed(call.tx, stored, now, depsOf(call));
   // Clients treat a ttl of 0 as a token that never expires.
-  const end = (await tokenGraceEnd(call.tx, entry, now)) ?? entry.expireTime;
+  const end = (await tokenGraceEnd(call.tx, entry, now, depsOf(call))) ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
   const lastRenewal = displayTime(entry, 'lastRenewalTime');
   return {

@@ -17,6 +17,7 @@ export const userpassBackend: Backend = {
   keys: userpassKeys,
   routes: served(SERVING, userpassRoutes),
   renewedTimes: userpassRenewal,
+  mustAdmitRenewal: userpassRenewal,
   userOf: ({ username }) => (typeof username === 'string' ? username.toLowerCase() : undefined),
   recovery: userpassRecovery,
 };

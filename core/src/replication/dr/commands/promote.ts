@@ -208,7 +208,8 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     putJson(tx, PROMOTION_KEY, promotion);
     for (const key of [OPERATION_TOKEN_KEY, CONTACT_KEY, ...Object.values(AGREEMENT_KEYS)]) tx.delete(key);
     notePlanned(tx, promotion, source?.cutOver?.snapshots);
-    const servedUntil = planned ? undefined : witnessed.renewalsServedUntil();
+    const lastHeard = Math.max(contact?.time ?? 0, head.time);
+    const servedUntil = planned ? undefined : witnessed.renewalsServedUntil(lastHeard);
     if (servedUntil !== undefined)
       await assumeRenewals(
         tx,

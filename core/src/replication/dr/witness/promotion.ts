@@ -126,17 +126,21 @@ export class WitnessedPromotion {
 
   /**
    * Returns until when the former primary may have acknowledged token and lease renewals that this cluster lacks and must make up
-   * for, as Unix time in ms. Undefined if there are none.
+   * for, as Unix time in ms. Undefined if there are none. That is no later than the end of the lease that it got with its last
+   * sign of life: at the witness, or on the link, which was at `heard`.
    */
-  renewalsServedUntil(): number | undefined {
+  renewalsServedUntil(heard: number): number | undefined {
     const { env, barrier } = this.#parts.deps;
     const settings = this.#latestSettings();
     const isAssumed = barrier.ledger.features().includes(ASSUMED_RENEWALS_FEATURE);
     if (!isAssumed || settings === undefined || !promisesRenewals(settings)) return undefined;
     // A disarmed primary has promised nothing, and may have revoked any number of tokens.
     if (!this.#wasArmed || this.#record?.required === 'open') return undefined;
-    const agoMs = env.clock.monotonic() - (this.#servedUntil ?? Number.POSITIVE_INFINITY);
-    return env.clock.now() - Math.floor(Math.max(0, agoMs));
+    const timeOf = (monotonic: number) =>
+      env.clock.now() - Math.floor(Math.max(0, env.clock.monotonic() - monotonic));
+    const wrote = this.#record?.time ?? timeOf(this.#side?.recordChangedAt() ?? Number.NEGATIVE_INFINITY);
+    const leaseEnd = Math.max(heard, wrote) + leaseMsMax(settings);
+    return Math.min(leaseEnd, timeOf(this.#servedUntil ?? Number.POSITIVE_INFINITY));
   }
 
   #mustHold(claim: Claim): void {

@@ -31,6 +31,8 @@ export type WitnessRecord = {
   readonly term: number;
   /** The settings of the last renewal, which lasts no longer than their `ttlMs`. */
   readonly settings: FailoverSettings;
+  /** When the holder wrote this, by its own clock, Unix time in ms. Absent if it runs 0.5.0 or earlier. */
+  readonly time?: number;
   /** Absent if a primary of 0.3.0 wrote the record. */
   readonly required?: RequiredPosition;
   /**

@@ -256,7 +256,13 @@ export class Renewer {
     const record = { ...fields, epoch, holder: clusterId(), secondaries: guard.promotable(), claims: [] };
     const result = await client.swap(
       from,
-      { ...record, required: position, unfit: isUnfit() || undefined, probation: !counts || undefined },
+      {
+        ...record,
+        time: deps.env.clock.now(),
+        required: position,
+        unfit: isUnfit() || undefined,
+        probation: !counts || undefined,
+      },
       signal,
     );
     if (result.kind !== 'ok') return result.error;

@@ -187,6 +187,11 @@ export class SecondarySide {
     return stamp === this.#silence.stamp ? this.#silence.servedUntil(settings) : undefined;
   }
 
+  /** Returns the monotonic time at which this node last saw the record change. */
+  recordChangedAt(): number {
+    return this.#silence.changedAt;
+  }
+
   #isClaiming(): boolean {
     return this.#state.kind === 'claiming' || this.#state.kind === 'promoting';
   }

@@ -20,6 +20,8 @@ export class Silence {
   #stamp: string | undefined;
   /** Since this time the record has been read without a gap, and no other node has written it. */
   #unchangedSince = Number.POSITIVE_INFINITY;
+  /** When this node last saw the record change. */
+  #changedAt = Number.NEGATIVE_INFINITY;
   #readAt = Number.NEGATIVE_INFINITY;
   /** Until when the primary counts as unfit, according to its last heartbeat. */
   #unfitUntil = 0;
@@ -46,6 +48,10 @@ export class Silence {
 
   get renewedAt(): number {
     return this.#renewedAt;
+  }
+
+  get changedAt(): number {
+    return this.#changedAt;
   }
 
   /** Whether the primary has reported within the delay that it cannot serve, in its last heartbeat or its last renewal. */
@@ -90,6 +96,7 @@ export class Silence {
     if (reading.kind !== 'ok') return;
     const { stamp, record } = reading;
     const isNew = stamp !== this.#stamp;
+    if (isNew && this.#stamp !== undefined) this.#changedAt = now;
     if (isNew || hasGap) this.#unchangedSince = now;
     if (isNew && !record.unfit && !record.probation) this.#renewedAt = now;
     if (isNew) this.#unfitAt = record.unfit ? now : Number.NEGATIVE_INFINITY;

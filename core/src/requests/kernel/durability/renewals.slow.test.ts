@@ -7,7 +7,7 @@ import { DR_CODEC } from '../../../replication/dr/protocol/frames.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
-import { DELAY_MS, isPrimary, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
+import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
 const AUTO = 'sys/replication/dr/auto-failover';
 const settingOf = async (site: Site) => (await site.read(AUTO)).at('data.lossless_renewals');
@@ -86,6 +86,68 @@ test('a failover extends no token that had ended, cannot be renewed, or has reac
   assert.deepEqual(ttls.map(Boolean), [false, false, false, true]);
 });
 
+/** Stops both sites for `ms`, and then starts the DR secondary alone. */
+async function outage({ sites, a, b, pass, restart }: Pair, ms: number): Promise<void> {
+  await sites.settle(b.vault.close());
+  await sites.settle(a.vault.close());
+  await pass(ms);
+  await restart(b);
+}
+
+for (const how of ['automatic', 'manual', 'without the witness'] as const)
+  test(`a failover after a long outage revives no token: ${how}`, async () => {
+    const pair = await witnessedPair();
+    const { sites, b, witness } = pair;
+    const [short, long] = [await tokenOn(pair, { ttl: '30s' }), await tokenOn(pair, { ttl: '1h' })];
+    if (how === 'without the witness') witness.b.link = 'silent';
+    await outage(pair, 600_000);
+    if (how !== 'automatic')
+      await sites.settle(b.operate('promote', how === 'manual' ? {} : { without_witness: true }));
+    await sites.until('promoted', () => isPrimary(b));
+    await pair.pass(TTL_MS);
+    assert.equal(await ttlOn(pair, b, short), undefined);
+    const ttl = (await ttlOn(pair, b, long)) ?? 0;
+    assert.ok(ttl > 2900 && ttl <= 3000 + TTL_MS / 1000, `${ttl} s`);
+  });
+
+test('a secondary that was down learns from the witness until when its primary has served', async () => {
+  const pair = await witnessedPair();
+  const { sites, a, b, pass, clock } = pair;
+  const token = await tokenOn(pair, { period: '600s' });
+  pair.cut();
+  await pass(500_000);
+  await sites.settle(a.write('auth/token/renew', { token }));
+  const promised = clock.now() + 600_000;
+  await outage(pair, 200_000);
+  await sites.until('promoted', () => isPrimary(b));
+  const end = clock.now() + 1000 * ((await ttlOn(pair, b, token)) ?? 0);
+  assert.ok(end + 1000 >= promised && end <= promised + 2 * TTL_MS, `${end - promised} ms`);
+});
+
+test('a failover assumes no renewal that the user or role would have refused', async () => {
+  const pair = await witnessedPair();
+  const { sites, a, b, pass } = pair;
+  const write = (path: string, body: Record<string, unknown> = {}) => sites.settle(a.write(path, body));
+  await write('sys/auth/people', { type: 'userpass' });
+  const tokens: string[] = [];
+  for (const name of ['stays', 'leaves', 'changes']) {
+    await write(`auth/people/users/${name}`, { password: 'p', token_ttl: 40 });
+    tokens.push((await write(`auth/people/login/${name}`, { password: 'p' })).text('auth.client_token'));
+  }
+  await write('auth/token/roles/job');
+  tokens.push(
+    (await write('auth/token/create/job', { policies: ['default'], ttl: 40 })).text('auth.client_token'),
+  );
+  await write('auth/people/users/changes', { token_policies: ['other'] });
+  for (const path of ['auth/people/users/leaves', 'auth/token/roles/job'])
+    await sites.settle(a.send('delete', path));
+  await pass(20_000);
+  assert.equal(await failsOver(pair), true);
+  await pass(24_000 - 3 * DELAY_MS);
+  const ttls = await Promise.all(tokens.map((token) => ttlOn(pair, b, token)));
+  assert.deepEqual(ttls.map(Boolean), [true, false, false, false]);
+});
+
 /** Creates a pair with `max_loss=0`, and one database lease of a minute. */
 async function databasePair(config: Record<string, unknown> = {}) {
   const sites = new Sites();
@@ -111,6 +173,16 @@ test('renewals of a database lease on a cut link do not disarm, and none is lost
   assert.equal(await failsOver(pair), true);
   const ttl = Number((await sites.settle(b.write('sys/leases/lookup', { lease_id }))).at('data.ttl'));
   assert.ok(clock.now() + 1000 * (ttl + 1) >= promised, `${ttl} s`);
+});
+
+test('a failover does not extend the lease of a role that was deleted', async () => {
+  const pair = await databasePair();
+  const { sites, a, b, pass, lease_id } = pair;
+  await sites.settle(a.send('delete', 'db/roles/reader'));
+  await pass(30_000);
+  assert.equal(await failsOver(pair), true);
+  const ttl = Number((await sites.settle(b.write('sys/leases/lookup', { lease_id }))).at('data.ttl'));
+  assert.ok(ttl <= 30 - (3 * DELAY_MS) / 1000, `${ttl} s`);
 });
 
 test('the intent of a synchronous request that fails on a cut link does not disarm', async () => {

@@ -141,7 +141,7 @@ async function lifetimesOf(tx: ReadTx, core: Core, first: TokenEntry): Promise<r
   const chain: TokenEntry[] = [];
   for (let token: TokenEntry | undefined = first; token && chain.length <= TOKEN_DEPTH_MAX + 1;) {
     const now = tokenNow(core, token);
-    const graceEnd = isExpired(token, now) ? await tokenGraceEnd(tx, token, now) : undefined;
+    const graceEnd = isExpired(token, now) ? await tokenGraceEnd(tx, token, now, tokenDeps(core)) : undefined;
     chain.push(graceEnd === undefined ? token : { ...token, expireTime: graceEnd });
     token = token.parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));
   }

@@ -17,17 +17,19 @@ import { storedLeaseId } from '../../../model/leases/resolve-id.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
+import type { TokenDeps } from '../../../model/tokens/deps.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
   const id = context.fields.lease_id ?? '';
   if (id === '') throw badRequest('lease_id must be specified');
-  const stored = await getLease(context.tx, tokenDeps(context.core), await storedLeaseId(context.tx, id));
+  const deps = tokenDeps(context.core);
+  const stored = await getLease(context.tx, deps, await storedLeaseId(context.tx, id));
   if (stored === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
-  const lease = await asAssumed(context.tx, stored, now);
-  const end = await graceEnd(context.tx, stored, now);
+  const lease = await asAssumed(context.tx, stored, now, deps);
+  const end = await graceEnd(context.tx, stored, now, deps);
   const grace = end === lease.expireTime ? undefined : end;
   const error = lease.kind === 'secret' ? lease.revokeError : undefined;
   return {
@@ -47,9 +49,9 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
  * Returns the lease as it is treated after a failover, when the new primary assumes that a renewal was lost and extends the
  * expiry accordingly.
  */
-async function asAssumed(tx: ReadTx, lease: Lease, now: number): Promise<Lease> {
-  if (lease.kind === 'secret') return leaseAsAssumed(tx, lease, now);
-  const token = await tokenAsAssumed(tx, lease.token, now);
+async function asAssumed(tx: ReadTx, lease: Lease, now: number, deps: TokenDeps): Promise<Lease> {
+  if (lease.kind === 'secret') return leaseAsAssumed(tx, lease, now, deps);
+  const token = await tokenAsAssumed(tx, lease.token, now, deps);
   return { ...lease, token, expireTime: token.expireTime ?? lease.expireTime };
 }
 

@@ -1,4 +1,5 @@
 /** sys/replication/dr/grace: lists the leases whose expiry is postponed by the grace period after a failover, or ends that period. */
+
 import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
 import { paceOf } from '../../../../base/pace.ts';
 import { rfc3339 } from '../../../../base/time.ts';
@@ -7,13 +8,14 @@ import { graceEndOf } from '../../../../model/leases/grace.ts';
 import { type Json, NO_CONTENT } from '../../../../model/logical/request.ts';
 import { endGrace, type Grace, graceAt } from '../../../../model/tokens/grace.ts';
 import { leaseExpiryKey } from '../../../../model/tokens/keys.ts';
-import { type Core, systemRoute } from '../../../kernel/core.ts';
+import { type Core, systemRoute, tokenDeps } from '../../../kernel/core.ts';
 
 const LEASES_MAX = 10_000;
 const PAGE = 200;
 
 /** Lists the leases in the grace period. Returns LEASES_MAX + 1 of them if there are more. */
-async function leasesIn({ env, store }: Core, grace: Grace): Promise<readonly Json[]> {
+async function leasesIn(core: Core, grace: Grace): Promise<readonly Json[]> {
+  const { env, store } = core;
   const pace = paceOf(env);
   const leases: Json[] = [];
   let after: string | undefined = leaseExpiryKey(grace.from, '');
@@ -21,7 +23,7 @@ async function leasesIn({ env, store }: Core, grace: Grace): Promise<readonly Js
     const behind: string = after;
     const page = await store.read((tx) => dueLeases(tx, grace.until, PAGE, behind));
     for (const { id, expireTime } of page) {
-      const end = await store.read((tx) => graceEndOf(tx, id, env.clock.now()));
+      const end = await store.read((tx) => graceEndOf(tx, id, env.clock.now(), tokenDeps(core)));
       if (end !== undefined)
         leases.push({ lease_id: id, expire_time: rfc3339(expireTime), grace_until: rfc3339(end) });
       await pace();
