@@ -3,7 +3,7 @@
  * continues from the newest point there that its own WAL contains. An incremental backup ends at the head of every full backup,
  * so the incremental backups form a chain without gaps. The destination is a directory or bucket, and the catalog lists its
  * files. A point is a WAL index with its hash, and the head is the cluster's newest point. Only the files of this cluster's
- * lineage count: those of the clusters that descend from the same initialization.
+ * history count (history.ts).
  */
 
 import { messageOf } from '@holdfast/api/values';
@@ -27,23 +27,28 @@ import {
   type FileNameInfo,
   fileName,
   indexOf,
-  lineageOf,
   listFiles,
   type Point,
   pointOf,
   type Tip,
 } from './file-name.ts';
 import { gapText, missingText } from './gap.ts';
+import { ancestryOf, currentBranch, deletable, ownFiles } from './history.ts';
 import type { Settings } from './settings.ts';
 
 /** Receives the fraction of a task that is done, from 0 to 1. */
 export type Progress = (fraction: number) => void;
+
+/** What a file covers. */
+type Extent = Pick<FileNameInfo, 'time' | 'from' | 'to'>;
 
 export class Archiver {
   catalog: Catalog = new Catalog();
   /** The newest point of this cluster's history at the destination. Undefined while only a full backup can continue it. */
   tip: Tip | undefined;
   lastFull: BackupFile | undefined;
+  /** Whether `lastFull` is missing, or from before this cluster left its replication set. */
+  needsOwnFull = true;
   /** When `catalog`, `tip` and `lastFull` were last read from the destination, ms since 1970. */
   refreshedAt: number | undefined;
   /** Why the last refresh failed; '' if it succeeded. */
@@ -67,6 +72,8 @@ export class Archiver {
   #closedGap: string | undefined;
   /** The largest size seen of each file. A file never changes, but one that is being copied back grows. */
   #sizes = new Map<string, number>();
+  /** The files of this lineage in the last listing, also those of other histories. */
+  #related: readonly BackupFile[] = [];
 
   constructor(deps: BackupDeps, settings: Settings, signal: Signal, isLost: (time: number) => boolean) {
     this.#isLost = isLost;
@@ -130,17 +137,17 @@ export class Archiver {
       pace,
       env.clock.now(),
     );
-    const own = lineageOf(barrier);
+    const ancestry = ancestryOf(barrier);
     const sizes = new Map<string, number>();
-    const files = await mapPaced(
-      listed.filter(({ lineage }) => lineage === own),
+    const related = await mapPaced(
+      listed.filter(({ lineage }) => lineage === ancestry.lineage),
       pace,
       (file) => {
         sizes.set(file.name, Math.max(file.bytes, this.#sizes.get(file.name) ?? 0));
         return this.withDamageFlag(file);
       },
     );
-    const catalog = await Catalog.of(files, pace);
+    const catalog = await Catalog.of(ownFiles(related, ancestry), pace);
     const tip = await this.#tipIn(catalog);
     const { stored } = this;
     this.#missing = stored === undefined || catalog.has(stored.to) ? undefined : stored;
@@ -148,9 +155,12 @@ export class Archiver {
     if (tip?.to !== this.tip?.to) this.tip = tip && { to: tip.to, time: Math.min(tip.time, env.clock.now()) };
     this.catalog = catalog;
     this.#sizes = sizes;
+    this.#related = related;
     this.lastFull = catalog
       .fullBackups(this.isIncremental ? tip?.to : undefined)
       .find(({ time }) => !isFarFuture(time, env.clock.now()));
+    // The cluster that this one has left deletes their common files when it sees fit.
+    this.needsOwnFull = this.lastFull?.branch.history !== currentBranch(ancestry).history;
     const gap = catalog.openGap();
     const isOpen = gap !== undefined && gap.last.name !== this.#closedGap;
     this.shortfall = isOpen ? gapText(gap) : this.#missing ? missingText(this.#missing) : '';
@@ -167,7 +177,7 @@ export class Archiver {
   async fullBackup(progress: Progress): Promise<void> {
     const { barrier, env } = this.#deps;
     const throttle = backupThrottle(env, barrier.ledger, this.#signal);
-    let end: Promise<Omit<FileNameInfo, 'lineage'>> | undefined;
+    let end: Promise<Extent> | undefined;
     const archive = archiveOf(this.#deps, (facts) => writeState(barrier.ledger, facts), {
       paged(fraction, workMs) {
         progress(fraction);
@@ -237,11 +247,12 @@ export class Archiver {
     this.shortfall = '';
   }
 
-  async #store(archive: Archive, ended: () => Promise<Omit<FileNameInfo, 'lineage'>>): Promise<BackupFile> {
+  async #store(archive: Archive, ended: () => Promise<Extent>): Promise<BackupFile> {
     const { storage_type, local_max_space, file_prefix } = this.#settings;
     const packed = await requireBackupIo(this.#deps).pack(archive);
     try {
-      const facts = { ...(await ended()), lineage: lineageOf(this.#deps.barrier) };
+      const ancestry = ancestryOf(this.#deps.barrier);
+      const facts = { ...(await ended()), lineage: ancestry.lineage, branch: currentBranch(ancestry) };
       const needed = this.catalog.bytes + packed.length;
       if (storage_type === 'local' && local_max_space > 0 && needed > local_max_space) {
         throw new Fault(
@@ -261,11 +272,22 @@ export class Archiver {
   async prune(): Promise<void> {
     const newest = this.lastFull;
     if (newest === undefined) return;
-    const { env } = this.#deps;
-    const expired = await this.catalog.expired(this.#settings, newest.to, env.clock.now(), paceOf(env));
+    const { env, barrier, identity, replication } = this.#deps;
+    const [settings, now] = [this.#settings, env.clock.now()];
+    const members = [identity(), ...replication.guard.following()].flatMap((one) => one?.clusterId ?? []);
+    const expired = deletable(
+      this.#related,
+      await this.catalog.expired(settings, newest.to, now, paceOf(env)),
+      {
+        ...ancestryOf(barrier),
+        settings,
+        now,
+        members,
+      },
+    );
     this.retentionWarning = '';
     if (expired.length === 0) return;
-    if (this.#deps.barrier.ledger.integrity.isDamaged) {
+    if (barrier.ledger.integrity.isDamaged) {
       this.retentionWarning = 'the stored data is damaged, so expired files stay until it is repaired';
       return;
     }

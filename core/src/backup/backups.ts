@@ -359,13 +359,17 @@ export class Backups {
       bytes: plan.bytes,
       dry_run,
     };
+    const ofChoice = plan.choice === undefined ? [] : [plan.choice];
     if (dry_run) {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
       const ofToken = ofKeys === NEEDS_FORCE ? [TOKEN_REPLACED] : tokenForecast(caller, plan.restoredTo);
       if (force && ofKeys === KEYS_UNCHECKED)
         return { ...response, warnings: [FILES_UNCHECKED, KEYS_FORCED, ...ofToken] };
       const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
-      return { ...response, warnings: [FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken] };
+      return {
+        ...response,
+        warnings: [...ofChoice, FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken],
+      };
     }
     const before = deps.barrier.ledger.head().index;
     const file = async (staged: Ledger) => {
@@ -387,7 +391,7 @@ export class Backups {
         ...response,
         sealed,
         ...(replaced && { replaced }),
-        warnings: replaced ? [TOKEN_REPLACED] : [],
+        warnings: replaced ? [...ofChoice, TOKEN_REPLACED] : [],
       };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())

@@ -1,8 +1,8 @@
 /**
- * The backup files of one lineage (the clusters that descend from one initialization) as a graph. Pure. A point is a WAL index
+ * The backup files of one history (history.ts) as a graph. Pure. A point is a WAL index
  * with its hash, and a gap is a period that cannot be restored because a file is missing or damaged. A full backup is at a point,
  * and an incremental backup is an edge from one point to another. A failover may fork the graph, and a restore begins a new
- * component. Points include the WAL hash, so no path through the graph mixes two histories.
+ * component. Points include the WAL hash, so no path through the graph mixes two forks.
  */
 import type { BackupWindow } from '@holdfast/api/backup';
 import { mapPaced, type Pace } from '../base/pace.ts';
@@ -24,6 +24,8 @@ export type RestorePlan = {
    * that of another cluster, so its WAL entries must pass through this point.
    */
   readonly bypasses?: { readonly point: Point; readonly gap: Gap };
+  /** A warning, if the history was chosen among several without the operator. */
+  readonly choice?: string;
 };
 
 /** Times in ms, with both ends included. */
@@ -123,7 +125,8 @@ export class Catalog {
     if (newest === undefined) throw badRequest('the destination holds no full backup');
     if (moment === undefined) return this.planTo(this.#chainEnd(newest));
     // Across a failover, the earlier file is that of the cluster that was serving at that time.
-    const last = restorable.find(({ time, to }) => time >= moment && this.#reaches(to, moment));
+    const covering = restorable.filter(({ time, to }) => time >= moment && this.#reaches(to, moment));
+    const last = covering.find(({ partedAt = moment }) => moment <= partedAt) ?? covering[0];
     const [cutOff] = this.#byTime((file) => file.time >= moment && !this.isRestorable(file));
     if (last !== undefined) {
       const plan = this.planTo(last, moment);
@@ -182,8 +185,8 @@ export class Catalog {
   }
 
   /**
-   * Returns the files that have expired. Retention keeps the newest full backups overall, and the newest of the history that
-   * leads to `tip`. Those of another history, such as the one before a restore, are kept as long as they would have been without
+   * Returns the files that have expired. Retention keeps the newest full backups overall, and the newest of the chain that
+   * leads to `tip`. Those of another chain, such as the one before a restore, are kept as long as they would have been without
    * it.
    */
   async expired(settings: Settings, tip: Point, now: number, pace: Pace): Promise<readonly BackupFile[]> {

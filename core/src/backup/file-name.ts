@@ -10,8 +10,18 @@ import { momentOfStamp, stampOf } from './moment.ts';
 /** A position in a history: the index of a WAL entry, a dot, and the first digits of its hash. */
 export type Point = string;
 
+/** The writes since an epoch in which two clusters may have parted (history.ts). */
+export type Branch = {
+  /** The ID of the branch that began its history. */
+  readonly history: string;
+  readonly id: string;
+  /** When it began, ms since 1970. */
+  readonly start: number;
+};
+
 export type FileNameInfo = {
   readonly lineage: string;
+  readonly branch: Branch;
   /** A time at which `to` was the cluster's newest WAL entry. */
   readonly time: number;
   /** Where an incremental backup begins; undefined for a full backup. */
@@ -19,14 +29,20 @@ export type FileNameInfo = {
   readonly to: Point;
 };
 
-/** A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written. */
-export type BackupFile = StoredFile & FileNameInfo & { readonly isDamaged?: boolean };
+/**
+ * A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written. `partedAt` is set
+ * on the file of a predecessor, which says nothing about the later times of the history that it is listed in.
+ */
+export type BackupFile = StoredFile &
+  FileNameInfo & { readonly isDamaged?: boolean; readonly partedAt?: number };
 
 /** The end of a backed-up history: `to` was the cluster's newest WAL entry at `time`. */
 export type Tip = Pick<FileNameInfo, 'to' | 'time'>;
 
 const POINT = String.raw`(\d{1,15}\.[0-9a-f]{12})`;
-const NAME_AFTER_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-([0-9a-f]{8})-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
+const ID = '([0-9a-f]{8})';
+const BRANCH = String.raw`\.${ID}\.${ID}\.([0-9a-z]{1,10})`;
+const NAME_AFTER_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-${ID}(?:${BRANCH})?-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
 
 export function pointOf({ index, hash }: { readonly index: number; readonly hash: string }): Point {
   return `${index}.${hash.slice(0, 12)}`;
@@ -44,8 +60,17 @@ export function lineageOf(barrier: BarrierControl): string {
   return toHex(barrier.lineageMac(utf8('holdfast backup lineage v1'))).slice(0, 8);
 }
 
-export function fileName(prefix: string, { time, lineage, from, to }: FileNameInfo): string {
-  return `${prefix}-${stampOf(time)}-${lineage}-${from === undefined ? `${to}.snap` : `${from}-${to}.inc`}`;
+/** The branch in which a lineage begins. File names omit it. */
+export function firstBranch(lineage: string): Branch {
+  return { history: lineage, id: lineage, start: 0 };
+}
+
+export function fileName(prefix: string, { time, lineage, branch, from, to }: FileNameInfo): string {
+  const writer =
+    branch.id === lineage
+      ? lineage
+      : [lineage, branch.history, branch.id, branch.start.toString(36)].join('.');
+  return `${prefix}-${stampOf(time)}-${writer}-${from === undefined ? `${to}.snap` : `${from}-${to}.inc`}`;
 }
 
 /** Lists the backup files at a destination, oldest first. Files with other names are ignored. */
@@ -57,9 +82,18 @@ export async function listFiles(
 ): Promise<BackupFile[]> {
   const form = new RegExp(NAME_AFTER_PREFIX);
   const files = await mapPaced(await destination.list(`${prefix}-`), pace, (stored) => {
-    const [, stamp = '', lineage = '', at = '', from, to = at] =
+    const [, stamp = '', lineage = '', history = lineage, id = lineage, start = '0', at = '', from, to = at] =
       form.exec(stored.name.slice(prefix.length)) ?? [];
-    return { ...stored, time: momentOfStamp(stamp), lineage, from, to, isDamaged: stored.bytes === 0 };
+    const branch = { history, id, start: Number.parseInt(start, 36) };
+    return {
+      ...stored,
+      time: momentOfStamp(stamp),
+      lineage,
+      branch,
+      from,
+      to,
+      isDamaged: stored.bytes === 0,
+    };
   });
   return redated(
     files.filter(({ time }) => !Number.isNaN(time)),

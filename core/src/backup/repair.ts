@@ -7,12 +7,13 @@ import { readMessages } from '../storage/archive/read.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import { entriesOf } from '../storage/ledger/wal/record.ts';
 import { type BackupDeps, requireBackupIo } from './deps.ts';
-import { lineageOf, listFiles } from './file-name.ts';
+import { listFiles } from './file-name.ts';
+import { ancestryOf, ownFiles } from './history.ts';
 import type { Settings } from './settings.ts';
 
 /**
- * Reads from the newest file back to the first full backup that is intact. It skips the files of unrelated clusters, which have
- * another lineage ID. Returns how many entries were repaired.
+ * Reads from the newest file back to the first full backup that is intact. It skips the files of other histories.
+ * Returns how many entries were repaired.
  */
 export async function repairFromBackup(
   deps: BackupDeps,
@@ -23,18 +24,15 @@ export async function repairFromBackup(
   const { ledger } = barrier;
   const pace = paceOf(env);
   const destination = await requireBackupIo(deps).destination(settings, signal);
-  const own = lineageOf(barrier);
+  const files = await listFiles(destination, settings.file_prefix, pace, env.clock.now());
   let repaired = 0;
   const take = async (entries: readonly Entry[]) => {
     if (signal.aborted) throw signal.reason;
     repaired += await ledger.repairEntries(entries);
     await pace();
   };
-  for (const file of (
-    await listFiles(destination, settings.file_prefix, pace, env.clock.now())
-  ).toReversed()) {
+  for (const file of ownFiles(files, ancestryOf(barrier)).toReversed()) {
     if (ledger.integrity.count === 0 || signal.aborted) break;
-    if (file.lineage !== own) continue;
     const isFull = file.from === undefined;
     const sink: StateSink = {
       begin: isFull ? BEGIN_NAME : INCREMENTAL_NAME,

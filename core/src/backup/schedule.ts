@@ -407,8 +407,9 @@ export class Schedule {
   }
 
   #nextFull(): number {
-    const { lastFull, tip, isIncremental, shortfall } = this.archiver;
-    if (lastFull === undefined || lastFull.name === this.#damaged || this.#requested.full > 0) return 0;
+    const { lastFull, tip, isIncremental, shortfall, needsOwnFull } = this.archiver;
+    if (lastFull === undefined || needsOwnFull || lastFull.name === this.#damaged || this.#requested.full > 0)
+      return 0;
     if (isIncremental ? tip === undefined : shortfall !== '') return 0;
     return this.#past(lastFull.time) + this.settings.interval;
   }

@@ -1,7 +1,7 @@
 /**
  * Opens the backup files that a request to list, load or restore refers to. A destination (a directory or bucket) may hold the
- * files of several lineages; a lineage is all clusters that descend from one initialization. A catalog works out what the files
- * of one lineage can restore.
+ * files of several histories (history.ts), also of several lineages; a lineage is all clusters that descend from one
+ * initialization. A catalog works out what the files of one history can restore.
  */
 import type { Fields } from '@holdfast/api';
 import type { BackupFiles } from '@holdfast/api/backup';
@@ -14,9 +14,10 @@ import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import { Catalog, type RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
-import { type BackupFile, indexOf, lineageOf, listFiles, type Tip } from './file-name.ts';
+import { type BackupFile, indexOf, listFiles, type Tip } from './file-name.ts';
 import type { ReadListener } from './fill.ts';
 import { formatGap, missingText, partialRestoreHint } from './gap.ts';
+import { ancestryOf, currentBranch, type History, otherHistories, ownFiles } from './history.ts';
 import { parseMoment } from './moment.ts';
 import { type Settings, urlOf } from './settings.ts';
 
@@ -63,22 +64,28 @@ export async function describeFiles(
   request: SourceRequest,
 ): Promise<BackupFiles> {
   const pace = paceOf(deps.env);
-  const chosen = source.files.filter(
-    ({ lineage }) => !request.lineage || lineage === request.lineage.toLowerCase(),
-  );
+  const own = ownHistory(deps, source);
+  const all = [own, ...otherHistories(source.files, own.files, own.lineage)];
   // The files of one cluster must not cover the gap of another.
   const catalogs = new Map<string, Catalog>();
-  for (const lineage of new Set(chosen.map((file) => file.lineage)))
-    catalogs.set(lineage, await catalogOf(deps, source, lineage));
-  const files = await mapPaced(chosen, pace, (file): BackupFiles['files'][number] => ({
-    name: file.name,
-    kind: file.from === undefined ? 'full' : 'increment',
-    time: rfc3339(file.time),
-    index: indexOf(file.to),
-    bytes: file.bytes,
-    lineage: file.lineage,
-    restorable: catalogs.get(file.lineage)?.isRestorable(file) === true,
-  }));
+  const listedIn = new Map<string, string>();
+  for (const history of request.lineage ? all.filter(isNamedBy(request.lineage, own)) : all) {
+    catalogs.set(history.id, await catalogOf(deps, history));
+    for (const { name } of history.files) if (!listedIn.has(name)) listedIn.set(name, history.id);
+  }
+  const chosen = source.files.filter(({ name }) => listedIn.has(name));
+  const files = await mapPaced(chosen, pace, (file): BackupFiles['files'][number] => {
+    const lineage = listedIn.get(file.name) ?? file.lineage;
+    return {
+      name: file.name,
+      kind: file.from === undefined ? 'full' : 'increment',
+      time: rfc3339(file.time),
+      index: indexOf(file.to),
+      bytes: file.bytes,
+      lineage,
+      restorable: catalogs.get(lineage)?.isRestorable(file) === true,
+    };
+  });
   const ofEach = <T>(items: (catalog: Catalog) => readonly T[]) =>
     [...catalogs].flatMap(([lineage, catalog]) => items(catalog).map((item) => ({ ...item, lineage })));
   return {
@@ -103,43 +110,84 @@ export async function planRestore(
   const file = source.files.find(({ name }) => name === request.file);
   if (request.file && file === undefined)
     throw badRequest(`${urlOf(source.settings)} contains no backup file with this name`);
-  const own = lineageOf(deps.barrier);
-  const lineage = file?.lineage ?? chosenLineage(source, request, own);
-  if (lineage !== own && !request.force && !request.dry_run) {
+  const own = ownHistory(deps, source);
+  const all = [own, ...otherHistories(source.files, own.files, own.lineage)].filter(
+    ({ files }) => files.length > 0,
+  );
+  const history =
+    all.find(({ files }) => files.some(({ name }) => name === file?.name)) ??
+    chosenHistory(source, request, all, own);
+  if (history.lineage !== own.lineage && !request.force && !request.dry_run) {
     throw badRequest(
       'the backup has other unseal keys than this server: restore it with force, which replaces all data here, then unseal with the keys of the backup',
     );
   }
-  const catalog = await catalogOf(deps, source, lineage);
+  const catalog = await catalogOf(deps, history);
   if (file !== undefined) return catalog.planOfFile(file);
   const moment = parseMoment(request.time);
   const plan = catalog.planFor(moment);
   const isCutShort = stored !== undefined && stored.time > plan.restoredTo && !catalog.has(stored.to);
-  if (moment === undefined && lineage === own && isCutShort) {
+  if (moment === undefined && history === own && isCutShort) {
     const hint = partialRestoreHint(plan.incrementals.at(-1) ?? plan.full);
     throw badRequest(`the backup has a gap at its end: ${missingText(stored)}${hint}`);
   }
-  return plan;
+  const rivals = all.filter((other) => other !== history && other.lineage === history.lineage);
+  if (history === own || request.lineage || rivals.length === 0) return plan;
+  const choice = `The destination has the backups of clusters that both served. This is ${describe(history, own)}, which took over last. To restore another, give its lineage: ${rivals.map((rival) => describe(rival, own)).join(', ')}.`;
+  return { ...plan, choice };
 }
 
-export function catalogOf({ env }: BackupDeps, { files }: Source, lineage: string): Promise<Catalog> {
-  return Catalog.of(
-    files.filter((file) => file.lineage === lineage),
-    paceOf(env),
-  );
+export function ownHistory({ barrier }: BackupDeps, { files }: Source): History {
+  const ancestry = ancestryOf(barrier);
+  return { id: currentBranch(ancestry).history, lineage: ancestry.lineage, files: ownFiles(files, ancestry) };
 }
 
-function chosenLineage({ settings, files }: Source, request: Choice, own: string): string {
-  const newest = new Map(files.map(({ lineage, time }) => [lineage, time]));
-  const [first] = newest.keys();
-  if (first === undefined) {
+export function catalogOf({ env }: BackupDeps, { files }: History): Promise<Catalog> {
+  return Catalog.of(files, paceOf(env));
+}
+
+function isNamedBy(given: string, own: History): (history: History) => boolean {
+  const id = given.toLowerCase();
+  return (history) => history.id === id || (history === own && id === own.lineage);
+}
+
+/** Chooses among `all` histories that have files. Throws Refusal 400 if the operator has to. */
+function chosenHistory(
+  { settings }: Source,
+  request: Choice,
+  all: readonly History[],
+  own: History,
+): History {
+  if (all.length === 0) {
     throw badRequest(`${urlOf(settings)} contains no backup with the file_prefix "${settings.file_prefix}"`);
   }
-  const obvious = newest.size === 1 ? first : request.force ? '' : own;
-  const lineage = request.lineage?.toLowerCase() || obvious;
-  if (newest.has(lineage)) return lineage;
-  const choices = [...newest].map(
-    ([id, time]) => `${id} (${id === own ? 'this cluster, ' : ''}until ${rfc3339(time)})`,
+  const chosen = request.lineage
+    ? all.find(isNamedBy(request.lineage, own))
+    : obviousHistory(all, own, request.force);
+  if (chosen !== undefined) return chosen;
+  throw badRequest(
+    `choose the lineage to restore; the destination contains ${all.map((history) => describe(history, own)).join(', ')}`,
   );
-  throw badRequest(`choose the lineage to restore; the destination contains ${choices.join(', ')}`);
+}
+
+/**
+ * A cluster means its own history, unless it is asked to replace its keys while there are unrelated ones. A new server takes the
+ * only history, or that of a cluster which took over from all the others and outlived them.
+ */
+function obviousHistory(all: readonly History[], own: History, force: boolean): History | undefined {
+  const [first, ...others] = all;
+  if (all.some(({ lineage }) => lineage === own.lineage))
+    return first === own && (!force || others.every(({ lineage }) => lineage === own.lineage))
+      ? own
+      : undefined;
+  const isOutlived = (other: History) => other.id.startsWith(`${first?.id}.`) && endOf(other) <= endOf(first);
+  return others.every(isOutlived) ? first : undefined;
+}
+
+function endOf(history: History | undefined): number {
+  return history?.files.at(-1)?.time ?? 0;
+}
+
+function describe(history: History, own: History): string {
+  return `${history.id} (${history === own ? 'this cluster, ' : ''}until ${rfc3339(endOf(history))})`;
 }

@@ -24,9 +24,9 @@ import type { Write } from '../../storage/engine/engine.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { Catalog, RestorePlan } from '../catalog.ts';
 import type { BackupDeps } from '../deps.ts';
-import { type BackupFile, indexOf, lineageOf, type Point } from '../file-name.ts';
+import { type BackupFile, indexOf, type Point } from '../file-name.ts';
 import { parseMoment } from '../moment.ts';
-import { catalogOf, type LoadRequest, type Source } from '../source.ts';
+import { catalogOf, type LoadRequest, ownHistory, type Source } from '../source.ts';
 import { readIncrementalBackup } from '../wal-since.ts';
 
 /** Whether these are the writes of the WAL entry that is being searched for. */
@@ -94,7 +94,7 @@ export async function planBefore(
   deletions: readonly DeletedItem[],
 ): Promise<LoadPlan | undefined> {
   if (deletions.length === 0) return undefined;
-  const catalog = await catalogOf(deps, source, lineageOf(deps.barrier));
+  const catalog = await catalogOf(deps, ownHistory(deps, source));
   let first: DeletionMatch | undefined;
   for (const deleted of deletions) {
     const found = await search(deps, source, candidates(catalog, deleted), deleted);

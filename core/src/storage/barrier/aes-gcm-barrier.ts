@@ -569,9 +569,10 @@ class AesGcmBarrier implements BarrierControl {
     work: (tx: Tx, epoch: Epoch) => Promise<T>,
     above = 0,
     lossless = false,
+    branch: Epoch['branch'] = lossless ? undefined : 'failover',
   ): Promise<{ readonly epoch: Epoch; readonly result: T }> {
     return this.#retry(async (pass) => {
-      const epoch = this.#epochFor(clusterId, above);
+      const epoch = { ...this.#epochFor(clusterId, above), ...(branch && { branch }) };
       const attempt = await this.#run(
         () => this.#open(),
         true,

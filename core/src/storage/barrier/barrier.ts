@@ -62,13 +62,14 @@ export interface BarrierControl extends Store {
    * Opens the next epoch at the head for `clusterId`, even on a frozen ledger. The same WAL entry has the writes of `work` and a
    * new data key, so that clusters that diverge here never encrypt under the same key (R30). The epoch's counter is also higher
    * than `above`, the counter of an epoch that this cluster has only learned of. Unless `lossless` is set, the new key's term
-   * skips those that lost WAL entries may have used.
+   * skips those that lost WAL entries may have used, and `branch` is `failover` by default.
    */
   openEpoch<T>(
     clusterId: string,
     work: (tx: Tx, epoch: Epoch) => Promise<T>,
     above?: number,
     lossless?: boolean,
+    branch?: Epoch['branch'],
   ): Promise<{ readonly epoch: Epoch; readonly result: T }>;
   /**
    * A transaction that commits even on a frozen ledger. Only for a warm standby, which writes the WAL of its converted data

@@ -39,13 +39,14 @@ export function nextEpoch(
 export function encodeEpochs(history: readonly Epoch[]): Bytes {
   return utf8(
     JSON.stringify(
-      history.map(({ counter, id, clusterId, fromIndex, fromHash, time }) => ({
+      history.map(({ counter, id, clusterId, fromIndex, fromHash, time, branch }) => ({
         counter,
         id,
         clusterId,
         fromIndex,
         fromHash,
         time,
+        branch,
       })),
     ),
   );
@@ -94,7 +95,7 @@ export function extendsHistory(history: readonly Epoch[], next: readonly Epoch[]
 
 function epochOf(value: unknown): Epoch | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  const { counter, id, clusterId, fromIndex, fromHash, time } = value as Partial<
+  const { counter, id, clusterId, fromIndex, fromHash, time, branch } = value as Partial<
     Record<keyof Epoch, unknown>
   >;
   const valid =
@@ -106,7 +107,9 @@ function epochOf(value: unknown): Epoch | undefined {
     typeof clusterId === 'string' &&
     typeof fromHash === 'string' &&
     HEX_HASH.test(fromHash);
-  return valid ? { counter, id, clusterId, fromIndex, fromHash, time } : undefined;
+  if (!valid) return undefined;
+  const isBranch = branch === 'failover' || branch === 'copy' || branch === 'departure';
+  return { counter, id, clusterId, fromIndex, fromHash, time, ...(isBranch && { branch }) };
 }
 
 export function isCount(value: unknown): value is number {

@@ -59,7 +59,8 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
           }
           setRole(tx, DISABLED);
         };
-        if (decision.epoch === 'next') await barrier.openEpoch(dr.self.identity('').clusterId, leave);
+        if (decision.epoch === 'next')
+          await barrier.openEpoch(dr.self.identity('').clusterId, leave, 0, false, 'departure');
         else await barrier.transact(leave);
       },
     };
