@@ -50,7 +50,7 @@ test('a new server restores when every cluster is gone, opens with the old keys 
   const order = { path_prefix: world.folder, time };
   await assert.rejects(
     restore(b, { ...order, force: true, dryrun: true }),
-    /400 a restore has no parameter dryrun/,
+    /400 "dryrun" is an unrecognized parameter/,
   );
   await assert.rejects(
     b.call('POST', `${DR}/backup/restore?dry_run=true`, { ...order, force: true }),

@@ -229,7 +229,10 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     }
     return promotion;
   };
-  const opened = await barrier.openEpoch(dr.self.identity(was.setId).clusterId, write, highestKnown, planned);
+  // A demoted primary may have several successors, unless it has handed over to this one.
+  const branch = lastHead ? undefined : 'failover';
+  const { clusterId } = dr.self.identity(was.setId);
+  const opened = await barrier.openEpoch(clusterId, write, highestKnown, planned, branch);
   assert(opened.epoch.counter > highestKnown, 'a promotion outranks every epoch that it knows of');
   const inheritedIds = inherited?.secondaries.map(({ id }) => id) ?? [];
   return { promotion: opened.result, isSuspended: suspension !== undefined, inheritedIds };

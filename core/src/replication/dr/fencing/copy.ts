@@ -98,8 +98,13 @@ export async function openEpochOfCopy({ deps, log, self, store }: DrParts): Prom
   const row = store.row();
   if (row.mode !== 'primary' || row.copyOf === undefined || row.fence !== undefined) return;
   const original = linkToOriginal(env.crypto, row, row.copyOf);
-  const { epoch } = await barrier.openEpoch(self.identity(row.setId).clusterId, (tx) =>
-    store.amendIn(tx, 'primary', (stored) => stored.copyOf && { ...stored, copyOf: undefined, original }),
+  const { epoch } = await barrier.openEpoch(
+    self.identity(row.setId).clusterId,
+    (tx) =>
+      store.amendIn(tx, 'primary', (stored) => stored.copyOf && { ...stored, copyOf: undefined, original }),
+    0,
+    false,
+    'copy',
   );
   log.write('warn', 'no other primary answers: this cluster, restored from a snapshot, begins a new epoch', {
     epoch: epoch.counter,
