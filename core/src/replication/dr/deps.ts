@@ -6,8 +6,10 @@ import type { Member } from '../../model/ha/nodes.ts';
 import type { RaftCluster } from '../../model/ha/raft.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Json } from '../../model/logical/request.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Feature } from '../../storage/ledger/features.ts';
+import type { Head } from '../../storage/ledger/ledger.ts';
 import type { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { WalFollower } from '../sync/retention.ts';
@@ -40,6 +42,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly relay?: Relay;
   /** The backends, which declare which of their entries are key material. Absent without a kernel. */
   readonly backends?: () => readonly Backend[];
+  /** Prepares what a restore in place keeps of the live data. `restored` is the staged data. Absent without a kernel. */
+  readonly prepareKeeping?: (restored: BarrierControl, options: KeepOptions) => Promise<Keep>;
   /** Tracks when a quorum of key holders last used the key shares. */
   readonly keyProofs?: QuorumSubmissions | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */
@@ -89,3 +93,9 @@ export type ReplicationDeps = SkeletonDeps & {
   /** Runs a stop after requests and external calls have drained. Absent without a kernel. */
   readonly drain?: DrainThenStop;
 };
+
+/** Writes to the restored data what a restore in place does not undo. Returns warnings. No role runs meanwhile. */
+export type Keep = () => Promise<readonly string[]>;
+
+/** `point` is the last WAL entry of the restored data. */
+export type KeepOptions = { readonly point: Head; readonly revivesCredentials: boolean };

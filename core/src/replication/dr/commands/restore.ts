@@ -5,7 +5,8 @@
  * the history, because secondaries have seen it. The old data becomes the newest state, at a WAL index that no peer has seen.
  * Secondaries find no entry that continues their WAL and run a Merkle sync, and none can mistake the restored cluster for one
  * that lost entries. It opens no epoch: only key holders make a new primary, so a cluster that was promoted meanwhile outranks
- * this one however often it is restored. Writes that the snapshot lacks are kept as a stranded set. The root key is never rolled
+ * this one however often it is restored. Writes that the snapshot lacks are kept as a stranded set, and the
+ * revocations and keys among them are applied to the staged data (`Keep`). The root key is never rolled
  * back: the restored data is put under the current one, whichever key shares then unseal it.
  *
  * A snapshot of another lineage, or under an unknown root key, turns this server into a copy of the cluster that it was taken
@@ -40,6 +41,7 @@ import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { compareHistories } from '../../sync/lineage.ts';
 import { rotatedKeyIdOf, unwrapArchived } from '../archived-seal.ts';
+import type { Keep } from '../deps.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
 import {
@@ -68,6 +70,8 @@ export type RestoreOptions = {
   readonly force: boolean;
   /** Accepts a snapshot of this cluster from before a rekey, and keeps the current key shares. */
   readonly keepsKeys?: boolean;
+  /** Undoes the revocations since the restore point too. */
+  readonly revivesCredentials?: boolean;
   readonly givenKeys?: GivenKeys | undefined;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
@@ -99,6 +103,8 @@ export type ConvertedOptions = Pick<RestoreOptions, 'seal'> & {
 
 type Restore = RestoreOptions & { readonly hooks: RestoreHooks };
 
+type Installed = Pick<Restored, 'shares'> & { readonly notes: readonly string[] };
+
 /** A snapshot that was read and verified completely, beside the current data. */
 type Staged = {
   readonly ledger: Ledger;
@@ -117,7 +123,7 @@ const OTHER_CLUSTER =
 const REKEYED =
   'the snapshot has other unseal keys than this server: a rekey changed them. Restore with -force only if the key shares of the restore point still exist: the server stays unsealed, those shares become valid again, and the current shares stop working. To keep the current shares, use -keep-keys (keep_keys) instead';
 const EARLIER_SECRETS =
-  'The restore point precedes a root key rotation, so the tokens, secret IDs and keys of that time work again. If they have leaked, block untrusted clients and replace them now.';
+  'The restore point precedes a root key rotation, so the secrets of that time are current again. If they have leaked, replace them now.';
 const EARLIER_SHARES =
   'The key shares of the restore point are valid again, and they open all data, also the backups since then. If they or the root key of that time have leaked, rekey now.';
 const ROTATED = 'the root key was rotated during the restore, which has changed nothing: restore again';
@@ -187,7 +193,7 @@ export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
 
 async function restore(dr: Dr, options: Restore): Promise<Restored> {
   let crossesRotation = false;
-  const shares = await withStaged(dr, async (ledger, adopt) => {
+  const { shares, notes } = await withStaged(dr, async (ledger, adopt) => {
     const sha256 = (message: Bytes) => dr.deps.env.crypto.sha256(message);
     const { file } = options;
     const { taken, ...seals } = await (typeof file === 'function'
@@ -198,6 +204,7 @@ async function restore(dr: Dr, options: Restore): Promise<Restored> {
     return install(dr, { ledger, read: taken, adopt, ...seals }, options);
   });
   const risks = [
+    ...notes,
     ...(shares === 'restored' ? [EARLIER_SHARES] : []),
     ...(crossesRotation && shares !== 'of-another-cluster' ? [EARLIER_SECRETS] : []),
   ];
@@ -232,13 +239,13 @@ async function withStaged<T>(
   }
 }
 
-async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restored['shares']> {
+async function install(dr: Dr, staged: Staged, options: Restore): Promise<Installed> {
   const { barrier } = dr.deps;
   const origin = await snapshotOriginOf(barrier, staged.ledger, staged);
   if (origin !== 'this-lineage') {
     if (!options.force) throw badRequest(origin === 'same-set' ? OTHER_CLUSTER : OTHER_KEYS);
     await restoreAsCopy(dr, staged, options);
-    return 'of-another-cluster';
+    return { shares: 'of-another-cluster', notes: [] };
   }
   if (options.givenKeys) throw badRequest('root_token is only for the backup of another cluster');
   const rootKey = await barrier.rootKeyOf(staged.ledger);
@@ -247,7 +254,14 @@ async function install(dr: Dr, staged: Staged, options: Restore): Promise<Restor
   try {
     await stagedBarrier.unseal(rootKey);
     await options.hooks.check(stagedBarrier, options.force);
-    return await dr.roles.command((change) => restoreInPlace(dr, change, staged, stagedBarrier, options));
+    const { revivesCredentials = false } = options;
+    const keep = await dr.deps.prepareKeeping?.(stagedBarrier, {
+      point: staged.ledger.head(),
+      revivesCredentials,
+    });
+    return await dr.roles.command((change) =>
+      restoreInPlace(dr, change, staged, stagedBarrier, { ...options, keep }),
+    );
   } finally {
     stagedBarrier.seal();
     wipe(rootKey);
@@ -280,8 +294,8 @@ async function restoreInPlace(
   change: ChangeRole,
   staged: Staged,
   stagedBarrier: BarrierControl,
-  options: Restore,
-): Promise<Restored['shares']> {
+  options: Restore & { readonly keep: Keep | undefined },
+): Promise<Installed> {
   const { deps, log } = dr;
   const { barrier, env } = deps;
   const { ledger } = barrier;
@@ -298,6 +312,7 @@ async function restoreInPlace(
   }
   let shares = await sharesAfter(barrier, staged.ledger, options);
   let stranded: string | undefined;
+  let notes: Installed['notes'] = [];
   const plan: RoleChangePlan = {
     transition: 'restore',
     reason: 'restoring a snapshot',
@@ -328,6 +343,8 @@ async function restoreInPlace(
       else if (isRekeyed && !(await stagedBarrier.read(isSetReadOnly)))
         await keepRekeyBackup(barrier, stagedBarrier);
       const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };
+      // These writes follow the link, so that a later restore or recovery finds them in the history.
+      notes = (await options.keep?.()) ?? [];
       await stagedBarrier.transact((tx) => {
         putRestoreLink(tx, link);
         return storeLosses(tx, missing.losses);
@@ -336,13 +353,20 @@ async function restoreInPlace(
       stagedBarrier.seal();
     },
     commit: () =>
-      staged.adopt().catch(async (error: unknown) => {
-        if (stranded !== undefined && isRefused(error)) {
-          await dropStranded(barrier, stranded);
-          await dr.stranded.recount();
-        }
+      staged.adopt().catch((error: unknown) => {
+        if (!isRefused(error)) stranded = undefined;
         throw error;
       }),
+    async undo() {
+      if (stranded === undefined) return;
+      // Its writes are not lost after all. On a disk that fails, the set stays.
+      await dropStranded(barrier, stranded).catch((error: unknown) =>
+        log.write('warn', 'could not drop the stranded set of a restore that failed', {
+          error: String(error),
+        }),
+      );
+      await dr.stranded.recount();
+    },
     async reopen() {
       const rootKey = barrier.rootKey();
       barrier.seal();
@@ -351,7 +375,7 @@ async function restoreInPlace(
   };
   await dr.witness.onlyIfDisarmed(RESTORING, () => change(plan));
   log.write('info', 'restored a snapshot', { index: head.index, entries: staged.read.entries });
-  return shares;
+  return { shares, notes };
 }
 
 /** Whether `error` means that the swap did not happen, as when too few nodes of a Raft cluster could store the data. */
