@@ -14,11 +14,14 @@ export const UNKNOWN = 'unknown';
 const OPERATORS = 'operators';
 /** Every token may send what only this policy grants, and at several mounts. */
 const DEFAULT_POLICY = 'default policy';
-const ONLY_DEFAULT = '"granting_policies":[{"name":"default","namespace_id":"root","type":"acl"}]';
+const ONLY_DEFAULT = /"granting_policies":\[\{"name":"default","namespace_id":"\w+",[^{}]*\}\]/y;
 
 const LOGIN = /"mount_class":"auth"(?:,"mount_is_external_plugin":true)?,"auth":\{/;
-/** Paths that succeed only for a caller who has a credential. */
-const PROVING = /(?:^|\/)(?:auth\/.+\/login(?:\/|$)|sys\/(?:mfa\/validate|wrapping\/unwrap)$)/;
+/** The mounts and paths that succeed only for a caller who has a credential. Other mounts accept any path, as OCSP does. */
+const PROVING: readonly (readonly [mount: RegExp, path: RegExp])[] = [
+  [/"mount_class":"auth"/, /\/login(?:\/|$)/],
+  [/"mount_type":"(?:ns_)?system"/, /(?:^|\/)sys\/(?:mfa\/validate|wrapping\/unwrap)$/],
+];
 const PLACE = /"namespace":\{"id":"\w+"(?:,"path":"([^/]*\/)(?:[^"\\]|\\.)*")?\},"path":"([^"]*)/g;
 const MOUNT = /"mount_point":"([^"]*)/;
 
@@ -32,14 +35,19 @@ export function ownerOfLine(line: string): string {
   const place = PLACE.exec(line);
   if (place === null) return UNKNOWN;
   const [, tenant, path = ''] = place;
-  if (granting < 0 && !hasProof(line, path)) return STRANGERS;
-  if (tenant !== undefined) return tenant;
-  if (line.startsWith(ONLY_DEFAULT, granting)) return DEFAULT_POLICY;
-  return isOperatorPath(path) ? OPERATORS : (MOUNT.exec(line.slice(request, place.index))?.[1] ?? UNKNOWN);
+  const mount = line.slice(request, place.index);
+  if (granting < 0 && !hasProof(line, mount, path)) return STRANGERS;
+  ONLY_DEFAULT.lastIndex = granting;
+  if (granting >= 0 && ONLY_DEFAULT.test(line)) return `${tenant ?? ''}${DEFAULT_POLICY}`;
+  return tenant ?? (isOperatorPath(path) ? OPERATORS : (MOUNT.exec(mount)?.[1] ?? UNKNOWN));
 }
 
 /** Whether a caller without a token has shown a credential. The line of a refusal ends with its error. */
-function hasProof(line: string, path: string): boolean {
+function hasProof(line: string, mount: string, path: string): boolean {
   if (line.endsWith('"deferred":true}') || LOGIN.test(line)) return true;
-  return line.endsWith('}}') && /^[^,]*,"type":"response"/.test(line) && PROVING.test(path);
+  return (
+    line.endsWith('}}') &&
+    /^[^,]*,"type":"response"/.test(line) &&
+    PROVING.some(([ofMount, ofPath]) => ofMount.test(mount) && ofPath.test(path))
+  );
 }

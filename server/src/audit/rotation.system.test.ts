@@ -55,7 +55,13 @@ async function deviceIn(t: TestContext, folder: string, limit: SizeLimit, dataFo
   return {
     write,
     names,
-    bytes: () => names().reduce((sum, name) => sum + statSync(join(folder, name)).size, 0),
+    close: () => device.close(),
+    // A file may be deleted in the background after it was listed.
+    bytes: () =>
+      names().reduce(
+        (sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0),
+        0,
+      ),
   };
 }
 
@@ -66,11 +72,12 @@ test('the files stay within the limit, and hold the newest lines whole and in or
   writeFileSync(join(folder, 'audit.log.2.gz'), Buffer.alloc(MIB / 2));
   utimesSync(join(folder, 'audit.log.2.gz'), 1, 1);
   writeFileSync(join(folder, 'other.log.1'), 'kept');
-  const { write, names, bytes } = await deviceIn(t, folder, { percent: 25 });
+  const { write, names, bytes, close } = await deviceIn(t, folder, { percent: 25 });
   for (let round = 0; round < 50; round++) {
     await write(10);
     assert.ok(bytes() <= 2 * MIB, `${bytes()} bytes`);
   }
+  await close();
   const [current = '', ...rotated] = names();
   const lines = [...rotated, current].flatMap((name) =>
     readFileSync(join(folder, name), 'utf8').trimEnd().split('\n'),
