@@ -16,7 +16,7 @@ test('a field in the wrong place of a batch request is named', () => {
   );
   assert.match(warnings(transitEncrypt, { batch_input, associated_data: 'YQ==' }), /only in each item of/);
   assert.equal(warnings(transitEncrypt, { batch_input, key_version: 1 }), '');
-  assert.throws(() => warnings(transitSign, { batch_input: [{ input: 'YQ==', key_version: 1 }] }), {
+  assert.throws(() => warnings(transitSign, { batch_input: [...Array(2000).fill({}), { key_version: 1 }] }), {
     status: 400,
     message: /"key_version" counts only beside/,
   });

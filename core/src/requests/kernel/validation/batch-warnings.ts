@@ -13,10 +13,7 @@ import type { Json } from '../../../model/logical/request.ts';
 /** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
 const ITEMS_EXAMINED_MAX = 1000;
 
-/** Without these, an item would be bound to nothing, or use another key. Only an item is refused: hvac sends both beside the batch. */
-const NEVER_IGNORED: readonly string[] = ['associated_data', 'key_version'];
-
-/** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 for one of NEVER_IGNORED in an item. */
+/** Names the fields that are ignored because of the batch in the field `name`. Throws Refusal 400 if an item would use another key version than it names. */
 export function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
   const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
   const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
@@ -30,8 +27,14 @@ export function batchWarnings({ fields }: Endpoint, name: string, body: Json): r
   const ignoredInItems = Object.keys(fields).filter(
     (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
   );
-  const lost = ignoredInItems.find((field) => NEVER_IGNORED.includes(field));
-  if (lost !== undefined) throw badRequest(`"${lost}" counts only beside ${name}: move it there`);
+  // Only an item is refused: hvac sends it beside the batch too.
+  if (Object.hasOwn(fields, 'key_version') && !ofItems.includes('key_version') && Array.isArray(batch))
+    if (
+      batch.some(
+        (item) => isObject(item) && item['key_version'] && item['key_version'] !== body['key_version'],
+      )
+    )
+      throw badRequest(`"key_version" counts only beside ${name}: move it there`);
   const warning = (ignored: readonly string[], where: string) => {
     return ignored.length === 0
       ? []
