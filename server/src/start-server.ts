@@ -11,7 +11,7 @@ import { messageOf } from '@holdfast/api/values';
 import { BackgroundBudget } from '@holdfast/core/base/budget';
 import { Charges } from '@holdfast/core/base/charge';
 import type { Env } from '@holdfast/core/base/env';
-import { HTTP_REQUESTS_IN_FLIGHT_MAX, SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
+import { SHUTDOWN_MS_MAX } from '@holdfast/core/base/limits';
 import { paceOf } from '@holdfast/core/base/pace';
 import { createScope } from '@holdfast/core/base/scope';
 import type { Vault } from '@holdfast/core/node/vault';
@@ -46,7 +46,12 @@ import { threadLibraries } from './libraries/threaded.ts';
 import { type RequestMemory, requestMemoryFor } from './process/capacity.ts';
 import { causeOf, configChanges, examineDisk, RELOADED, reloadedStanzaOf } from './process/config-changes.ts';
 import { measureCpuFactor } from './process/cpu-factor.ts';
-import { lowLimitWarning, shareDescriptors, subscribersMaxOf } from './process/descriptors.ts';
+import {
+  lowLimitWarning,
+  requestsInFlightMaxOf,
+  shareDescriptors,
+  subscribersMaxOf,
+} from './process/descriptors.ts';
 import { faultReader } from './process/faults.ts';
 import { watchLoadBalancers } from './process/load-balancers.ts';
 import { createLog, gatedSink, type LogSink, type ServerLog } from './process/log.ts';
@@ -120,13 +125,13 @@ export async function startServer(options: {
   let handler: Vault | undefined;
   const start = Promise.withResolvers<void>();
   let isConverting = false;
+  const limit = machine.descriptors;
+  const shares = shareDescriptors(limit, config.listeners.length, plan.workersMax);
   const budgets: Budgets = {
-    requestsInFlight: sharedBudget(HTTP_REQUESTS_IN_FLIGHT_MAX, 1 + plan.workersMax),
+    requestsInFlight: sharedBudget(requestsInFlightMaxOf(shares), 1 + plan.workersMax),
     memory,
   };
   const nodeHeaders = nodeHeadersOf(config, () => handler);
-  const limit = machine.descriptors;
-  const shares = shareDescriptors(limit, config.listeners.length, plan.workersMax);
   const front = openFront(config, env, budgets, {
     handler: () => handler,
     started: start.promise,
@@ -448,9 +453,9 @@ function openFront(
     },
     requestsInFlight: new Budget(budgets.requestsInFlight),
     charges: env.charges,
-    async ownerOf(token) {
+    async ownerOf(token, address) {
       const core = node.handler()?.core;
-      return core && findOwner(core, token);
+      return core && findOwner(core, token, address);
     },
     ui: config.ui ? openUi(node.handler, env) : undefined,
     requestMsMax: config.defaultMaxRequestMs,

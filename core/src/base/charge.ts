@@ -6,6 +6,7 @@
  *   -   Memory stays charged until both the request's work and its response have ended, whichever its client waits for.
  *   -   A refusal is final: `confirm` repeats it, so a handler that catches it cannot go on to commit.
  */
+import { callerNetwork } from './cidr.ts';
 import type { Clock } from './env.ts';
 import { Refusal } from './refusal.ts';
 import { OverShare, type Owner, Shares } from './shares.ts';
@@ -32,7 +33,7 @@ export type Part = 'head' | 'body' | 'values' | 'reads' | 'document' | 'response
  * bodies leaves room for CRLs and the Web UI.
  */
 export function anonymous(use: 'bodies' | 'pipelined' | 'responses', address: string): Owner {
-  return ['anonymous', use, address];
+  return ['anonymous', use, callerNetwork(address)];
 }
 
 /** The budgets of one thread. */
@@ -65,7 +66,8 @@ export class Charges {
 export class Charge {
   readonly #charges: Charges;
   readonly #parts: Record<Part, number> = { head: 0, body: 0, values: 0, reads: 0, document: 0, response: 0 };
-  #owner: Owner;
+  readonly #address: string;
+  #owner: Owner | undefined;
   #isIdentified = false;
   #isEnforced = true;
   #bytes = 0;
@@ -77,10 +79,11 @@ export class Charge {
   /** Until `identify`, memory counts for the anonymous callers and is not refused, because the caller may be another. */
   constructor(charges: Charges, address: string) {
     this.#charges = charges;
-    this.#owner = anonymous('bodies', address);
+    this.#address = address;
   }
 
   get owner(): Owner {
+    this.#owner ??= anonymous('bodies', this.#address);
     return this.#owner;
   }
 
@@ -108,7 +111,7 @@ export class Charge {
     if (bytes > 0 && total > FREE_BYTES && this.#isIdentified && this.#isEnforced && this.#holders > 0) {
       const { memory, requestBytesMax } = this.#charges;
       if (total > requestBytesMax) this.#refuse(new Refusal(413, tooLarge(requestBytesMax)));
-      if (counted(total) - counted(this.#bytes) > memory.available(this.#owner))
+      if (counted(total) - counted(this.#bytes) > memory.available(this.owner))
         this.#refuse(new OverShare('request_bodies', 503, overShare('memory for requests and responses')));
     }
     this.#set(total);
@@ -129,9 +132,9 @@ export class Charge {
     if (due <= 0) return;
     if (this.#steps > REQUEST_STEPS_MAX) this.#refuse(new Refusal(413, TOO_MANY_STEPS));
     const window = this.#charges.steps();
-    if (this.#isEnforced && due > window.available(this.#owner))
+    if (this.#isEnforced && due > window.available(this.owner))
       this.#refuse(new OverShare('steps', 429, overShare('time for evaluating policies and patterns')));
-    window.change(this.#owner, due);
+    window.change(this.owner, due);
   }
 
   /** Counts the steps for the bound anew, because each transaction of a request repeats its evaluation. */
@@ -168,7 +171,7 @@ export class Charge {
     if (this.#holders === 0) return;
     const change = counted(bytes) - counted(this.#bytes);
     this.#bytes = bytes;
-    if (change !== 0) this.#charges.memory.change(this.#owner, change);
+    if (change !== 0) this.#charges.memory.change(this.owner, change);
   }
 
   #refuse(refusal: Refusal): never {

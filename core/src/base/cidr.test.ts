@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inRanges, isCidr, shortRange, withinAny } from './cidr.ts';
+import { callerNetwork, inRanges, isCidr, shortRange, withinAny } from './cidr.ts';
 
 test('an address matches exactly the ranges that hold it', () => {
   const rows: [string, string, boolean][] = [
@@ -78,4 +78,11 @@ test('a range is within a list exactly when one range of the list has both of it
       }
     }
   }
+});
+
+test('the addresses of one IPv6 network are one caller, and IPv4 addresses are not', () => {
+  const callers = (...addresses: string[]) => new Set(addresses.map(callerNetwork)).size;
+  assert.equal(callers('2001:db8::1', '2001:db8:0:0:1::', '2001:db8::a:b:c:d'), 1);
+  assert.equal(callers('2001:db8::1', '2001:db8:0:1::1'), 2);
+  assert.equal(callers('10.0.0.1', '10.0.0.2', '::ffff:10.0.0.3', '::ffff:10.0.0.4'), 4);
 });

@@ -46,6 +46,13 @@ function withoutPort(range: string): string {
   return Number(port) <= PORT_MAX ? (v4 ?? v6 ?? range) : range;
 }
 
+/** What counts as one caller: an IPv4 address, or the /64 of an IPv6 address, since one host may use all of that. */
+export function callerNetwork(address: string): string {
+  const parsed = address.includes(':') ? parseAddress(address) : undefined;
+  if (parsed?.bits !== 128) return address;
+  return `${[112n, 96n, 80n, 64n].map((shift) => ((parsed.value >> shift) & 0xffffn).toString(16)).join(':')}::`;
+}
+
 /** The 4 or 16 bytes of an address; undefined if it is invalid. */
 export function addressBytes(text: string): Uint8Array | undefined {
   const parsed = text.includes('%') ? undefined : parseAddress(text);

@@ -176,8 +176,10 @@ export const MAIN_REQUESTS_MAX = 3584;
 export const WORKER_REQUESTS_MAX = 2048;
 /** Main-thread requests that may be waiting for an external system or for slow work. One path gets over 1,000. */
 export const CALLS_MAX = 3072;
-/** Most requests that are handled at the same time; more get 503. */
+/** Most requests that a node with one listener handles at the same time; more get 503. */
 export const HTTP_REQUESTS_IN_FLIGHT_MAX: number = MAIN_REQUESTS_MAX + WORKER_REQUESTS_MAX;
+/** Most forwarded requests whose bodies the active node awaits. A further one ends the oldest. */
+export const FORWARDED_BODIES_MAX = 1024;
 /** Largest body on a listener without `max_request_size`, and of a call to a performance primary, bytes. */
 export const HTTP_BODIES_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Most memory for the bodies, reads and unsent responses of all requests (charge.ts), bytes. */

@@ -90,7 +90,25 @@ test('a list is charged for its names while they are read', async () => {
 test('only a valid token has an owner before its request is read', async () => {
   await using node = await charged();
   const token = await node.tokenIn('shop/');
-  assert.equal((await findOwner(node.vault.core, token))?.[0], 'shop/');
+  assert.equal((await findOwner(node.vault.core, token, '10.0.0.1'))?.[0], 'shop/');
   await node.call('update', 'shop/auth/token/revoke', { token });
-  assert.equal(await findOwner(node.vault.core, token), undefined);
+  assert.equal(await findOwner(node.vault.core, token, '10.0.0.1'), undefined);
+});
+
+test('a token is not charged for requests from an address to which it is not bound', async () => {
+  await using node = await charged();
+  await node.call('update', 'auth/token/roles/bound', { token_bound_cidrs: '10.0.0.0/8' });
+  const created = await node.call('update', 'auth/token/create/bound', { policies: ['default'] });
+  const token: string = Object(created.json['auth']).client_token;
+  for (const [remoteAddress, isOwn] of [
+    ['10.0.0.1', true],
+    ['192.0.2.1', false],
+  ] as const) {
+    const charge = new Charge(new Charges({ monotonic: () => 0 }, MIB), remoteAddress);
+    await node.vault.handle(
+      testRequest({ operation: 'read', path: 'auth/token/lookup-self', token, remoteAddress, charge }),
+    );
+    assert.equal(charge.owner[0] !== 'anonymous', isOwn);
+    assert.equal((await findOwner(node.vault.core, token, remoteAddress)) !== undefined, isOwn);
+  }
 });

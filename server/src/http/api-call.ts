@@ -85,7 +85,7 @@ export function createApiCalls(deps: {
   isStarting(): boolean;
   readonly pace: () => Pace;
   /** The owner of a valid token. */
-  readonly ownerOf?: ((token: string) => Promise<Owner | undefined>) | undefined;
+  readonly ownerOf?: ((token: string, address: string) => Promise<Owner | undefined>) | undefined;
   readonly forwarder: Forwarder;
   /** Forwards to the cluster that this one has switched over to. */
   readonly toSuccessor: Forwarder;
@@ -101,7 +101,9 @@ export function createApiCalls(deps: {
   const identify = async ({ request, client, charge }: ApiCall): Promise<void> => {
     if (charge.isIdentified) return;
     const token = tokenOf({ headers: request.headersDistinct });
-    charge.identify((token && (await deps.ownerOf?.(token))) || anonymous('bodies', client.address));
+    charge.identify(
+      (token && (await deps.ownerOf?.(token, client.address))) || anonymous('bodies', client.address),
+    );
     if (request.destroyed && !request.complete) throw new BodyAborted('client closed the connection');
   };
   /** A response to a write is relayed even beyond the share, because the write has run. */

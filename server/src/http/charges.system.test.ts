@@ -172,3 +172,23 @@ test('a caller that uses all connections gives way to others, however many token
   for (let count = 0; count < 2 * connectionsMax; count++) await connect(`large/${count}`);
   assert.deepEqual([await ask(earlier.client, 'small/a'), await ask(later.client, 'small/b')], [200, 200]);
 });
+
+test('a full listener ends neither a slow upload nor a running request while a larger caller has connections to spare', async () => {
+  const finish = Promise.withResolvers<typeof OK>();
+  await using edge = await chargedEdge(256 * MIB, {
+    connectionsMax: 40,
+    handle: async ({ path }) => (path === 'slow' ? finish.promise : OK),
+  });
+  using clients = new DisposableStack();
+  const running = clients.use(new RawClient(edge.port));
+  running.send(['GET /v1/slow HTTP/1.1', 'Host: x', '']);
+  const uploading = clients.use(beginBody(edge.port, 100_000, VALID));
+  await until(() => edge.front.inFlight() === 2);
+  for (let count = 0; count < 38; count++) clients.use(beginBody(edge.port, 100));
+  await until(() => edge.front.inFlight() === 40);
+  await pause(2100);
+  assert.equal((await post(edge.port, '{}'))?.status, 200);
+  finish.resolve(OK);
+  uploading.socket.write(`${' '.repeat(99_998)}}`);
+  assert.deepEqual([(await running.answer())?.status, (await uploading.answer())?.status], [200, 200]);
+});

@@ -1,13 +1,11 @@
 /**
  * Limits the connections of all listeners together, so that they never use the descriptors that storage, audit and replication
- * need. When the pool is full, a new connection evicts one whose client is slow to send its body or to read its response, one
- * that has never carried a request, one that has been idle for a while, or one of the caller that has the most. Otherwise one
- * client could keep everyone else out.
+ * need. When the pool is full, a new connection evicts an unused one, or one of the caller that has the most. Otherwise one client
+ * could keep everyone else out.
  */
 import type { Socket } from 'node:net';
 import type { Clock, Log } from '@holdfast/core/base/env';
 import { Shares } from '@holdfast/core/base/shares';
-import { SNAPSHOT_PATHS } from '../snapshot/upload.ts';
 import type { HttpSocket } from './list-method.ts';
 
 /** How long a used connection is safe from eviction, because clients reuse it, ms. */
@@ -57,11 +55,10 @@ export class ConnectionPool {
   admit(socket: Socket): void {
     if (this.isFull()) {
       this.#warnOfLimit();
-      const inUse = () => this.#longIdle() ?? this.#ofLargestCaller();
+      const inUse = () => this.#longIdle() ?? this.#ofLargestCaller() ?? this.#stalled();
       const [silent] = this.#silent.keys();
       const longest =
-        this.#stalled() ??
-        (this.#silent.size < SILENT_FRACTION * this.#open.size ? (inUse() ?? silent) : (silent ?? inUse()));
+        this.#silent.size < SILENT_FRACTION * this.#open.size ? (inUse() ?? silent) : (silent ?? inUse());
       if (longest === undefined) {
         socket.destroy();
         return;
@@ -121,11 +118,11 @@ export class ConnectionPool {
     return this.#open.size - this.#upgraded.size - before(this.#silent) - before(this.#idle);
   }
 
-  /** Closes up to `count` connections that are stalled, long idle or the largest caller's, to free capacity on another thread. */
+  /** Closes up to `count` connections that are long idle or the largest caller's, to free capacity on another thread. No running request loses its response. */
   closeIdle(count: number): void {
     for (let closed = 0; closed < count; closed++) {
-      const socket = this.#stalled() ?? this.#longIdle() ?? this.#ofLargestCaller();
-      if (socket === undefined) return;
+      const socket = this.#longIdle() ?? this.#ofLargestCaller();
+      if (socket === undefined || (this.#busy.has(socket) && !waitsForClient(socket))) return;
       this.#leave(socket);
       socket.destroy();
     }
@@ -148,9 +145,7 @@ export class ConnectionPool {
     const before = this.#clock.monotonic() - STALLED_MS;
     for (const [socket, since] of this.#busy) {
       if (since > before) break;
-      const request = socket._httpMessage?.req;
-      if (request === undefined || carriesSnapshot(socket)) continue;
-      if (!request.complete || socket.writableLength > 0) return socket;
+      if (waitsForClient(socket)) return socket;
     }
     return undefined;
   }
@@ -160,14 +155,12 @@ export class ConnectionPool {
     return first !== undefined && this.#clock.monotonic() - first[1] >= IDLE_MS ? first[0] : undefined;
   }
 
-  /** A connection of the caller that has the most: an idle one if there is any, and otherwise the one that has been busy longest. */
+  /** A connection of the caller that has the most: an idle one, or else one that waits for its client, or else any. */
   #ofLargestCaller(): Socket | undefined {
     const at = this.#clock.monotonic();
     if (at - this.#surplus.at >= LARGEST_MS) {
-      const used: HttpSocket[] = [
-        ...this.#idle.keys(),
-        ...[...this.#busy.keys()].filter((one) => !carriesSnapshot(one)),
-      ].reverse();
+      const busy = Object.groupBy(this.#busy.keys(), (one) => (waitsForClient(one) ? 'client' : 'server'));
+      const used = [...this.#idle.keys(), ...(busy.client ?? []), ...(busy.server ?? [])].reverse();
       this.#surplus = { sockets: surplusOf(used), at };
     }
     const { sockets } = this.#surplus;
@@ -201,10 +194,10 @@ export class ConnectionPool {
   }
 }
 
-/** The last of `sockets` that belong to the caller with the most, and that it can spare. A connection belongs to the caller of its latest response. */
+/** The last of `sockets` that belong to the caller with the most, and that it can spare. A connection belongs to the caller of its latest request. */
 function surplusOf(sockets: readonly HttpSocket[]): Socket[] {
   const shares = new Shares();
-  const ownerOf = (socket: HttpSocket) => socket.owner ?? ['anonymous'];
+  const ownerOf = (socket: HttpSocket) => socket.charge?.owner ?? ['anonymous'];
   for (const socket of sockets) shares.change(ownerOf(socket), 1);
   // A tenant cannot hide its connections among many tokens: the level above counts when no caller below it has many.
   for (let owner = shares.largest(); owner.length > 0; owner = owner.slice(0, -1)) {
@@ -216,7 +209,6 @@ function surplusOf(sockets: readonly HttpSocket[]): Socket[] {
   return [];
 }
 
-/** The transfer of a snapshot takes long, and has its own limit, so it is never evicted. */
-function carriesSnapshot(socket: HttpSocket): boolean {
-  return SNAPSHOT_PATHS.has(socket._httpMessage?.req.url ?? '');
+function waitsForClient(socket: HttpSocket): boolean {
+  return socket._httpMessage?.req.complete === false || socket.writableLength > 0;
 }

@@ -79,6 +79,22 @@ test('requests in a row share one connection to the active node', async (t) => {
   assert.equal(reuse.mock.callCount(), 2);
 });
 
+test('bodies that never arrive at a standby node hold a bounded number of slots on the active node', async () => {
+  const lead: Lead = { active: undefined };
+  await using active = await openNode(lead, material, { front: { forwardedBodiesMax: 3 } });
+  await using standby = await openNode(lead, material);
+  lead.active = active;
+  using clients = new DisposableStack();
+  const ended = Array.from({ length: 4 }, () => {
+    const client = clients.use(new RawClient(standby.edge.port));
+    client.send(['POST /v1/a HTTP/1.1', 'Host: x', 'Transfer-Encoding: chunked', ''], '1\r\n{\r\n');
+    return client.answer();
+  });
+  await Promise.race(ended);
+  assert.equal(active.edge.front.inFlight(), 3);
+  assert.equal((await exchange(standby.edge.port, 'POST', '/v1/a', { body: '{}' }))?.status, 200);
+});
+
 test('a request that this node serves itself is not forwarded', async () => {
   const lead: Lead = { active: undefined };
   await using active = await openNode(lead, material);

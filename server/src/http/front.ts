@@ -8,6 +8,7 @@
 
 import { anonymous, Charge, type Charges } from '@holdfast/core/base/charge';
 import type { Entropy, Log, Metrics } from '@holdfast/core/base/env';
+import { FORWARDED_BODIES_MAX } from '@holdfast/core/base/limits';
 import type { Pace } from '@holdfast/core/base/pace';
 import { badRequest, notFound, Refusal } from '@holdfast/core/base/refusal';
 import { OverShare, type Owner } from '@holdfast/core/base/shares';
@@ -15,12 +16,14 @@ import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/
 import { errorResult, internalError } from '@holdfast/core/requests/kernel/response/respond';
 import type { Archive } from '@holdfast/core/storage/archive/archive';
 import { packSnapshot } from '../snapshot/pack.ts';
+import { hasSnapshotBody } from '../snapshot/upload.ts';
 import {
   type ApiCall,
   type ApiCalls,
   type Client,
   createApiCalls,
   type Declined,
+  hasSmallBody,
   relayedBytes,
 } from './api-call.ts';
 import { BodyAborted } from './body.ts';
@@ -77,9 +80,10 @@ export type FrontDeps = Start & {
   /** This thread's budgets for the memory and the steps of requests. */
   readonly charges: Charges;
   /** The owner of a valid token. Absent on a request worker, which hands over a body that anonymous callers have no room for. */
-  readonly ownerOf?: (token: string) => Promise<Owner | undefined>;
+  readonly ownerOf?: (token: string, address: string) => Promise<Owner | undefined>;
   /** Event subscriptions on this node's listeners. Absent on a request worker, which hands them over. */
   readonly subscribersMax?: number;
+  readonly forwardedBodiesMax?: number;
   /** Present on a request worker. */
   readonly worker?: {
     /** Whether the worker attempts this request. If not, it goes to the main thread before its body is read. `path` is canonical. */
@@ -123,6 +127,19 @@ export function createFront(deps: FrontDeps): Front {
   let closing = false;
   /** Streamed responses that never end by themselves. */
   const endlessResponses = new Set<HttpResponse>();
+  /** Responses to forwarded requests whose bodies are streamed, oldest first. No connection pool bounds those. */
+  const forwardedBodies = new Set<HttpResponse>();
+  const awaitForwardedBody = (request: HttpRequest, response: HttpResponse): void => {
+    const [oldest] = forwardedBodies;
+    if (oldest !== undefined && forwardedBodies.size >= (deps.forwardedBodiesMax ?? FORWARDED_BODIES_MAX)) {
+      forwardedBodies.delete(oldest);
+      oldest.destroy();
+    }
+    forwardedBodies.add(response);
+    const forget = () => forwardedBodies.delete(response);
+    request.once('end', forget);
+    response.once('close', forget);
+  };
   const streams = new EventStreams(deps.log, deps.metrics);
   const capacityRefusal = (ingress: Ingress): HttpResult | undefined => {
     if (closing) return refusalResult(new Refusal(503, 'the server is shutting down'));
@@ -150,6 +167,7 @@ export function createFront(deps: FrontDeps): Front {
     const extra: Record<string, string> = { ...deps.nodeHeaders() };
     const mistake = hostHeaderError(request);
     const charge = new Charge(charges, ingress.client.address);
+    (request.socket as HttpSocket).charge = charge;
     const releaseInFlight = (): void => {
       requestsInFlight.give(1);
       charge.release();
@@ -175,7 +193,6 @@ export function createFront(deps: FrontDeps): Front {
         if (refusal !== undefined) return send(refusal);
         releaseInFlightEarly();
       }
-      (request.socket as HttpSocket).owner = charge.owner;
       charge.settle('relayed' in answer ? relayedBytes(answer.relayed) : unsentBytes(answer));
       // A snapshot can still fail, and is counted once it is packed.
       if ('relayed' in answer) countStatus(answer.relayed.statusCode ?? 502);
@@ -225,6 +242,8 @@ export function createFront(deps: FrontDeps): Front {
     charge.hold();
     response.on('close', releaseInFlight);
     charge.raise('head', headBytes(request));
+    if (ingress.believed !== undefined && !hasSmallBody(request) && !hasSnapshotBody(request))
+      awaitForwardedBody(request, response);
     if (mistake !== undefined) {
       send(refusalResult(badRequest(mistake)));
       return;

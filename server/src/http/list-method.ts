@@ -8,15 +8,15 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { Owner } from '@holdfast/core/base/shares';
+import type { Charge } from '@holdfast/core/base/charge';
 
 /** Node's error for bytes that its parser rejected. */
 type ParseError = Error & { readonly code?: string; readonly rawPacket?: Buffer };
 /** Node's HTTP server attaches the response to its socket until the response is finished. */
 export type HttpSocket = Socket & {
   readonly _httpMessage?: ServerResponse | null;
-  /** The caller that was charged for the latest response. */
-  owner?: Owner;
+  /** The account of the latest request. */
+  charge?: Charge;
 };
 
 /** Each method that Node's parser rejects, with the substitute (`shown`) that the parser gets in its place. */

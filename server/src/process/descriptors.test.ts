@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { descriptorLimit, lowLimitWarning, shareDescriptors } from './descriptors.ts';
+import { FORWARDED_BODIES_MAX } from '@holdfast/core/base/limits';
+import { descriptorLimit, lowLimitWarning, requestsInFlightMaxOf, shareDescriptors } from './descriptors.ts';
 
 test('whatever the limit is, connections leave descriptors for storage, audit and replication', () => {
   for (const limit of [40, 64, 256, 1024, 4096, 20_000, 1_048_576]) {
@@ -18,4 +19,11 @@ test('a low limit gets a warning with what it allows, and a usual one does not',
   );
   assert.equal(lowLimitWarning(65_536, shareDescriptors(65_536, 1)), undefined);
   assert.ok(descriptorLimit() > 0);
+});
+
+test('requests that wait for their clients cannot take every slot, with any number of listeners', () => {
+  for (const listeners of [1, 2, 5]) {
+    const shares = shareDescriptors(1_048_576, listeners);
+    assert.ok(requestsInFlightMaxOf(shares) > shares.connections + FORWARDED_BODIES_MAX);
+  }
 });

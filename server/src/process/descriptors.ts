@@ -1,6 +1,11 @@
 /** Divides the file descriptors that this process may open. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { HANDSHAKES_MAX, HTTP_CONNECTIONS_MAX, LINKS_MAX } from '@holdfast/core/base/limits';
+import {
+  HANDSHAKES_MAX,
+  HTTP_CONNECTIONS_MAX,
+  HTTP_REQUESTS_IN_FLIGHT_MAX,
+  LINKS_MAX,
+} from '@holdfast/core/base/limits';
 
 export type DescriptorShares = {
   /** Client connections of all listeners together. */
@@ -65,6 +70,11 @@ export function shareDescriptors(limit: number, listeners: number, workers = 0):
 /** The limit on event subscribers, which leaves a quarter of the connections to requests. */
 export function subscribersMaxOf({ connections }: DescriptorShares): number {
   return (connections * 3) / 4;
+}
+
+/** The limit on requests in flight. It exceeds the connections, or clients that stall could take every slot before the pool evicts one. */
+export function requestsInFlightMaxOf({ connections }: DescriptorShares): number {
+  return HTTP_REQUESTS_IN_FLIGHT_MAX + Math.max(0, connections - HTTP_CONNECTIONS_MAX);
 }
 
 /** A warning for the log if the limit leaves few connections for clients. */

@@ -13,7 +13,9 @@ export type PluginAccess = Exclude<Access, 'dr-operation'>;
  * one slash.
  */
 export function pathBelow(mount: MountEntry, { operation, path }: Request): string {
-  return (operation === 'list' ? `${withoutSlashes(path)}/` : path).slice(pathInNamespace(mount).length);
+  return (operation === 'list' ? `${withoutTrailingSlashes(path)}/` : path).slice(
+    pathInNamespace(mount).length,
+  );
 }
 
 /**
@@ -25,7 +27,7 @@ export function accessAt(
   mount: MountEntry,
   path: string,
 ): PluginAccess {
-  if (isAmong(root, path) || isAmong(root, withoutSlashes(path))) return 'sudo';
+  if (isAmong(root, path) || isAmong(root, withoutTrailingSlashes(path))) return 'sudo';
   if (!isAmong(unauthenticated, path)) return 'token';
   return mount.table === 'auth' ? 'login' : 'unauthenticated';
 }
@@ -45,8 +47,4 @@ function matches(pattern: string, path: string): boolean {
       ? given[at]?.startsWith(segment)
       : segment === '+' || segment === given[at],
   );
-}
-
-function withoutSlashes(path: string): string {
-  return withoutTrailingSlashes(path);
 }

@@ -5,14 +5,16 @@
  * Callers with and without a token have separate budgets, and one source gets half of a budget. So a flood from one address hides
  * neither the failed logins of another, nor what a token was denied.
  */
+
+import { callerNetwork } from '../../base/cidr.ts';
 import type { Clock } from '../../base/env.ts';
 import { RecentlyUsed } from '../../base/recently-used.ts';
 import { ownerOf } from '../../base/shares.ts';
 import type { AuditRecord } from './broker.ts';
 
 /** The characters of a full budget, some 10,000 refusals, and the time in which an empty one refills: 20 refusals a second. */
-export const REFUSALS_LENGTH_MAX: number = 16 * 1024 * 1024;
-export const REFUSALS_REFILL_MS = 512_000;
+const REFUSALS_LENGTH_MAX: number = 16 * 1024 * 1024;
+const REFUSALS_REFILL_MS = 512_000;
 const SOURCES_MAX = 4096;
 /** The sources that one summary names. */
 const NAMED_SOURCES_MAX = 32;
@@ -67,6 +69,7 @@ export class RefusalBudget {
 }
 
 function sourceOf({ caller, request }: AuditRecord): string {
-  if (caller === undefined) return request.remoteAddress;
-  return `token of ${ownerOf(caller.token.namespace)[0] ?? `root at ${request.remoteAddress}`}`;
+  const address = callerNetwork(request.remoteAddress);
+  if (caller === undefined) return address;
+  return `token of ${ownerOf(caller.token.namespace)[0] ?? `root at ${address}`}`;
 }

@@ -65,7 +65,7 @@ const PART_BYTES = 48;
 /** Memory that loading a policy takes, even if there is none of that name. */
 const NAME_BYTES = 600;
 /** The memory of all policies of one caller: about half a million rules. The cache of derived values holds no more for one. */
-export const CALLER_POLICIES_BYTES_MAX: number = 64 * 1024 * 1024;
+const CALLER_POLICIES_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /**
  * The Acl of the named policies for `identity`. Names without a policy grant nothing. `root` counts only alone, as a root token

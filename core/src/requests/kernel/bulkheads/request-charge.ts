@@ -3,6 +3,7 @@
  * anybody could use up a tenant's share with requests that are denied.
  */
 import { anonymous, COPIES } from '../../../base/charge.ts';
+import { inRanges } from '../../../base/cidr.ts';
 import { jsonLength } from '../../../base/json-text.ts';
 import { withDeadline } from '../../../base/scope.ts';
 import { type Owner, ownerOf } from '../../../base/shares.ts';
@@ -23,12 +24,14 @@ const LOOKUP_MS_MAX = 1000;
 /** Requests without a token that operators send, such as a scrape of the metrics. */
 const OPERATORS: Owner = ['operators'];
 
-/** Returns the owner of a token before its request is read, or undefined if this node cannot tell that it is valid. */
-export async function findOwner(core: Core, token: string): Promise<Owner | undefined> {
+/** Returns the owner of a token before its request is read, or undefined if this node cannot tell that it is valid at `address`. */
+export async function findOwner(core: Core, token: string, address: string): Promise<Owner | undefined> {
   const entry = await withDeadline(core.env.timers, LOOKUP_MS_MAX, 'the token lookup took too long', () =>
     core.store.read((tx) => lookupToken(tx, tokenDeps(core), token)),
   ).catch(() => undefined);
-  return entry && ownerOfToken(entry);
+  if (entry === undefined || (entry.boundCidrs.length > 0 && !inRanges(address, entry.boundCidrs)))
+    return undefined;
+  return ownerOfToken(entry);
 }
 
 /** Charges a request without a valid token. */

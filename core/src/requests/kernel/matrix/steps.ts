@@ -5,6 +5,7 @@
 
 import type { Endpoint } from '@holdfast/api';
 import { AssertionError, assert } from '../../../base/assert.ts';
+import { anonymous } from '../../../base/charge.ts';
 import { inRanges } from '../../../base/cidr.ts';
 import { Jobs } from '../../../base/jobs.ts';
 import { isWithin, relativeTo } from '../../../base/namespace.ts';
@@ -86,8 +87,10 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   metrics.sample('vault.token.lookup', found - begun);
   if (entry === undefined) return chargeAnonymous(pass.request);
   charge?.identify(ownerOfToken(entry));
-  if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs, stepMeter(charge)))
-    return chargeAnonymous(pass.request);
+  if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs, stepMeter(charge))) {
+    charge?.identify(anonymous('responses', remoteAddress));
+    return undefined;
+  }
   const caller = await callerOf(tx, pass.core.memory, entry, token, pass.core.env, charge);
   const loaded = clock.monotonic();
   // Policies are loaded together, so each gets an equal share of the time.

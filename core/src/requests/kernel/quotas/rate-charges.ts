@@ -82,16 +82,15 @@ export async function chargesOf(
 
 /** Returns the charges for a request whose namespace cannot be looked up: the root's limit for the path as it was sent. */
 export function plainCharges({ config, root }: RateRules, request: Request): readonly Charge[] {
-  const limit = applicableQuota(root.covering({ namespaceId: undefined, path: bare(request.path) }), '');
+  const limit = applicableQuota(
+    root.covering({ namespaceId: undefined, path: withoutTrailingSlashes(request.path) }),
+    '',
+  );
   return limit === undefined || isExempt(config, request) ? [] : [chargeOf(undefined, limit, request, '')];
 }
 
-function bare(path: string): string {
-  return withoutTrailingSlashes(path);
-}
-
 function startsWithAny(path: string, prefixes: readonly string[] = []): boolean {
-  const asked = bare(path);
+  const asked = withoutTrailingSlashes(path);
   return prefixes.some((prefix) => asked.startsWith(prefix));
 }
 
@@ -129,7 +128,7 @@ async function limitsAt(
   const covering = ({ path, spelling }: { readonly path: string; readonly spelling?: unknown }) =>
     index.covering({
       namespaceId: request.namespace?.id,
-      path: bare(namespacePath(request.namespace) + path),
+      path: withoutTrailingSlashes(namespacePath(request.namespace) + path),
       caselessIn: spelling === undefined ? undefined : found && mountPathOf(request, found),
     });
   const own = covering(canonical ?? request);

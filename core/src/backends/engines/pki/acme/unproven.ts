@@ -8,8 +8,7 @@
  *   -   A proven account is never refused or deleted here, and neither is an order that has not expired.
  *   -   An item is deleted only to make room, because clients register long before their first order.
  */
-import { toHex } from '../../../../base/bytes.ts';
-import { addressBytes } from '../../../../base/cidr.ts';
+import { callerNetwork } from '../../../../base/cidr.ts';
 import type { Env } from '../../../../base/env.ts';
 import { RefusalWithHeaders } from '../../../../base/refusal.ts';
 import { availableShare } from '../../../../base/shares.ts';
@@ -99,7 +98,7 @@ async function count(view: Tx, caller: Caller, name: Name, units: number): Promi
   const now = caller.external.env.clock.now();
   const stored = await shardOf(view, name);
   const old = stored.find((item) => isSame(item, name));
-  const source = old?.source ?? sourceOf(caller.remoteAddress);
+  const source = old?.source ?? callerNetwork(caller.remoteAddress);
   let items = stored.filter((item) => item !== old);
   while (units > (old?.units ?? 0)) {
     const held = total(items.filter((item) => item.source === source));
@@ -154,12 +153,6 @@ function total(items: readonly Item[]): number {
 
 function unitsOf(account: Account): number {
   return Math.ceil(JSON.stringify(account).length / UNIT_CHARACTERS);
-}
-
-/** An IPv4 address, or the /64 of an IPv6 address, since one host may use all of that. */
-function sourceOf(address: string): string {
-  const bytes = addressBytes(address);
-  return bytes === undefined ? '' : toHex(bytes.slice(0, 8));
 }
 
 function rateLimited(): RefusalWithHeaders {
