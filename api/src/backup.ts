@@ -140,6 +140,8 @@ export type BackupRestored = {
   readonly sealed?: boolean;
   /** The backup has a root key that this cluster never had: none of its data is kept, and its tokens stop working. */
   readonly replaced?: true;
+  /** With `replaced`: those of `warnings` that are about the backup itself. */
+  readonly notices?: readonly string[];
   /** What a dry run has not checked, what the stranded set of a restore lacks, or that earlier key shares apply again. */
   readonly warnings?: readonly string[];
 };

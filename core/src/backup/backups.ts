@@ -386,12 +386,14 @@ export class Backups {
     const restored = await deps.replication.restore({ file, force, keepsKeys, givenKeys, seal });
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
+    const notices = replaced ? [...ofChoice, ...restored.risks] : [];
     if (sealed || replaced)
       return {
         ...response,
         sealed,
         ...(replaced && { replaced }),
-        warnings: replaced ? [...ofChoice, TOKEN_REPLACED] : [],
+        ...(notices.length > 0 && { notices }),
+        warnings: replaced ? [...notices, TOKEN_REPLACED] : [],
       };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())

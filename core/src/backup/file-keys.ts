@@ -3,6 +3,7 @@
  * a wrapped root key. The last file may end after a root key rotation that is later than the restored time, so that the keys of
  * that time cannot decrypt them. An earlier file supplies them then.
  */
+import { REPORTS_PREFIX } from '../replication/operations/reports/store.ts';
 import { newestFirst, type StateRead } from '../storage/archive/read.ts';
 import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
 import { rootKeyInfoIn } from '../storage/barrier/root-keys.ts';
@@ -32,6 +33,11 @@ export class FileKeys {
     const stored = await restored.begin().get(ROOT_KEYS_KEY);
     const info = stored && rootKeyInfoIn(stored);
     const newest = [info?.id, ...(info?.retired ?? [])].find((id) => this.#byRootKey.has(id));
-    return this.#byRootKey.get(newest) ?? this.#last;
+    const keys = this.#byRootKey.get(newest) ?? this.#last;
+    const full = this.#byRootKey.get(undefined);
+    // Only a full backup has the reports.
+    const reports =
+      keys === full ? [] : (full?.own.filter(({ key }) => key.startsWith(REPORTS_PREFIX)) ?? []);
+    return { ...keys, own: [...keys.own, ...reports] };
   }
 }

@@ -53,6 +53,8 @@ export interface DrObserver {
    * obstacle clears.
    */
   wouldFailOver(outage: Outage): void;
+  /** Identifies the signed reports of this cluster, for a heartbeat. */
+  reportsDigest(): string;
   readonly handleRpc: RpcHandler;
   /** The role has stopped because the node is being sealed. Storage is still open. */
   stopped(): Promise<void>;

@@ -25,6 +25,7 @@ export class ObserverSlot implements DrObserver {
   readonly failoverObstacle: DrObserver['failoverObstacle'] = () => this.#attached().failoverObstacle();
   readonly failOver: DrObserver['failOver'] = (claim) => this.#attached().failOver(claim);
   readonly wouldFailOver: DrObserver['wouldFailOver'] = (outage) => this.#attached().wouldFailOver(outage);
+  readonly reportsDigest: DrObserver['reportsDigest'] = () => this.#attached().reportsDigest();
   readonly handleRpc: DrObserver['handleRpc'] = (...call) => this.#attached().handleRpc(...call);
   readonly stopped: DrObserver['stopped'] = () => this.#attached().stopped();
 

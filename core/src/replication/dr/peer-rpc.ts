@@ -7,6 +7,7 @@
  */
 
 import type { LastFailover, Observation } from '@holdfast/api/auto-failover';
+import type { SignedReport } from '@holdfast/api/report';
 import { type Bytes, EMPTY } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import {
@@ -34,6 +35,9 @@ import type { Peer } from './rows.ts';
  * replication set's keys, so a token alone cannot install key shares of its choice.
  */
 export type CarriedRekey = { readonly rekey: string; readonly proof: string };
+
+/** The names of the signed reports that the sender has, and some that the receiver lacks. */
+export type ReportsMessage = { readonly held: readonly string[]; readonly offered: readonly SignedReport[] };
 
 /**
  * A request to another cluster. `introduce` asks for its identity, epoch and peers, `enroll` for an activation token, and
@@ -73,6 +77,7 @@ export type PeerRequest =
   /** A former primary names the secondaries that it has revoked, each by the fingerprint of its first certificate. */
   | { readonly kind: 'revocations'; readonly pins: readonly string[] }
   | { readonly kind: 'observations'; readonly observations: readonly Observation[] }
+  | ({ readonly kind: 'reports' } & ReportsMessage)
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */
   | { readonly kind: 'lost-rekey'; readonly isOpen: boolean; readonly time: number | undefined }
   | { readonly kind: 'carry-rekey'; readonly token: string; readonly carried: CarriedRekey }
@@ -98,6 +103,7 @@ export type PeerResponses = {
     | { readonly refused: string };
   readonly revocations: null;
   readonly observations: null;
+  readonly reports: ReportsMessage;
   readonly 'lost-rekey': null;
   readonly 'carry-rekey': { readonly lacking: readonly string[] };
   readonly ready: null;

@@ -19,6 +19,7 @@ import { Reindexer } from './maintenance/reindex.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
 import { PerformanceMonitor } from './performance/monitor.ts';
 import { ReadinessChecker } from './readiness/checker.ts';
+import { Reports } from './reports/reports.ts';
 import { Gauges } from './status/gauges.ts';
 import { PrimaryLocator } from './status/locator.ts';
 import { StatusReader } from './status/reader.ts';
@@ -36,6 +37,7 @@ export type Operations = {
   readonly status: StatusReader;
   readonly locator: PrimaryLocator;
   readonly workflows: Workflows;
+  readonly reports: Reports;
   readonly autoFailover: FailoverDriver;
   readonly reindexer: Reindexer;
   readonly merkle: MerkleChecker;
@@ -66,7 +68,8 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
   const status = new StatusReader(dr, { peers, readiness, reindexer, autoFailover });
   const locator = new PrimaryLocator(dr, deps.outside, peers, status);
   const roleChanges = new RoleChanges();
-  const workflows = new Workflows({ dr, roleChanges, history, hooks, peers, readiness, locator });
+  const reports: Reports = new Reports(dr, () => workflows.runningId());
+  const workflows = new Workflows({ dr, roleChanges, history, hooks, peers, readiness, locator, reports });
   const monitor = new PerformanceMonitor(performance, locator, deps);
   const components: readonly Component[] = [
     history,
@@ -79,6 +82,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     autoFailover,
     gauges,
     monitor,
+    reports,
   ];
 
   const observer: DrObserver = {
@@ -86,6 +90,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
       for (const component of components) await component.start(sealed);
       // A storage that accepts no writes must not prevent the start.
       await adoptLegacyPromotion(dr).catch(() => undefined);
+      reports.changed();
     },
     async stopped() {
       for (const component of components.toReversed()) await component.stop();
@@ -95,20 +100,22 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
       readiness.roleStarting();
       autoFailover.roleStarting();
       scrubber.wake();
+      reports.changed();
       if (dr.state.row().mode === 'secondary') peers.refresh();
     },
     secondaryConnected() {
       readiness.secondaryConnected();
       peers.refresh();
     },
-    secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello),
+    secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello).finally(() => reports.changed()),
     secondaryRevoked: (clusterId) => peers.forget(clusterId),
     event: (kind, level, text) => history.record(kind, level, text),
     isTestingForFailover: () => autoFailover.isTesting(),
     failoverObstacle: () => autoFailover.obstacle(),
     failOver: (claim) => autoFailover.failOver(claim),
     wouldFailOver: (outage) => autoFailover.observe(outage),
-    handleRpc: createRpcHandler({ dr, peers, readiness, roleChanges }),
+    reportsDigest: () => reports.digest(),
+    handleRpc: createRpcHandler({ dr, peers, readiness, roleChanges, reports }),
   };
   return {
     observer,
@@ -120,6 +127,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     locator,
     autoFailover,
     workflows,
+    reports,
     reindexer,
     merkle,
     monitor,

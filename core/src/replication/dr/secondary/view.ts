@@ -45,6 +45,8 @@ export type SecondaryView = {
   readonly roundTripMs: number;
   /** The link load as of the last pong. Undefined for a primary of 0.4.0 or earlier. */
   readonly load?: LinkLoad | undefined;
+  /** The digest of the primary's signed reports as of the last pong. Undefined if it has none. */
+  readonly primaryReports?: string | undefined;
   readonly clockSkewMs: number;
   readonly primaryClusterId: string | undefined;
   readonly primaryClusterName: string | undefined;

@@ -43,7 +43,7 @@ import type { WorkflowParts } from './parts.ts';
 const PRIMARY = 'sys/replication/dr/primary';
 const UNKNOWN_SECONDARY = 'it does not know this secondary';
 
-type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'roleChanges'>;
+type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'reports' | 'roleChanges'>;
 
 export function createRpcHandler(parts: Parts): RpcHandler {
   // A role change waits for this connection to end, so the connection must not wait for the change.
@@ -91,6 +91,9 @@ async function dispatch(
       if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
       await addObservations(dr, request.observations);
       return null;
+    case 'reports':
+      if ((await callerOf(dr, from)) === undefined) throw badRequest(UNKNOWN_SECONDARY);
+      return parts.reports.answer(request);
     case 'lost-rekey':
       await noteLostRekey(dr, peerPin(dr.deps.env, from), request);
       return null;

@@ -81,8 +81,13 @@ export class Workflows {
     return this.#parts.roleChanges.isRunning() || this.#parts.dr.forwarding.overlaps();
   }
 
+  /** The run that a request is working on now. */
+  runningId(): number | undefined {
+    return this.#runningId;
+  }
+
   /**
-   * Returns the reports, newest first. `namesHolders` adds the display name of the token that started each run. The check of the
+   * Returns the reports of this cluster's runs, newest first. `namesHolders` adds the display name of the token that started each run. The check of the
    * public address may take seconds, so no workflow waits for it.
    */
   reports(check?: 'with the public address', namesHolders = false): Promise<readonly Report[]> {
@@ -146,6 +151,7 @@ export class Workflows {
       if (lastHead !== undefined) await awaitFormerPrimary(this.#parts.dr);
     } finally {
       this.#runningId = undefined;
+      this.#parts.reports.changed();
     }
   }
 

@@ -44,7 +44,10 @@ export function nextSteps(run: Run): string {
 }
 
 /** Returns the text that ends a run with `-rebuild`. The kind `restore` means that both sites were rebuilt from a backup. */
-export function rebuildSummary(run: Run, { kind, primary, restoredTo, failover }: Rebuild): string {
+export function rebuildSummary(
+  run: Run,
+  { kind, primary, restoredTo, notices = [], failover }: Rebuild,
+): string {
   const { description, call } = run.options;
   const [a, b] = (primary === 0 ? description.sites : description.sites.toReversed()).map(({ name }) => name);
   const lines = [
@@ -53,6 +56,7 @@ export function rebuildSummary(run: Run, { kind, primary, restoredTo, failover }
       ? [
           `\nThe data is as of ${restoredTo ?? 'the backup'}. So are its key shares, passwords and tokens: what was revoked`,
           'later is valid again. See docs/rebuild.md#after-a-restore.',
+          ...notices.map((notice) => `\nWARNING: ${notice}`),
           `\nOn-call token: ${run.pathOf(LAYOUT.onCallToken)}`,
           description.witness &&
             failover?.mode !== 'on' &&

@@ -36,6 +36,8 @@ export type Rebuild = {
   /** The point in time of a restore request that was sent and may have succeeded. */
   requested?: string | undefined;
   restoredTo?: string;
+  /** What the restore has said about the backup. */
+  notices?: readonly string[] | undefined;
   /** The settings of automatic failover that the rebuild has turned off. */
   failover?: Reported<
     Pick<

@@ -45,7 +45,9 @@ export async function restore(
     rebuild.time = time;
     // The restored cluster has another ID.
     delete state.clusterId;
-    rebuild.restoredTo = (await sendRestore(primary, rebuild, backup, time)).restored_to;
+    const { restored_to, notices } = await sendRestore(primary, rebuild, backup, time);
+    rebuild.restoredTo = restored_to;
+    rebuild.notices = notices;
     run.save();
   }
   if (rebuild.requested !== time)
@@ -103,6 +105,11 @@ async function sendRestore(
     if (error.body.includes('is being restored')) throw new Pending(reasonOf(error));
     if (time !== '' && error.body.includes('no backup covers'))
       throw new Failure(2, `${error.message.trimEnd()}\n\nGive another -time, or -time=latest.`);
+    if (error.body.includes('choose the lineage'))
+      throw new Failure(
+        2,
+        `${error.message.trimEnd()}\n\nRun the command again with -lineage and one of these.`,
+      );
     if (!error.body.includes('do not open the backup')) throw error;
     const hint = staleSharesHint(run);
     if (hint) throw new Failure(2, `${error.message.trimEnd()}\n\n${hint}`);
