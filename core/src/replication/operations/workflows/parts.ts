@@ -8,7 +8,6 @@ import type { PeerRegistry } from '../facts/peer-registry.ts';
 import type { ClusterHistory } from '../history/history.ts';
 import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
-import type { Reports } from '../reports/reports.ts';
 import type { PrimaryLocator } from '../status/locator.ts';
 import type { RoleChanges } from './role-changes.ts';
 
@@ -18,7 +17,8 @@ export type WorkflowParts = {
   readonly hooks: Hooks;
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;
-  readonly reports: Reports;
+  /** Is told when a run has ended, to sign its report. */
+  readonly reports: { changed(): void };
   readonly roleChanges: RoleChanges;
   readonly locator: PrimaryLocator;
 };

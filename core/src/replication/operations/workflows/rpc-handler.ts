@@ -38,12 +38,15 @@ import { addObservations, currentFailover } from '../auto-failover/records.ts';
 import { applyRevocations } from '../auto-failover/revocations.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { clusterNameOf } from '../facts/words.ts';
+import type { Reports } from '../reports/reports.ts';
 import type { WorkflowParts } from './parts.ts';
 
 const PRIMARY = 'sys/replication/dr/primary';
 const UNKNOWN_SECONDARY = 'it does not know this secondary';
 
-type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'reports' | 'roleChanges'>;
+type Parts = Pick<WorkflowParts, 'dr' | 'peers' | 'readiness' | 'roleChanges'> & {
+  readonly reports: Reports;
+};
 
 export function createRpcHandler(parts: Parts): RpcHandler {
   // A role change waits for this connection to end, so the connection must not wait for the change.
