@@ -54,6 +54,7 @@ import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, RoleChangePlan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { lossesWith, type RestoreLosses, storeLosses } from '../restore-losses.ts';
+import { unreportedNote, unresolvedIn, unresolvedText } from '../restore-notes.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
@@ -163,7 +164,9 @@ export class Restorer {
     return this.#runExclusively(() =>
       withStaged(dr, async (ledger, adopt) => {
         await fill(ledger);
-        await putOwn(ledger, [restoreNote(ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
+        const time = dr.deps.env.clock.now();
+        const unreported = unreportedNote({ kind: 'conversion', time, head: ledger.head() });
+        await putOwn(ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
         mustAllow(dr.state.role(), 'restore');
         await dr.witness.onlyIfDisarmed(RESTORING, () => seal(adopt));
       }),
@@ -193,6 +196,7 @@ export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
 
 async function restore(dr: Dr, options: Restore): Promise<Restored> {
   let crossesRotation = false;
+  let unresolved: number | undefined;
   const { shares, notes } = await withStaged(dr, async (ledger, adopt) => {
     const sha256 = (message: Bytes) => dr.deps.env.crypto.sha256(message);
     const { file } = options;
@@ -201,10 +205,12 @@ async function restore(dr: Dr, options: Restore): Promise<Restored> {
       : file.read((state) => readState(ledger, sha256, state)));
     const rotation = rotationOf(dr.deps.barrier);
     crossesRotation = rotation !== undefined && rotation !== (await rotatedKeyIdOf(ledger));
+    unresolved = unresolvedIn(taken.own);
     return install(dr, { ledger, read: taken, adopt, ...seals }, options);
   });
   const risks = [
     ...notes,
+    ...(shares === 'of-another-cluster' && unresolved !== undefined ? [unresolvedText(unresolved)] : []),
     ...(shares === 'restored' ? [EARLIER_SHARES] : []),
     ...(crossesRotation && shares !== 'of-another-cluster' ? [EARLIER_SECRETS] : []),
   ];
@@ -326,7 +332,9 @@ async function restoreInPlace(
       await continueAfter(env, ledger, staged.ledger);
       await reencryptUnderCurrentKey(env, barrier, stagedBarrier, shares);
       await copyOwnEntries(ledger, staged.ledger);
-      await putOwn(staged.ledger, [restoreNote(ledger, env.clock.now()), RESTORED_KEYS]);
+      const time = env.clock.now();
+      const unreported = unreportedNote({ kind: 'in-place', time, head, replacedIndex: ledger.head().index });
+      await putOwn(staged.ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
       await options.hooks.preserve(stagedBarrier);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await stagedBarrier.takeKeysOf(barrier);
@@ -462,7 +470,9 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
     staged.ledger,
     own.filter(({ key }) => !(isMember && key === CLUSTER_KEY)),
   );
-  await putOwn(staged.ledger, [restoreNote(staged.ledger, dr.deps.env.clock.now()), RESTORED_KEYS]);
+  const time = dr.deps.env.clock.now();
+  const unreported = unreportedNote({ kind: 'copy', time, head, unresolved: unresolvedIn(own) });
+  await putOwn(staged.ledger, [restoreNote(staged.ledger, time), unreported, RESTORED_KEYS]);
   if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
   await stageSeal(dr, staged, options.givenKeys);
   mustAllow(dr.state.role(), 'restore');
