@@ -198,6 +198,11 @@ export type Endpoint = {
   readonly revokes?: 'token' | 'certificate';
   /** The operation extends a token or a lease. The client would learn of its loss only at the old expiry: see `lossless_renewals`. */
   readonly renews?: true;
+  /**
+   * It creates a token, or is a step of a login. A client can repeat that, so semi-synchronous replication does not delay it. An
+   * operation with `access: 'login'` needs no such mark.
+   */
+  readonly logsIn?: true;
 };
 
 /** Declares an endpoint; keeps the literal types, from which a handler's fields are inferred. */

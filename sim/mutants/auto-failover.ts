@@ -88,7 +88,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'keys-pass-the-loss-gate',
     file: 'replication/dr/keys/key-guard.ts',
-    find: 'this.#deps.guard.awaitLossGate(Math.max(0, ...indexes))',
+    find: 'this.#deps.guard.awaitLossGate(this.#lastIndexOf(entries))',
     replace: 'Promise.resolve(true)',
     breaks: 'a new key is used before the secondary has it',
     profile: 'witness-races',

@@ -39,7 +39,7 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   {
     name: 'a-repeated-deletion-does-not-wait',
     file: 'requests/kernel/durability/await-secondaries.ts',
-    find: '(pass.admitted || assertsState(pass))',
+    find: 'pass.admitted || assertsState(pass)',
     replace: 'pass.admitted',
     breaks: 'a no-op deletion is acknowledged without waiting for secondaries',
     profile: 'synchronous',

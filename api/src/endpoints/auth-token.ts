@@ -68,6 +68,7 @@ tokens.`;
 export const tokenCreate = declare({
   backend: 'token',
   path: 'create',
+  logsIn: true,
   synopsis: 'Creates a token.',
   description: CREATE_DESCRIPTION,
   fields: CREATE_FIELDS,
@@ -77,6 +78,7 @@ export const tokenCreate = declare({
 export const tokenCreateOrphan = declare({
   backend: 'token',
   path: 'create-orphan',
+  logsIn: true,
   synopsis: 'Creates an orphan token.',
   description: 'Creates a token that is not revoked with the calling one. Otherwise the same as create.',
   fields: CREATE_FIELDS,
@@ -86,6 +88,7 @@ export const tokenCreateOrphan = declare({
 export const tokenCreateWithRole = declare({
   backend: 'token',
   path: 'create/{role_name}',
+  logsIn: true,
   synopsis: 'Creates a token with a role.',
   description: `Creates a token whose policies, parent, type and TTLs are constrained by a role. The role's policy
 rules replace the rule that a child can only have its parent's policies.`,

@@ -208,6 +208,7 @@ const AUTHORIZE = {
 export const identityOidcAuthorize = declare({
   backend: 'identity',
   path: 'oidc/provider/{name}/authorize',
+  logsIn: true,
   synopsis: 'Creates an authorization code for the entity of the caller.',
   description: `The Web UI calls this for the user whom a client has sent there. The code can be used once, within
 five minutes, on the cluster that created it.`,
@@ -231,6 +232,7 @@ five minutes, on the cluster that created it.`,
 export const identityOidcProviderToken = declare({
   backend: 'identity',
   path: 'oidc/provider/{name}/token',
+  logsIn: true,
   synopsis: 'Exchanges an authorization code for an ID token and an access token.',
   description: `A confidential client authenticates by HTTP Basic, or by client_id and client_secret. A public client
 sends client_id and code_verifier.`,

@@ -206,6 +206,7 @@ const CLIENT_NONCE = {
 export const jwtOidcAuthUrl = declare({
   backend: 'jwt',
   path: 'oidc/auth_url',
+  logsIn: true,
   synopsis: 'Starts an OIDC login.',
   description: `Returns the authorization URL. It is empty if the role does not allow the redirect URI: see the
 server log.`,
@@ -222,6 +223,7 @@ server log.`,
 export const jwtOidcCallback = declare({
   backend: 'jwt',
   path: 'oidc/callback',
+  logsIn: true,
   synopsis: 'Completes an OIDC login.',
   description: `Returns a token for the state and code from the issuer's redirect. Each state is single-use and
 valid for 10 minutes.`,

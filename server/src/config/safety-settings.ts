@@ -1,5 +1,5 @@
 /**
- * Reads the safety settings of the `replication` stanza: synchronous replication (`durability`), the write lease (the `fence`
+ * Reads the safety settings of the `replication` stanza: what a write waits for (`durability`), the write lease (the `fence`
  * block), the grace period of leases and tokens after a failover, and the timing of a switchover.
  */
 import { SECONDARIES_MAX } from '@holdfast/core/base/limits';
@@ -52,12 +52,13 @@ export function readFence(reader: BlockReader): WriteLeaseSettings | undefined {
     : { secondaries, ttlMs, ...(stopReads?.value && { stopsReads: true }) };
 }
 
-function readDurability(reader: BlockReader): number | undefined {
+function readDurability(reader: BlockReader): SafetySettings['durability'] | undefined {
   const given = reader.string('durability');
   if (given === undefined) return undefined;
+  if (given.value.trim().toLowerCase() === 'semi-sync') return 'semi-sync';
   const secondaries = parseDurability(given.value);
   if (secondaries === undefined)
-    reader.findings.problem(given.place, `"durability" must be ${DURABILITY_FORMS}`);
+    reader.findings.problem(given.place, `"durability" must be "semi-sync", ${DURABILITY_FORMS}`);
   return secondaries;
 }
 

@@ -82,3 +82,9 @@ export function watchKeys(world: World): KeyWatch {
     },
   };
 }
+
+/** The k of the servers' `remote:k`, or 0. */
+export function requiredSecondaries({ scenario }: World): number {
+  const durability = scenario.safety?.durability;
+  return typeof durability === 'number' ? durability : 0;
+}

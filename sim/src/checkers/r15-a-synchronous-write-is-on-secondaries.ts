@@ -2,14 +2,14 @@ import type { Fact } from '../world/history.ts';
 import { type Operation, writes } from '../world/operations.ts';
 import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
-import { lastWrite, watchHolders } from './key-facts.ts';
+import { lastWrite, requiredSecondaries, watchHolders } from './key-facts.ts';
 
 export const R15: Invariant = {
   id: 'R15',
   sentence:
     'A success with `durability=remote:k` means that k secondaries have the write on disk, unless the response reports a suspension.',
   watch(world) {
-    const wanted = world.scenario.safety?.durability ?? 0;
+    const wanted = requiredSecondaries(world);
     if (wanted === 0) return {};
     const { committed, besides } = watchHolders(world);
     return {

@@ -3,7 +3,7 @@ import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
 import { dataOf, type Reply, succeeded, warningsOf } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Invariant } from './checker.ts';
-import { lastWrite, watchHolders, watchKeys } from './key-facts.ts';
+import { lastWrite, requiredSecondaries, watchHolders, watchKeys } from './key-facts.ts';
 
 export const R34: Invariant = {
   id: 'R34',
@@ -12,7 +12,7 @@ export const R34: Invariant = {
   watch(world) {
     // With a witness R51 watches the keys.
     if (!world.scenario.keys || world.scenario.witness) return {};
-    const wanted = world.scenario.safety?.durability ?? 0;
+    const wanted = requiredSecondaries(world);
     const { committed, besides } = watchHolders(world);
     const keys = watchKeys(world);
 

@@ -30,8 +30,8 @@ export interface DrProtection {
   /** Whether a DR secondary is receiving WAL entries now. */
   isFollowed(): boolean;
   /**
-   * Resolves when these writes are durable enough for this cluster to rely on them itself. Writes under synchronous mode, and key
-   * material, must first reach the DR secondaries (R34).
+   * Resolves when these writes are durable enough for this cluster to rely on them itself. They wait for the DR secondaries as
+   * their writers do, and key material as its users do (R34).
    */
   awaitDurable(writes: Writes, signal: Signal): Promise<void>;
   /** Resolves when `holds` returns true, or after `ms`. It is checked at each acknowledgement of a DR secondary, and at `wake`. */
@@ -57,7 +57,7 @@ type DrSecondary = {
 type Writes = {
   readonly keys: readonly string[] | undefined;
   readonly last: Pick<Head, 'index' | 'time'>;
-  /** Returns the durability that the mounts of these keys require. Called only in synchronous mode. */
+  /** Returns the durability that the mounts of these keys require. Not called while nothing can wait. */
   demandsOf(keys: readonly string[]): Promise<readonly DurabilityDemand[]>;
 };
 
@@ -91,7 +91,7 @@ export function createDrProtection({ deps, state, guard, keys: keyGuard }: DrPar
       })),
     isFollowed: () => guard.following().length > 0,
     async awaitDurable({ keys, last, demandsOf }, signal) {
-      if ((await guard.mostWanted()) > 0) {
+      if ((guard.isSemiSynchronous && guard.semiSync.isAwaiting) || (await guard.mostWanted()) > 0) {
         const demands = await (keys === undefined ? guard.strictest() : demandsOf(keys));
         await orAborted(guard.awaitOutcome(demands, last), signal);
       }

@@ -39,6 +39,7 @@ export type SessionFacts = {
   readonly drMode: DrMode;
   /** Whether every write needs the write lease or the confirmation of DR secondaries. */
   readonly guardsAll: boolean;
+  readonly isSemiSynchronous: boolean;
   readonly performanceMode: ReturnType<Core['replication']['performance']['mode']>;
   readonly setId: string;
   /** Whether a failed commit ends this node's leadership. */
@@ -96,7 +97,7 @@ export type WriterCalls = {
   hasFailedLogins(attempt: Attempt): Promise<boolean>;
   /** This call and the next forward to `WriteGuard`, which enforces write durability. */
   admit(demands: readonly DurabilityDemand[]): Promise<void>;
-  confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined>;
+  confirm(demands: readonly DurabilityDemand[], isRepeatable?: boolean): Promise<string | undefined>;
   /**
    * Waits until the DR secondaries have confirmed any new key material among these storage keys. `unprotected` names what they
    * have not confirmed, without waiting.

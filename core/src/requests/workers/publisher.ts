@@ -166,6 +166,7 @@ export class Publisher {
       head: barrier.ledger.head(),
       epochs: core.epochs(),
       guardsAll: replication.guard.guardsAll,
+      isSemiSynchronous: replication.guard.isSemiSynchronous,
       performanceMode: replication.performance.mode(),
       setId: replication.performance.setId(),
       hasLeaderLease: core.ha.leaseLeftMs !== undefined,

@@ -167,10 +167,11 @@ function replicationOf({ writer, state, facts, backends, isCurrent }: WorkerCore
     }),
     guard: withWriterFallback<Replication['guard']>({
       guardsAll: facts.guardsAll,
+      isSemiSynchronous: facts.isSemiSynchronous,
       // The grant of the workers ends with the write lease.
       guardsReads: false,
       admit: (demands) => writer.call('admit', demands),
-      confirm: (demands) => writer.call('confirm', demands),
+      confirm: (demands, isRepeatable) => writer.call('confirm', demands, isRepeatable),
     }),
     keys: withWriterFallback<Replication['keys']>({
       get isIdle() {

@@ -96,7 +96,7 @@ export function writerCalls(
     checkLeases: (leases, path) => leaseQuotas.reserve(leases, [], path),
     hasFailedLogins: async (attempt) => core.lockout.hasFailures(attempt),
     admit: (demands) => replication.guard.admit(demands),
-    confirm: (demands) => replication.guard.confirm(demands),
+    confirm: (demands, isRepeatable) => replication.guard.confirm(demands, isRepeatable),
     beforeUse: (read, demand) => replication.keys.beforeUse(read, demand),
     unprotected: (read) => replication.keys.unprotectedAmong(read),
   };

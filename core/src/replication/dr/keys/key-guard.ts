@@ -26,6 +26,7 @@ import type { SessionView } from '../primary/session-view.ts';
 import { readRole } from '../role-store.ts';
 import type { PrimaryRow, RoleRow } from '../rows.ts';
 import { sessionsHolding } from '../safety/quorum.ts';
+import { SEMI_SYNC_TIMEOUT_MS } from '../safety/semi-sync.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import {
   type DurabilityDemand,
@@ -47,8 +48,6 @@ import {
 } from './notes.ts';
 import { KEY_TEXT } from './texts.ts';
 
-/** How long asynchronous mode waits for a connected secondary: several round trips around the world, with a disk sync. */
-const BRIEF_WAIT_MS = 1000;
 /** Storage keys in one note. A restored transit key may have thousands of versions. */
 const KEYS_PER_NOTE_MAX = 256;
 const NAMES_PER_NOTE_MAX = 16;
@@ -209,7 +208,7 @@ export class KeyGuard {
     return true;
   }
 
-  /** Waits as asynchronous mode does. Returns whether a secondary has every key, or there is none that could be promoted. */
+  /** Waits as a semi-synchronous write does. Returns whether a secondary has every key, or there is none that could be promoted. */
   async areReplicated(): Promise<boolean> {
     if (this.isIdle || !(await this.members()).some(({ isSecondary }) => isSecondary)) return true;
     return (
@@ -351,7 +350,7 @@ export class KeyGuard {
     const demands = await this.#demandsOf(note);
     // A rekey is admitted by its ceremony, before that spends the key holders' shares. So is a rotation.
     if (!opensEpoch && sealNote === undefined && !this.#admitted.has(tx)) await guard.admit(demands);
-    const isSynchronous = demands.some(({ secondaries = guard.settings.durability }) => secondaries > 0);
+    const isSynchronous = guard.wanted(demands, true) > 0;
     const members = membersOf(row, await listSecondaries(tx));
     // No note is needed if no other cluster could take over. A former primary counts as such a cluster, except for the keyring
     // that the promotion itself writes.
@@ -426,9 +425,13 @@ export class KeyGuard {
 
   /** Key material passes the loss gate of automatic failover as if `max_loss` were 0. */
   #surviveFailover(entries: readonly Unconfirmed[]): Promise<boolean> {
+    return this.#deps.guard.awaitLossGate(this.#lastIndexOf(entries));
+  }
+
+  /** A secondary that has this WAL entry has every key of `entries` that a request may have seen. */
+  #lastIndexOf(entries: readonly Unconfirmed[]): number {
     const head = this.#deps.barrier.ledger.head().index;
-    const indexes = entries.map(({ writers, index = 0 }) => (writers > 0 ? head : index));
-    return this.#deps.guard.awaitLossGate(Math.max(0, ...indexes));
+    return Math.max(0, ...entries.map(({ writers, index = 0 }) => (writers > 0 ? head : index)));
   }
 
   /** Waits for confirmations, and returns the entries that still lack secondaries. `from` is when the wait began. */
@@ -441,11 +444,17 @@ export class KeyGuard {
     const wanted = Math.max(required, 1);
     const lacks = ({ writers, index, holders }: Unconfirmed) =>
       writers > 0 || (index !== undefined && holders.size < wanted);
-    const canCome = guard.following().length >= wanted;
-    const left = (ms: number) => from + ms - env.clock.monotonic();
-    const synchronousMs = canCome ? guard.settings.durabilityTimeoutMs : left(RECONNECT_GRACE_MS);
-    const asynchronousMs = canCome ? left(BRIEF_WAIT_MS) : 0;
-    await this.#waiters.until(() => !entries.some(lacks), required > 0 ? synchronousMs : asynchronousMs);
+    if (required > 0) {
+      const graceMs = from + RECONNECT_GRACE_MS - env.clock.monotonic();
+      const ms = guard.following().length >= required ? guard.settings.durabilityTimeoutMs : graceMs;
+      await this.#waiters.until(() => !entries.some(lacks), ms);
+    } else if (guard.semiSync.isAwaiting && entries.some(lacks)) {
+      await this.#waiters.until(
+        () => entries.every(({ writers }) => writers === 0),
+        SEMI_SYNC_TIMEOUT_MS / 4,
+      );
+      await guard.semiSync.wait(this.#lastIndexOf(entries));
+    }
     return entries.filter(lacks);
   }
 

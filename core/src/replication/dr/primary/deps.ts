@@ -24,7 +24,7 @@ export type PrimaryDeps = {
   readonly network: ReplicationNetwork;
   readonly row: () => PrimaryRow;
   readonly store: Pick<RoleStore, 'amendIn'>;
-  readonly guard: Pick<WriteGuard, 'recount' | 'wake'>;
+  readonly guard: Pick<WriteGuard, 'mode' | 'recount' | 'wake'>;
   /** Returns what the next heartbeat reply requests of a secondary, such as a grant of the write lease. */
   readonly ask: PrimarySide['pongRequest'];
   readonly keys: Pick<KeyGuard, 'wake'>;

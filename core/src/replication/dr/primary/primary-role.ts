@@ -71,6 +71,7 @@ export class DrPrimaryRole {
 
   async start(): Promise<void> {
     const { deps, keys, guard, store } = this.#parts;
+    guard.begin();
     await this.#beginStartupCheck();
     this.#check.watch();
     if (deps.otherAddresses !== undefined) {

@@ -126,6 +126,7 @@ export class DrServer {
     const { id } = admitted.secondary;
     const sender = this.#senderOf(new Session(env, channel, 'secondary', signal), admitted);
     await this.sessions.serve(sender, async () => (await secondaryByPin(barrier, pin))?.id === id);
+    this.#deps.guard.wake();
   }
 
   #senderOf(session: Session<Frame>, admitted: Admitted): WalSender {
@@ -138,6 +139,7 @@ export class DrServer {
       hello: admitted.hello,
       files: this.#files.connect(id),
       ask: this.#deps.ask,
+      mode: () => guard.mode(id),
       // A grant of the write lease outlives its connection.
       leaseAsked: this.sessions.view(id)?.leaseAsked,
       keyProofs,

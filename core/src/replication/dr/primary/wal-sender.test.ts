@@ -50,6 +50,7 @@ async function keepsLog(first: Frame): Promise<void> {
     ledger: a.ledger,
     files: new FileServer(a.env, a.ledger, createScope()).connect('m'),
     ask: () => ({ leaseMs: undefined }),
+    mode: () => ({ mode: 'async', since: 0 }),
     leaseAsked: undefined,
     isStrict: () => false,
     sealReport: () => undefined,

@@ -42,6 +42,7 @@ import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
+import type { DurabilityMode } from '../safety/semi-sync.ts';
 import { TEXT } from '../texts.ts';
 import type { PongRequest } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';
@@ -69,6 +70,8 @@ export type WalSenderDeps = {
   readonly files: FileConnection;
   /** Returns what the next pong asks of this secondary, such as a grant of the write lease. */
   readonly ask: (to: SessionView) => PongRequest;
+  /** Returns the durability mode for this secondary. */
+  readonly mode: () => DurabilityMode;
   /** When the write lease that this secondary last granted, in its previous session, was requested. */
   readonly leaseAsked: LeaseRequest | undefined;
   readonly keyProofs?: QuorumSubmissions | undefined;
@@ -332,6 +335,7 @@ export class WalSender implements Sender<SessionView> {
       leaseMs: asked.leaseMs,
       failover: asked.failover,
       load: this.#load,
+      durability: this.#deps.mode(),
       keyProof: keyProofs?.latest(),
       seal: sealReport(),
       verified: this.#verification.answer(ping.verifyRequest),

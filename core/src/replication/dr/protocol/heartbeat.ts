@@ -13,6 +13,7 @@ import {
   list,
   number,
   type Of,
+  oneOf,
   optional,
   shown,
   signed,
@@ -69,6 +70,12 @@ const PING = frame(11, 'ping', {
 });
 export type Ping = Of<typeof PING>;
 
+/** How the primary acknowledges writes with respect to this secondary, and since when by its own clock. */
+const DURABILITY_MODE = struct({
+  mode: oneOf('durability mode', ['async', 'semi-sync', 'sync']),
+  since: number,
+});
+
 const PONG = frame(12, 'pong', {
   sequence: number,
   time: number,
@@ -85,6 +92,7 @@ const PONG = frame(12, 'pong', {
   verified: appended(VERIFIED, undefined),
   failover: appended(optional(FAILOVER_TERMS), undefined),
   load: appended(optional(LINK_LOAD), undefined),
+  durability: appended(optional(DURABILITY_MODE), undefined),
 });
 export type Pong = Of<typeof PONG>;
 

@@ -8,9 +8,9 @@ const LEASE = { writeLease: { secondaries: 1, ttlMs: 4000 } };
 const put = (site: Site, name = 'x') => site.send('update', `kv/data/${name}`, { data: { v: 1 } });
 const head = (site: Site) => site.vault.core.barrier.ledger.head().index;
 
-test('with both options off a write waits for no secondary, and neither header nor status mentions them', async () => {
-  const { sites, a, b } = await Sites.pair();
-  await sites.part(a, b);
+test('with the durability local a write waits for no secondary, and has no header', async () => {
+  const { sites, a, b } = await Sites.pair({ durability: 0 });
+  sites.network.hold(a.address, b.address);
   const { status, durability } = await put(a);
   assert.deepEqual([status, durability], [200, undefined]);
   assert.deepEqual([await a.status('durability'), await a.status('write_lease')], [undefined, undefined]);
@@ -45,7 +45,7 @@ test('a synchronous write is acknowledged by a secondary, in doubt if that is si
 });
 
 test('a mount has a durability of its own, which its leases share', async () => {
-  const { sites, a, b } = await Sites.pair({ durabilityTimeoutMs: 200 });
+  const { sites, a, b } = await Sites.pair({ durability: 0, durabilityTimeoutMs: 200 });
   for (const durability of ['remote:0', 'remote', 'remote:1.5', 'remote:129', 'yes']) {
     assert.equal(
       (await a.send('update', 'sys/mounts/accounts/tune', { durability })).status,
@@ -211,7 +211,7 @@ test('a suspension spares a mount that has its secondaries, and those that it do
 });
 
 test('the revocation of a token is as durable as the mounts that issue credentials, unless token/ says local', async () => {
-  const { a } = await Sites.pair();
+  const { a } = await Sites.pair({ durability: 0 });
   const revoked = async () => {
     const token = (await a.write('auth/token/create')).text('auth.client_token');
     const first = await a.write('auth/token/revoke', { token });

@@ -1,4 +1,4 @@
-/** The settings of the write lease and of synchronous mode. By default both are off, and replication is asynchronous. */
+/** The settings of durability and of the write lease. By default replication is semi-synchronous, without a write lease. */
 export type WriteLeaseSettings = {
   readonly secondaries: number;
   readonly ttlMs: number;
@@ -7,8 +7,11 @@ export type WriteLeaseSettings = {
 };
 
 export type SafetySettings = {
-  /** How many secondaries must have a write before the primary acknowledges it, unless the mount overrides this. */
-  readonly durability: number;
+  /**
+   * How many secondaries must have a write before the primary acknowledges it, unless the mount overrides this. `semi-sync`
+   * requires none, and waits for those that are caught up.
+   */
+  readonly durability: number | 'semi-sync';
   readonly durabilityTimeoutMs: number;
   /**
    * Suspends synchronous mode at a promotion. A promoted cluster has no secondaries, so it would otherwise refuse every
@@ -27,7 +30,7 @@ export type SafetySettings = {
 };
 
 export const SAFETY_DEFAULTS: SafetySettings = {
-  durability: 0,
+  durability: 'semi-sync',
   durabilityTimeoutMs: 5000,
   suspendOnPromotion: true,
   writeLease: undefined,

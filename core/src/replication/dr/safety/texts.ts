@@ -1,4 +1,4 @@
-/** Messages about the write lease and synchronous mode. */
+/** Messages about the write lease and durability. */
 import { goDuration } from '../../../base/time.ts';
 
 const REMEDY = 'Reconnect the secondaries, or continue without them: "holdfast operator dr safety -suspend"';
@@ -30,6 +30,12 @@ export const SAFETY_TEXT = {
     `this mount has durability remote:${wanted}, and this cluster is not a DR primary. Nothing was written. Enable replication, or tune the mount with durability=local`,
   unconfirmed: (holding: number, wanted: number, ms: number) =>
     `durability remote:${wanted} was not reached: ${holding} of ${wanted} secondaries confirmed the write within ${goDuration(ms)}. ${IN_DOUBT}`,
+  semiSync: {
+    complete: 'the secondary has caught up: replication to it is semi-synchronous',
+    timeout:
+      'the secondary did not confirm a write in time: replication to it is asynchronous until it catches up',
+    disconnected: 'the secondary is not following: replication to it is asynchronous until it catches up',
+  },
   blocked: (why: string) => `${why} ${REMEDY}.`,
   nothingToSuspend: 'this cluster has neither a write lease nor synchronous mode to suspend',
   suspendedByPromotion:

@@ -1,6 +1,7 @@
 /**
- * Enforces synchronous mode and the write lease: what a primary needs from its secondaries before it accepts a write, and before
- * it acknowledges one. Secondaries renew the lease with grants. With automatic failover there is also the loss gate, which delays
+ * Enforces durability and the write lease: what a primary needs from its secondaries before it accepts a write, and before
+ * it acknowledges one. Semi-synchronous replication only delays a write, whereas synchronous mode may refuse it.
+ * Secondaries renew the lease with grants. With automatic failover there is also the loss gate, which delays
  * a response while a failover could lose more than `max_loss` of writes. A suspension lets the primary write without its
  * secondaries until they have caught up.
  *
@@ -13,6 +14,7 @@
 
 import type { Env } from '../../../base/env.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { rfc3339 } from '../../../base/time.ts';
 import { Wakeup } from '../../../base/wakeup.ts';
 import { durabilityText, synchronousMounts } from '../../../model/mounts/durability.ts';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
@@ -26,6 +28,7 @@ import { TEXT } from '../texts.ts';
 import { type FailoverSettings, promisesRenewals } from '../witness/settings.ts';
 import type { LeaseWitness } from './lease-witness.ts';
 import { activeGrants, followingSessions, type LeaseGrant, sessionsHolding } from './quorum.ts';
+import { type DurabilityMode, SemiSync } from './semi-sync.ts';
 import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
 
@@ -76,6 +79,10 @@ export type WriteGuardDeps = {
 
 export class WriteGuard {
   readonly settings: SafetySettings;
+  /** It runs under every setting, because key material always waits. */
+  readonly semiSync: SemiSync;
+  /** How many secondaries the server's own setting requires. */
+  readonly #secondaries: number;
   readonly #deps: WriteGuardDeps;
   readonly #waiters: Wakeup;
   /**
@@ -92,6 +99,8 @@ export class WriteGuard {
   /** The level at which the present shortage was reported. */
   #reported: 'warn' | 'error' | undefined;
   #ending = false;
+  /** When this node began to serve as the primary, or a suspension ended. */
+  #since = 0;
   #isHeld = false;
   /** Monotonic. Until then a synchronous write waits for the demoted primary, rather than use the suspension. */
   #expectedUntil = Number.NEGATIVE_INFINITY;
@@ -100,12 +109,49 @@ export class WriteGuard {
     this.#deps = deps;
     this.#waiters = new Wakeup(deps.env.timers);
     this.settings = deps.settings;
+    const { durability } = deps.settings;
+    this.#secondaries = durability === 'semi-sync' ? 0 : durability;
+    this.semiSync = new SemiSync({
+      env: deps.env,
+      head: () => deps.barrier.ledger.head(),
+      sessions: deps.sessions,
+      changed: (secondary, change) => {
+        if (!this.isSemiSynchronous) return;
+        const level = change === 'timeout' ? 'warn' : 'info';
+        deps.env.log.named('replication').write(level, SAFETY_TEXT.semiSync[change], { secondary });
+      },
+    });
+  }
+
+  /** Call it at the start of a primary's role. */
+  begin(): void {
+    this.#since = this.#deps.env.clock.now();
+    this.semiSync.begin();
+  }
+
+  /** Whether this is a primary that is configured for semi-synchronous replication, whatever its mode is now. */
+  get isSemiSynchronous(): boolean {
+    return this.settings.durability === 'semi-sync' && this.#isPrimary();
+  }
+
+  /** On a primary: the mode of the mounts that have no durability of their own, for the secondary `id` or for the cluster. */
+  mode(id?: string): DurabilityMode {
+    // This also lets an idle secondary return, for key material too.
+    const semiSync = this.semiSync.mode(id);
+    if (this.isSemiSynchronous) return semiSync;
+    if (this.#secondaries === 0) return { mode: 'async', since: this.#since };
+    const suspension = this.suspension();
+    return suspension === undefined || suspension.mounts?.length === 0
+      ? { mode: 'sync', since: this.#since }
+      : { mode: 'async', since: suspension.time };
   }
 
   /** Whether the configuration, automatic failover or an export puts a condition on every write. Otherwise only a mount can. */
   get guardsAll(): boolean {
-    const { durability, writeLease } = this.settings;
-    return durability > 0 || writeLease !== undefined || this.#failover() !== undefined || this.#isHeld;
+    const { writeLease } = this.settings;
+    return (
+      this.#secondaries > 0 || writeLease !== undefined || this.#failover() !== undefined || this.#isHeld
+    );
   }
 
   /** `stop_reads`: reads need the write lease too. */
@@ -153,11 +199,13 @@ export class WriteGuard {
 
   /**
    * Call it after a commit. Waits for the secondaries, and returns the durability of the WAL up to the head, for the response
-   * header. Throws UnconfirmedWrite 504 if that is not reached.
+   * header. Throws UnconfirmedWrite 504 if that is not reached. A write that `isRepeatable`, such as a login, is exempt from
+   * semi-synchronous replication.
    */
-  async confirm(demands: readonly DurabilityDemand[]): Promise<string | undefined> {
-    if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return undefined;
+  async confirm(demands: readonly DurabilityDemand[], isRepeatable = false): Promise<string | undefined> {
     const { index } = this.#deps.barrier.ledger.head();
+    const semiSync = isRepeatable ? undefined : this.#awaitSemiSync(demands, index);
+    if (!this.guardsAll && demands.every(({ secondaries }) => secondaries === undefined)) return semiSync;
     const failover = this.#failover();
     if (failover === undefined && !this.mayWrite()) throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     const wanted = this.wanted(demands);
@@ -166,13 +214,27 @@ export class WriteGuard {
     const durability = await this.#awaitDurability(required, index);
     if (failover !== undefined) {
       const renewal = promisesRenewals(failover) ? demands[0]?.renewal : undefined;
+      // The two waits overlap. The gate may close meanwhile, so it is passed again.
+      if (semiSync !== undefined) await Promise.all([semiSync, this.confirmWithinLoss(index)]);
       if (renewal !== 'alone') await this.confirmWithinLoss(index);
       if (renewal && !(await this.awaitLossGate(this.#deps.witness?.()?.requiredForRenewal(index) ?? index)))
         throw this.#unconfirmed(SAFETY_TEXT.beyondLoss);
       if (!(await this.#untilWitnessed(() => this.mayWrite())) || !this.mayWrite())
         throw this.#unconfirmed(SAFETY_TEXT.leaseLapsedMeanwhile);
     }
+    const reached = await semiSync;
+    if (wanted === 0) return reached ?? durability;
     return required === wanted ? durability : `${durability}; wanted=${durabilityText(wanted)}`;
+  }
+
+  /** Resolves with the value of the response header. Undefined if semi-synchronous replication does not cover `demands`. */
+  #awaitSemiSync(demands: readonly DurabilityDemand[], index: number): Promise<string> | undefined {
+    if (!this.isSemiSynchronous || demands.every(({ secondaries }) => secondaries === 0)) return undefined;
+    return this.semiSync
+      .wait(index)
+      .then(
+        ({ holders, mode, since }) => `${durabilityText(holders)}; mode=${mode}; since=${rfc3339(since)}`,
+      );
   }
 
   /**
@@ -237,9 +299,11 @@ export class WriteGuard {
     { index, time }: Pick<Head, 'index' | 'time'>,
   ): Promise<void> {
     const { env, sessions, settings } = this.#deps;
+    const semiSync = this.#awaitSemiSync(demands, index);
     const required = await this.required(demands);
     const leftMs = settings.durabilityTimeoutMs - Math.max(0, env.clock.now() - time);
     await this.#waiters.until(() => sessionsHolding(sessions(), index).length >= required, leftMs);
+    await semiSync;
   }
 
   /** Resolves when `holds` returns true, which is checked at each `wake`, or after `ms`. */
@@ -347,8 +411,8 @@ export class WriteGuard {
   async suspensionAtPromotion(planned: boolean): Promise<Suspension | undefined> {
     this.#awaitsOutage = false;
     this.#awaitsGrants = false;
-    const { suspendOnPromotion, durability } = this.settings;
-    if (!suspendOnPromotion || (durability === 0 && (await this.mostWanted()) === 0)) return undefined;
+    if (!this.settings.suspendOnPromotion || (this.#secondaries === 0 && (await this.mostWanted()) === 0))
+      return undefined;
     if (planned) this.#expectedUntil = this.#deps.env.clock.monotonic() + RECONNECT_GRACE_MS;
     return { reason: 'promotion', time: this.#deps.env.clock.now() };
   }
@@ -376,6 +440,7 @@ export class WriteGuard {
   async resume(): Promise<void> {
     if (this.suspension() === undefined) return;
     await this.#store(undefined);
+    if (this.#secondaries > 0) this.#since = this.#deps.env.clock.now();
     this.wake();
     this.#deps.report(
       'safety-resumed',
@@ -411,8 +476,9 @@ export class WriteGuard {
     this.wake();
   }
 
-  /** Call it when a secondary has confirmed WAL entries or granted the lease. */
+  /** Call it when a secondary has confirmed WAL entries, granted the lease or disconnected. */
   wake(): void {
+    this.semiSync.review();
     this.#waiters.wake();
     // After a failure the next review tries again, and reports it.
     if (this.suspension() !== undefined && !this.#awaitsOutage) this.#endSuspension().catch(() => undefined);
@@ -439,8 +505,8 @@ export class WriteGuard {
   }
 
   /** How many secondaries `demands` require, ignoring any suspension. */
-  wanted(demands: readonly DurabilityDemand[]): number {
-    const ofServer = this.#isPrimary() ? this.settings.durability : 0;
+  wanted(demands: readonly DurabilityDemand[], isPrimary = this.#isPrimary()): number {
+    const ofServer = isPrimary ? this.#secondaries : 0;
     return demands.reduce((most, { secondaries = ofServer }) => Math.max(most, secondaries), 0);
   }
 

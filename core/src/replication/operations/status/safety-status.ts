@@ -39,6 +39,7 @@ function leaseStatus(lease: WriteLease): WriteLeaseStatus {
 }
 
 async function durabilityStatus(guard: WriteGuard, required: number): Promise<DurabilityStatus> {
+  const { durability } = guard.settings;
   const following = guard.following().map(({ id }) => id);
   const unsuspended = following.length >= required ? 'ok' : 'blocked';
   const suspension = guard.suspension();
@@ -46,7 +47,7 @@ async function durabilityStatus(guard: WriteGuard, required: number): Promise<Du
   const isBlocked = suspension?.mounts !== undefined && (await guard.blockage()) !== undefined;
   return {
     state: suspension === undefined ? unsuspended : isBlocked ? 'blocked' : 'suspended',
-    default: durabilityText(guard.settings.durability),
+    default: durability === 'semi-sync' ? durability : durabilityText(durability),
     required_secondaries: required,
     following: following.sort(),
     timeout_ms: guard.settings.durabilityTimeoutMs,

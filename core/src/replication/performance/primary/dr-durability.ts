@@ -3,7 +3,7 @@
  * it receives, so nothing is sent before this cluster would rely on it itself:
  *
  *   key material         waits until DR replication lets this cluster use it (invariant R34); in synchronous mode that may last as long as the DR outage
- *   a synchronous write  waits until the DR secondaries have it, or its writer was told that they do not
+ *   any other write      waits until the DR secondaries have it, or its writer has stopped waiting for them
  *   everything           waits until the startup check for a newer primary has ended (invariant R8), and is not sent while `stop_reads` is in effect
  */
 

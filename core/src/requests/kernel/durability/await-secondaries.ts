@@ -1,14 +1,14 @@
 /**
- * Decides which requests must wait for the DR secondaries, under a write lease or in synchronous mode. The write guard admits
- * such a request before its commit, and confirms afterwards that enough secondaries have it. With both features off, the only
- * cost is `isGuarded`. A `Pass` is the state of one request.
+ * Decides which requests must wait for the DR secondaries. Under a write lease or in synchronous mode a request is *guarded*: the
+ * write guard admits it before its commit, and confirms afterwards that enough secondaries have it. Semi-synchronous replication
+ * refuses nothing, so it needs only the confirmation. A `Pass` is the state of one request.
  */
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { SAFETY_TEXT } from '../../../replication/dr/safety/texts.ts';
 import { type DurabilityDemand, UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { SYSTEM_MOUNT } from '../routing/system-mount.ts';
-import { changesOtherMounts, demandsOf } from './mount-demands.ts';
+import { changesOtherMounts, demandOfMount, demandsOf } from './mount-demands.ts';
 
 export const DURABILITY_HEADER = 'x-holdfast-durability';
 
@@ -20,13 +20,17 @@ const REPLICATION_PREFIX = 'sys/replication/';
  * that stores nothing.
  */
 export function beforeCommit(pass: Pass, writes: boolean): Promise<void> | undefined {
+  pass.hasWritten ||= writes;
   if (!writes || !isGuarded(pass)) return pass.requestLine;
   return admit(pass).then(() => pass.requestLine);
 }
 
 /** Delays the response until its result is as durable as the mount requires. */
 export function awaitSecondaries(pass: Pass): Promise<void> | undefined {
-  return isGuarded(pass) && (pass.admitted || assertsState(pass)) ? confirm(pass) : undefined;
+  if (isGuarded(pass)) return pass.admitted || assertsState(pass) ? confirm(pass) : undefined;
+  return isSemiSynchronous(pass) && (pass.hasWritten || assertsState(pass))
+    ? confirm(pass, [demandOfMount(pass.core, pass.target.mount)])
+    : undefined;
 }
 
 /**
@@ -34,7 +38,7 @@ export function awaitSecondaries(pass: Pass): Promise<void> | undefined {
  * it.
  */
 export function needsSecondaries(pass: Pass): boolean {
-  return isGuarded(pass) && assertsState(pass);
+  return (isGuarded(pass) || isSemiSynchronous(pass)) && assertsState(pass);
 }
 
 /**
@@ -55,10 +59,13 @@ export function coveredExternalContext(pass: Pass, external: ExternalContext): E
   // with the export's role change.
   if (held !== undefined)
     return { ...external, write: () => Promise.reject(held), writeAll: () => Promise.reject(held) };
-  if (!isCovered(pass)) return external;
+  const waits = isCovered(pass);
+  if (!waits && pass.request.operation === 'read') return external;
   const covered =
     (write: ExternalContext['write']): ExternalContext['write'] =>
     async (work) => {
+      pass.hasWritten = true;
+      if (!waits) return write(work);
       await admit(pass);
       const result = await write(work);
       pass.intended = true;
@@ -98,14 +105,28 @@ export function refusalByExport(pass: Pass): UnconfirmedWrite | undefined {
  * that may change a synchronous mount.
  */
 function isGuarded(pass: Pass): boolean {
-  const { declaration, route } = pass.target;
   // The token of sys/mfa/validate is as durable as those of its auth mount.
   const mount = pass.response?.admitted?.mount ?? pass.target.mount;
   if (!pass.core.replication.guard.guardsAll)
-    return mount.config.durability !== undefined || changesOtherMounts(route.endpoint);
-  if (mount !== SYSTEM_MOUNT) return true;
+    return mount.config.durability !== undefined || changesOtherMounts(pass.target.route.endpoint);
+  return mount !== SYSTEM_MOUNT || !managesCluster(pass);
+}
+
+function isSemiSynchronous(pass: Pass): boolean {
+  if (!pass.core.replication.guard.isSemiSynchronous || isRepeatable(pass)) return false;
+  return pass.target.mount !== SYSTEM_MOUNT || !managesCluster(pass);
+}
+
+/** Whether a client can simply repeat the request if a failover loses it: a login, a new token or a renewal. */
+function isRepeatable({ target: { declaration, route } }: Pass): boolean {
+  return declaration.access === 'login' || route.endpoint.renews === true || route.endpoint.logsIn === true;
+}
+
+/** Whether a request to `sys/` is about the node or its replication, and so never waits. */
+function managesCluster(pass: Pass): boolean {
+  const { request, target } = pass;
   return (
-    !declaration.outsideTransaction && !pass.request.path.startsWith(REPLICATION_PREFIX) && !activates(pass)
+    target.declaration.outsideTransaction || request.path.startsWith(REPLICATION_PREFIX) || activates(pass)
   );
 }
 
@@ -134,6 +155,7 @@ async function admit(pass: Pass): Promise<readonly DurabilityDemand[]> {
   return demands;
 }
 
-async function confirm(pass: Pass): Promise<void> {
-  pass.durability = await pass.core.replication.guard.confirm(pass.admitted ?? (await admit(pass)));
+async function confirm(pass: Pass, demands = pass.admitted): Promise<void> {
+  const { guard } = pass.core.replication;
+  pass.durability = await guard.confirm(demands ?? (await admit(pass)), isRepeatable(pass));
 }

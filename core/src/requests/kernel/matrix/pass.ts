@@ -129,6 +129,8 @@ export type Pass = Site & {
   intent: SecretLease | undefined;
   /** The handler has stored something during its external call, such as a password that it is about to set. */
   intended: boolean;
+  /** The request has stored something, or its plugin may have. */
+  hasWritten: boolean;
   /**
    * How many secondaries must confirm the request's writes, once the write guard has admitted it. `durability` is the level that
    * was reached, for the response header.
@@ -197,6 +199,7 @@ export function newPass(core: Core, state: NodeState, request: Request, target: 
     callResult: undefined,
     intent: undefined,
     intended: false,
+    hasWritten: false,
     admitted: undefined,
     durability: undefined,
     touched:

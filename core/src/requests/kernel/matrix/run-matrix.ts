@@ -271,6 +271,7 @@ async function runDelegated(pass: Pass, delegate: Delegate, row: Row, stepAside:
   pass.phase = 'reached';
   readmit(pass);
   pass.intended = delegate.mayHaveWritten(pass.callResult);
+  pass.hasWritten ||= pass.intended;
   if (pass.intended) await admitWrites(pass);
   await runInside(pass, row.inside);
 }

@@ -62,7 +62,7 @@ export async function servePluginLease(core: Core, { body, mounts, secondaryId }
   const reply = await core.mounts
     .of(mount)
     .runExternal(({ instance, signal }) => delegate.send(instance, signal, { ...rest, operation, path }));
-  await guard.confirm(demands);
+  await guard.confirm(demands, operation === 'renew');
   if (!isFiltered) return reply;
   // The plugin's response may contain data of the mount.
   const refusal = refusalIn(reply);

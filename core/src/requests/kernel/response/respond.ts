@@ -31,7 +31,9 @@ export async function httpResultOf(pass: Pass): Promise<HttpResult> {
     return { status: 200, headers: JSON_HEADERS, body };
   }
   const given = response?.headers === undefined ? JSON_HEADERS : { ...JSON_HEADERS, ...response.headers };
-  const headers = durability === undefined ? given : { ...given, [DURABILITY_HEADER]: durability };
+  // A forwarded request may have written on both clusters, and is only as durable as its weaker part.
+  const keepsGiven = durability === undefined || given[DURABILITY_HEADER]?.includes('mode=async');
+  const headers = keepsGiven ? given : { ...given, [DURABILITY_HEADER]: durability };
   if (response?.raw !== undefined) {
     const { contentType, bytes, archive, feed, subscription } = response.raw;
     const stream = (archive && 'download') ?? (feed && 'log') ?? (subscription && 'events');
