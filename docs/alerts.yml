@@ -220,7 +220,7 @@ groups:
         annotations:
           summary: "{{ $value }} revoked credentials are valid again on {{ $labels.instance }}: run 'holdfast operator dr status -brief'"
           condition: revived
-          next_step: "Unless a restore was meant to bring them back: Revoke them again."
+          next_step: "List them, and put back those that must hold."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcredentialsrevived"
       - alert: HoldfastPrimaryUnprotected
         expr: |
@@ -757,7 +757,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps shared writes that its primary lacks"
           condition: performance-stranded-writes
-          next_step: "Put them back, then drop the stranded set."
+          next_step: "Put them back. Drop the stranded set if you leave any out."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastperformancestrandedwrites"
       - alert: HoldfastPerformanceFilterUndecided
         expr: vault_replication_performance_undecided_filters > 0

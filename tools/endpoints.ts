@@ -35,7 +35,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 
 /** What both kinds of replication serve alike is in one file, directly in `replication/`. */
 const OF_BOTH_KINDS =
-  /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|readiness|recover|reindex|revived|status|stranded)/;
+  /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|readiness|recover|reindex|status|stranded)/;
 
 /** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
 const COMMAND =

@@ -46,7 +46,6 @@ const TASKS: Tasks = {
   },
   // `stranded/+` leaves out `stranded/ID/records`, which has the values.
   'put back lost writes': {
-    [`${DR}/revived*`]: ['read', 'update', 'sudo'],
     [`${DR}/put-back*`]: ['read', 'update', 'sudo'],
     [`${DR}/stranded`]: ['read', 'sudo'],
     [`${DR}/stranded/+`]: ['read', 'delete', 'sudo'],
@@ -129,7 +128,6 @@ const TASKS: Tasks = {
     [`${PERFORMANCE}/primary/revoke-secondary`]: ['update'],
     [`${PERFORMANCE}/primary/paths-filter*`]: ['read', 'update', 'delete', 'list'],
     [`${PERFORMANCE}/primary/dynamic-filter/+`]: ['read'],
-    [`${PERFORMANCE}/revived*`]: ['read', 'update', 'sudo'],
     [`${PERFORMANCE}/put-back*`]: ['read', 'update', 'sudo'],
     [`${PERFORMANCE}/stranded`]: ['read', 'sudo'],
     [`${PERFORMANCE}/stranded/+`]: ['read', 'delete', 'sudo'],
@@ -146,18 +144,12 @@ const CONSTRAINTS: Readonly<Record<string, string>> = {
   [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
   [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
-  // Only the `on-call-failover` policy has this rule. It allows only `all=true`, because the revocations that must be named by ID
-  // move or disable mounts, and delete keys.
-  [`${DR}/revived/revoke`]:
-    'required_parameters = ["all"]\n  allowed_parameters = { all = [true], "*" = [] }',
 };
 
 /** The part of the runbook that moves the primary role. Lost writes can be listed, but neither put back nor dropped. */
 const FAILOVER_TASKS: Tasks = {
   ...Object.fromEntries(Object.entries(TASKS).filter(([task]) => task === FAIL_OVER || task === REJOIN)),
-  'list lost writes, and revoke revived credentials': {
-    [`${DR}/revived`]: ['read', 'sudo'],
-    [`${DR}/revived/revoke`]: ['update', 'sudo'],
+  'list lost writes': {
     [`${DR}/put-back*`]: ['read', 'sudo'],
     [`${DR}/stranded`]: ['read', 'sudo'],
     [`${DR}/secondary/stranded`]: ['read', 'sudo'],

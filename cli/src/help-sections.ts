@@ -39,7 +39,7 @@ export const SECTIONS: Readonly<Record<string, Sections>> = {
   },
   'operator dr': {
     'Start here': ['status', 'doctor'],
-    'Resolve an incident': ['failover', 'demote', 'follow', 'revived', 'put-back', 'switchover', 'backup'],
+    'Resolve an incident': ['failover', 'demote', 'follow', 'put-back', 'switchover', 'backup'],
     'Look closer': ['readiness', 'serving', 'topology', 'lag', 'events', 'deleted', 'verdict'],
     'Clean up after a failover': ['report', 'stranded', 'grace', 'lost-rekey', 'failback'],
     'Prepare and rehearse': ['drill', 'auto-failover', 'safety', 'hooks', 'source'],
@@ -53,7 +53,7 @@ export const SECTIONS: Readonly<Record<string, Sections>> = {
   'operator performance': {
     Everyday: ['status', 'doctor', 'readiness', 'topology'],
     'Choose what replicates': ['filter'],
-    'Clean up after a promotion': ['revived', 'put-back'],
+    'Clean up after a promotion': ['put-back'],
   },
   'operator raft': {
     Everyday: ['list-peers', 'autopilot', 'snapshot'],

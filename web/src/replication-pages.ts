@@ -71,7 +71,7 @@ export function sudoArea(type: ReplicationPage['type'], can: 'read' | 'update', 
 
 /** The access to each list of the Lost writes page. */
 export function lostWritesAreas(type: ReplicationPage['type']): readonly Area[] {
-  const lists = ['put-back', 'revived', 'stranded', ...(type === 'dr' ? ['grace'] : [])];
+  const lists = ['put-back', 'stranded', ...(type === 'dr' ? ['grace'] : [])];
   return lists.map((path) => sudoArea(type, 'read', path));
 }
 

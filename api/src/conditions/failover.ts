@@ -169,23 +169,12 @@ export const FAILOVER_CONDITIONS = {
   revived: {
     severity: 'critical',
     kind: 'revived',
-    text: 'Revoked credentials that a {event} made valid again: {count}.',
+    text: 'Lost revocations that the rejoin could not apply by itself: {count}.',
     risk: ACCESS,
-    next: commandStep('revived', 'Revoke them again.', '-revoke'),
+    next: commandStep('put-back', 'List them, and put back those that must hold.', '-id={id}'),
     section: 'revoked-credentials-are-valid-again',
-    variants: {
-      restore: {
-        next: commandStep(
-          'revived',
-          'List them, and revoke those that the restore was not meant to bring back. Dropping the stranded set keeps the rest.',
-        ),
-        section: 'the-whole-cluster-must-go-back-in-time',
-      },
-    },
-    // The rejoin finds them. The delay gives the operator time to revoke them.
     alerts: page('CredentialsRevived', '5m', {
       expr: 'vault_replication_dr_revived_credentials > 0',
-      caution: 'Unless a restore was meant to bring them back:',
       summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',
     }),
   },
@@ -201,17 +190,17 @@ export const FAILOVER_CONDITIONS = {
     section: 'the-old-primary-is-back',
     variants: {
       conflicts: {
-        text: 'Lost writes that conflict with newer data, or wait for a revocation: {count}.',
+        text: 'Lost writes that conflict with newer data, or wait for another write: {count}.',
         next: commandStep(
           'put-back',
-          'List them, and decide each with its owner. Then drop the stranded set.',
+          'List them, and decide each with its owner. Drop the stranded set if you leave any out.',
           '-id={id}',
         ),
       },
       revocations: {
-        text: 'Lost revocations that need a decision: {count}.',
+        text: 'Lost changes that take access away, and need a decision: {count}.',
         risk: ACCESS,
-        next: commandStep('revived', 'List them, and revoke by ID those that must not work.'),
+        next: commandStep('put-back', 'List them, and put back those that must hold.', '-id={id}'),
       },
     },
     checks: [{ name: 'lag', subject: 'lost writes' }],

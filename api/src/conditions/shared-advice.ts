@@ -15,7 +15,6 @@ const PAGES = {
   failover: ['Fail over', 'dr/failover'],
   demote: ['Stop this former primary', 'dr/demote'],
   follow: ['Rejoin', 'dr/follow'],
-  revived: ['Review revived credentials', 'replication/dr/recovery'],
   'put-back': ['Put back lost writes', 'replication/dr/recovery'],
   'auto-failover status': ['Open automatic failover', 'dr/auto-failover'],
   'auto-failover resume': ['Open automatic failover', 'dr/auto-failover'],

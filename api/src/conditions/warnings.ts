@@ -28,7 +28,7 @@ export const WARNINGS: Readonly<Record<string, Alert>> = {
   'performance-stranded-writes': warn('PerformanceStrandedWrites', '1h', {
     expr: 'vault_replication_performance_stranded_sets > 0',
     summary: '{node} keeps shared writes that its primary lacks',
-    next: 'Put them back, then drop the stranded set.',
+    next: 'Put them back. Drop the stranded set if you leave any out.',
   }),
   'performance-filter-undecided': warn('PerformanceFilterUndecided', '1m', {
     expr: 'vault_replication_performance_undecided_filters > 0',

@@ -12,8 +12,6 @@ import {
   sysReplicationDrDoctor,
   sysReplicationDrPutBack,
   sysReplicationDrPutBackSet,
-  sysReplicationDrRevived,
-  sysReplicationDrRevivedRevoke,
 } from './sys-replication-safety.ts';
 import { STATUS } from './sys-replication-status.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
@@ -29,8 +27,6 @@ export const sysReplicationPerformanceStrandedSet = forPerformance(sysReplicatio
 export const sysReplicationPerformanceStrandedRecords = forPerformance(sysReplicationDrStrandedRecords);
 export const sysReplicationPerformancePutBack = forPerformance(sysReplicationDrPutBack);
 export const sysReplicationPerformancePutBackSet = forPerformance(sysReplicationDrPutBackSet);
-export const sysReplicationPerformanceRevived = forPerformance(sysReplicationDrRevived);
-export const sysReplicationPerformanceRevivedRevoke = forPerformance(sysReplicationDrRevivedRevoke);
 
 export const sysReplicationPerformanceEvents = declare({
   ...forPerformance(sysReplicationDrEvents),

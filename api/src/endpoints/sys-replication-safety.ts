@@ -43,7 +43,8 @@ export const sysReplicationDrPutBack = declare({
   path: 'replication/dr/put-back',
   synopsis: 'Lists the stranded sets whose writes can be put back here.',
   description: `The sets of this cluster and of its connected secondaries. A former primary shows its set once it follows this cluster.
-Returns "sets", each with its "id", and "awaits_former_primary".`,
+Returns "sets", each with its "id", and "awaits_former_primary". A set cannot be dropped while it has "sole_keys" or
+"unapplied_revocations". Both are null until this cluster has been able to read the set.`,
   fields: {},
   operations: { read: { summary: 'List the stranded sets.', ...SUDO_CONTROL } },
 });
@@ -52,7 +53,8 @@ export const sysReplicationDrPutBackSet = declare({
   backend: 'sys',
   path: 'replication/dr/put-back/{id}',
   synopsis: 'Compares the writes of a stranded set with this cluster, or puts chosen ones back.',
-  description: `A read returns "writes", and a put-back "results" and the count "put_back".
+  description: `A read returns "writes", and a put-back "results" and the count "put_back". What only takes access away
+was applied at the rejoin. A write with "restricts" takes access away too, but also grants or deletes, or meets a later change.
 
 A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
@@ -82,34 +84,6 @@ conflict with "waits", which no "cas" overrides. A token that may read and updat
     read: { summary: 'Compare the writes of a stranded set.', ...SUDO_CONTROL },
     update: { summary: 'Put writes back.', ...SUDO_CONTROL },
   },
-});
-
-export const sysReplicationDrRevived = declare({
-  backend: 'sys',
-  path: 'replication/dr/revived',
-  synopsis: 'Lists revoked credentials that are valid again after an unplanned failover.',
-  description: `They work on this cluster, although a former primary revoked them or used them up. The list also has every lost
-change that restricts access or may do so: roles, policies, audit devices, quotas and so on. Only that cluster knows which they
-are: "complete" is false until it follows this one. Each item of "credentials" has an "id", "kind", "name", "path" and "action".
-An item of the kind "lost-lease" was never revoked: a plugin issued it in the lost writes, and it works without a lease.`,
-  fields: {},
-  operations: { read: { summary: 'List revived credentials.', ...SUDO_CONTROL } },
-});
-
-export const sysReplicationDrRevivedRevoke = declare({
-  backend: 'sys',
-  path: 'replication/dr/revived/revoke',
-  synopsis: 'Revokes revived credentials again.',
-  description: `Repeats the lost revocations and restrictions on this cluster, all or chosen ones.`,
-  fields: {
-    ids: { type: 'list', description: 'IDs from the list of revived credentials.' },
-    all: {
-      type: 'bool',
-      default: false,
-      description: 'Revoke everything in the list, except what has "needs_id".',
-    },
-  },
-  operations: { update: { summary: 'Revoke revived credentials.', ...SUDO_CONTROL } },
 });
 
 export const sysReplicationDrGrace = declare({

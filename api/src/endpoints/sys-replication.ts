@@ -238,12 +238,21 @@ const STRANDED_SET_HELP = `Each change names the index and time of its WAL entry
 deleted, and the request path and version of what belongs to a key-value mount. Values are not shown. Deleting a set
 drops its data permanently.`;
 
+const DROP = {
+  force: {
+    type: 'bool',
+    in: 'query',
+    default: false,
+    description: 'Drop the set even if it has the only copy of a key, or a revocation that is not applied.',
+  },
+} as const satisfies Record<string, Field>;
+
 export const sysReplicationDrStrandedSet = declare({
   backend: 'sys',
   path: 'replication/dr/stranded/{id}',
   synopsis: 'Shows the changes in a stranded set, or drops it.',
   description: STRANDED_SET_HELP,
-  fields: STRANDED_SET,
+  fields: { ...STRANDED_SET, ...DROP },
   operations: {
     read: { summary: 'Show the changes of a stranded set.', ...SUDO_CONTROL },
     delete: { summary: 'Drop a stranded set.', status: 204, ...SUDO_CONTROL },
@@ -431,7 +440,7 @@ export const sysReplicationDrSecondaryStrandedSet = declare({
   path: 'replication/dr/secondary/stranded/{id}',
   synopsis: 'Shows the changes in a stranded set, or drops it.',
   description: STRANDED_SET_HELP,
-  fields: { ...DR_OPERATION_TOKEN, ...STRANDED_SET },
+  fields: { ...DR_OPERATION_TOKEN, ...STRANDED_SET, ...DROP },
   operations: {
     read: { summary: 'Show the changes of a stranded set.', ...DR_OPERATION, sudo: true },
     delete: { summary: 'Drop a stranded set.', status: 204, ...DR_OPERATION, sudo: true },

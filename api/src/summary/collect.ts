@@ -125,31 +125,42 @@ export function isStatusPath(path: string): boolean {
  * because it also counts writes that were already put back.
  */
 export async function readLostWork(read: Read): Promise<LostWork | undefined> {
-  type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
   type Sets = {
-    sets: { id: string; cause: string; kept_by: string }[];
+    sets: {
+      id: string;
+      cause: string;
+      kept_by: string;
+      complete: boolean;
+      unapplied_revocations: string[] | null;
+    }[];
     unreachable: unknown[];
     awaits_former_primary: boolean;
   };
-  const [revived, listed] = await Promise.all([read<Revived>(`${DR}/revived`), read<Sets>(`${DR}/put-back`)]);
-  if (revived?.credentials === undefined || listed?.sets === undefined) return undefined;
-  const compared = listed.sets.slice(0, SETS_MAX).map(async ({ id = '', cause, kept_by: keeper = '' }) => {
-    const { writes } = (await read<{ writes: { state: string }[] }>(`${DR}/put-back/${id}`)) ?? {};
+  type Writes = { writes: { state: string; restricts?: boolean }[] };
+  const listed = await read<Sets>(`${DR}/put-back`);
+  if (listed?.sets === undefined) return undefined;
+  const compared = listed.sets.slice(0, SETS_MAX).map(async (set) => {
+    const { id = '', cause, kept_by: keeper = '', unapplied_revocations: unapplied } = set;
+    const { writes } = (await read<Writes>(`${DR}/put-back/${id}`)) ?? {};
     if (writes === undefined) return [];
     const open = writes.filter(({ state }) => state !== 'same' && state !== 'done');
     const ready = open.filter(({ state }) => state === 'ready').length;
-    return [{ id, keeper, isOfRestore: cause === 'restore', ready, undecided: open.length - ready }];
+    const restrictions = open.filter(({ restricts }) => restricts).length;
+    const counts = {
+      ready,
+      undecided: open.length - ready,
+      revocations: unapplied?.length ?? 0,
+      restrictions,
+    };
+    return [{ id, keeper, isOfRestore: cause === 'restore', ...counts }];
   });
   const sets = (await Promise.all(compared)).flat();
-  const undecided = revived.credentials.filter((one) => one.needs_id ?? one.changed_since).length;
   const lacksSets =
     listed.unreachable?.length || listed.awaits_former_primary || sets.length < listed.sets.length;
-  return {
-    revocable: revived.credentials.length - undecided,
-    undecided,
-    isComplete: revived.complete === true && sets.length > 0 && !lacksSets,
-    sets,
-  };
+  const isKnown = listed.sets.every(
+    (set) => set.unapplied_revocations && (set.complete || set.cause === 'damage'),
+  );
+  return { isComplete: isKnown && sets.length > 0 && !lacksSets, sets };
 }
 
 async function readTopology(read: Read) {

@@ -25,13 +25,14 @@ export type StrandedWork = {
   readonly ready: number;
   /** Writes that `put-back -all` skips. */
   readonly undecided: number;
+  /** Revocations that are not in force. */
+  readonly revocations: number;
+  /** Writes, ready or not, that take access away. */
+  readonly restrictions: number;
 };
 
-/** What is left to do after a failover or restore: revived credentials to revoke, and stranded writes to put back. */
+/** What is left to put back after a failover or restore. */
 export type LostWork = {
-  /** Credentials that `revived -revoke` revokes, and those that it skips. */
-  readonly revocable: number;
-  readonly undecided: number;
   readonly isComplete: boolean;
   readonly sets: readonly StrandedWork[];
 };

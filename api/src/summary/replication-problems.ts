@@ -131,22 +131,24 @@ function protectionProblems(site: Site): readonly Occurrence[] {
  * Returns the problems of lost writes. Revived credentials come first, because they grant access. Writes that a restore undid
  * were unwanted, so putting them back is never advised.
  */
-function lostProblems(site: Site, { revocable, undecided, sets }: LostWork): readonly Occurrence[] {
+function lostProblems(site: Site, { sets }: LostWork): readonly Occurrence[] {
   const failoverSets = sets.filter(({ isOfRestore }) => !isOfRestore);
-  const event = failoverSets.length > 0 ? 'failover' : 'restore';
-  const variant = failoverSets.length < sets.length ? 'restore' : undefined;
   return [
-    occurrenceOf('revived', { site, variant, values: { event, count: revocable } }),
+    ...failoverSets.map(({ id, revocations: count }) =>
+      occurrenceOf('revived', { site, values: { id, count } }),
+    ),
     ...failoverSets.map(({ id, ready }) =>
       occurrenceOf('lost-writes', { site, values: { id, count: ready } }),
     ),
     ...failoverSets.map(({ id, undecided: count }) =>
       occurrenceOf('lost-writes', { site, variant: 'conflicts', values: { id, count } }),
     ),
-    occurrenceOf('lost-writes', {
-      site,
-      variant: 'revocations',
-      values: { count: failoverSets.length && undecided },
-    }),
+    ...failoverSets.map(({ id, restrictions, revocations }) =>
+      occurrenceOf('lost-writes', {
+        site,
+        variant: 'revocations',
+        values: { id, count: revocations > 0 ? 0 : restrictions },
+      }),
+    ),
   ].filter(({ values }) => values?.['count'] !== 0);
 }

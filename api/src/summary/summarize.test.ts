@@ -28,11 +28,20 @@ const STRANDED = of(a({ lost_writes: { state: 'stranded' } }), b());
 const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
   ...STRANDED,
   lost: {
-    revocable: 0,
-    undecided: 0,
     isComplete: true,
     ...work,
-    sets: [{ id: 's', keeper: 'b', isOfRestore: false, ready: 0, undecided: 0, ...set }],
+    sets: [
+      {
+        id: 's',
+        keeper: 'b',
+        isOfRestore: false,
+        ready: 0,
+        undecided: 0,
+        revocations: 0,
+        restrictions: 0,
+        ...set,
+      },
+    ],
   },
 });
 const REJOINED: ReportedStatus = {
@@ -233,20 +242,20 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     /^operator dr demote \S+b1$/,
   ],
   'revived credentials': [
-    lost({ revocable: 1 }, { ready: 1 }),
+    lost({}, { ready: 1, revocations: 1 }),
     'critical revived lost-writes',
-    /revived \S+a1 -revoke$/,
+    /put-back \S+a1 -id=s$/,
   ],
   'lost writes': [lost({}, { ready: 1 }), 'warning lost-writes', /put-back \S+a1 -id=s -all$/],
   'only conflicts left': [lost({}, { undecided: 1 }), 'warning lost-writes', /-id=s$/],
   'all put back': [lost({}, {}), 'ok'],
   'writes undone by a restore': [lost({}, { isOfRestore: true, ready: 9 }), 'ok'],
-  'credentials revived by a restore': [
-    lost({ revocable: 1 }, { isOfRestore: true }),
-    'critical revived',
-    /revived \S+$/,
+  'a restriction that waits': [
+    lost({}, { undecided: 1, restrictions: 1 }),
+    'warning lost-writes lost-writes',
+    /-id=s$/,
   ],
-  'stranded writes unread': [STRANDED, 'unknown unchecked', /revived/],
+  'stranded writes unread': [STRANDED, 'unknown unchecked', /put-back/],
   'node down': [of(a({}, {}, DOWN), b()), 'warning node-down', /^Start the server on \S+a2/],
   'node behind a firewall': [
     of(a(check('storage', 'go', 'raft'), {}, DOWN), b()),
@@ -387,8 +396,9 @@ test('the status and the list of who serves name the same failover target, the o
 
 test('a revived credential is reported before a heartbeat has counted the stranded writes', async () => {
   const responses: Readonly<Record<string, object>> = {
-    'sys/replication/dr/revived': { complete: true, credentials: [{ needs_id: false }] },
-    'sys/replication/dr/put-back': { sets: [{ id: 's', kept_by: 'b' }] },
+    'sys/replication/dr/put-back': {
+      sets: [{ id: 's', kept_by: 'b', complete: true, unapplied_revocations: ['user at u'] }],
+    },
     'sys/replication/dr/put-back/s': { writes: [{ state: 'ready' }] },
   };
   const { health, problems, notes } = summarize(

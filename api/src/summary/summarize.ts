@@ -174,13 +174,13 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
   if (facts.backups === undefined && !checksOf(primary).some(({ name }) => name === 'backup'))
     gaps.push(gap('Backups: their status could not be read.', 'token'));
   if (awaitsStrandedCount(primary)) {
-    const text = 'Lost writes and revived credentials: a cluster has rejoined, and is still being checked.';
+    const text = 'Lost writes: a cluster has rejoined, and is still being checked.';
     gaps.unshift(gap(text, 'pending', primary));
   } else if (hasStrandedWrites(primary) && !facts.lost?.isComplete) {
     const why = awaitsFormerPrimary(primary)
       ? 'the former primary has not rejoined'
       : 'could not be read in full';
-    const text = `Lost writes and revived credentials: stranded writes exist, and ${why}.`;
+    const text = `Lost writes: stranded writes exist, and ${why}.`;
     gaps.unshift(gap(text, 'revived', primary));
   }
   return gaps;
@@ -210,13 +210,14 @@ function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {
 
 function notesOf(primary: Site, { lost }: Facts): readonly string[] {
   const { lost_writes, protection } = primary.status ?? {};
-  const setNotes = (lost?.sets ?? []).flatMap(({ id, keeper, isOfRestore, ready, undecided }) => {
-    const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
-    if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
-    // A stranded set is also the only record of a lost revocation.
-    const advice = lost?.isComplete && lost.revocable + lost.undecided === 0 ? ' It can be dropped.' : '';
-    return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
-  });
+  const setNotes = (lost?.sets ?? []).flatMap(
+    ({ id, keeper, isOfRestore, ready, undecided, revocations }) => {
+      const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
+      if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
+      const advice = lost?.isComplete && revocations === 0 ? ' It can be dropped.' : '';
+      return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
+    },
+  );
   return awaitsFormerPrimary(primary) && protection?.protected && !awaitsStrandedCount(primary)
     ? [lost_writes?.summary ?? '', ...setNotes]
     : setNotes;

@@ -20,7 +20,7 @@ const SUDO_PATHS: readonly RegExp[] = [
   /^sys\/replication\/(dr|performance)\/primary\/(enable|demote|disable|secondary-token|rejoin-token|revoke-secondary)$/,
   /^sys\/replication\/(dr|performance)\/secondary\/enable$/,
   /^sys\/replication\/((dr|performance)\/)?reindex$/,
-  /^sys\/replication\/(dr|performance)\/(doctor|put-back|revived|stranded)(\/.+)?$/,
+  /^sys\/replication\/(dr|performance)\/(doctor|put-back|stranded)(\/.+)?$/,
   /^sys\/replication\/primary\/secondary-token$/,
   /^sys\/replication\/dr\/backup\/load$/,
   /^sys\/revoke-(force|prefix)\/.+$/,

@@ -96,7 +96,6 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr put-back': () => import('./operator/dr/put-back.ts').then((m) => m.drPutBack),
   'operator dr readiness': () => import('./operator/dr/readiness.ts').then((m) => m.drReadiness),
   'operator dr report': () => import('./operator/dr/report.ts').then((m) => m.drReport),
-  'operator dr revived': () => import('./operator/dr/revived.ts').then((m) => m.drRevived),
   'operator dr safety': () => import('./operator/dr/safety.ts').then((m) => m.drSafety),
   'operator dr serving': () => import('./operator/dr/serving.ts').then((m) => m.drServing),
   'operator dr source': () => import('./operator/dr/source.ts').then((m) => m.source),
@@ -134,8 +133,6 @@ const loaders: Readonly<Record<string, Loader>> = {
     import('./operator/performance/recovery.ts').then((m) => m.performancePutBack),
   'operator performance readiness': () =>
     import('./operator/performance/readiness.ts').then((m) => m.performanceReadiness),
-  'operator performance revived': () =>
-    import('./operator/performance/recovery.ts').then((m) => m.performanceRevived),
   'operator performance status': () =>
     import('./operator/performance/status.ts').then((m) => m.performanceStatus),
   'operator performance topology': () =>

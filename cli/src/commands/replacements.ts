@@ -18,11 +18,6 @@ export const FORCED_REVOCATION: Question = {
     'This removes the leases under the prefix even if their credentials cannot be revoked. Those stay valid, and are no longer tracked.',
 };
 
-export const CHOSEN_REVOCATION: Question = {
-  effect:
-    'This repeats the selected revocations, restrictions or deletions, even where the item has changed since.',
-};
-
 export const SERVE_AGAIN: Question = {
   effect:
     'After a completed export, this cluster serves the data as of the export again. Stop the target first: otherwise both servers rotate and revoke. What was written or revoked there is unknown here.',
@@ -84,11 +79,6 @@ const WRITES: readonly Rule[] = [
   {
     path: /^sys\/replication\/(?:dr|performance)\/put-back\/./,
     effect: 'This puts back the selected stranded writes, replacing the current values.',
-  },
-  {
-    path: /^sys\/replication\/(?:dr|performance)\/revived\/revoke$/,
-    applies: (data) => data.has('ids'),
-    ...CHOSEN_REVOCATION,
   },
   {
     path: /^sys\/replication\/(?:performance\/)?primary\/(?:paths|mount)-filter\/./,

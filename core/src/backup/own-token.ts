@@ -6,7 +6,7 @@ import type { Caller } from '../model/logical/context.ts';
 import { lookupToken } from '../model/tokens/lookup.ts';
 import type { BackupDeps } from './deps.ts';
 
-const REVIVED = 'sys/replication/dr/revived/revoke';
+const PUT_BACK = 'sys/replication/dr/put-back';
 const NEXT = 'An administrator who can log in to the restored data must take the next steps';
 
 export const TOKEN_REPLACED =
@@ -44,9 +44,9 @@ export async function tokenOutcome(
       return error instanceof Refusal && error.status === 403 ? undefined : caller;
     });
   if (restored === undefined) return [`The restore has ended your token. ${NEXT}.`];
-  const mayRevoke = ({ acl }: Caller) =>
-    acl.decide({ operation: 'update', path: REVIVED, body: {}, wrapTtlMs: undefined }).allowed;
-  return mayRevoke(caller) && !mayRevoke(restored)
-    ? [`The restored policies do not let your token revoke revived credentials. ${NEXT}.`]
+  const mayPutBack = ({ acl }: Caller) =>
+    acl.decide({ operation: 'read', path: PUT_BACK, body: {}, wrapTtlMs: undefined }).allowed;
+  return mayPutBack(caller) && !mayPutBack(restored)
+    ? [`The restored policies do not let your token put back the later writes. ${NEXT}.`]
     : [];
 }

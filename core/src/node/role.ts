@@ -17,6 +17,7 @@ import { Supervisor } from '../requests/kernel/plugins/supervisor.ts';
 import type { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
 import { loadEpochs } from '../requests/serving/epochs.ts';
 import { ServingScope } from '../requests/serving/serving-scope.ts';
+import { reviewNewSets } from '../requests/system/replication/stranded/review.ts';
 import { recordVersion } from '../requests/system/version-history.ts';
 import { NoFreeSpace } from '../storage/engine/engine.ts';
 
@@ -155,5 +156,6 @@ function startJobs(
     cluster: jobCluster(core),
     awaitsRelease: (tx, uuid) => core.replication.performance.awaitsRelease(tx, uuid),
     mountDeps: () => mountDeps(core),
+    reviewStranded: (signal) => reviewNewSets(core, signal),
   });
 }

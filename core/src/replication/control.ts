@@ -174,6 +174,8 @@ export interface ReplicationControl {
   ): Promise<{ readonly records: readonly StrandedRecord[] | undefined; readonly next: number | undefined }>;
   /** Lists the stranded sets of this cluster and of its connected secondaries. */
   surveyStranded(quarantinedId?: string): Promise<StrandedSurvey>;
+  /** A cheap way to tell when to survey again: the text changes whenever there may be a new set. */
+  strandedNews(): Promise<string>;
   /** Permanently deletes a stranded set. Returns whether it existed. */
   dropStranded(id: string): Promise<boolean>;
   /** Stores a new operation token (hash only), replacing the last. */

@@ -33,7 +33,7 @@ import { drSnapshotOf } from './operations/facts/snapshot.ts';
 import { sourceDetails } from './operations/facts/source.ts';
 import { createOperations } from './operations/operations.ts';
 import { drSecondariesOf } from './operations/status/topology.ts';
-import { surveyStranded } from './operations/stranded-survey.ts';
+import { strandedNews, surveyStranded } from './operations/stranded-survey.ts';
 import { promoteDirectly } from './operations/workflows/direct-promote.ts';
 import { isFollowingPrimary } from './operations/workflows/steps.ts';
 import { checkCluster } from './operations/workflows/workflows.ts';
@@ -193,6 +193,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     strandedChanges: (id, from, limit) => barrier.read((tx) => readStranded(tx, id, from, limit)),
     exportStranded: (id, page, wanted) => exportStranded(barrier, id, page, wanted),
     surveyStranded: (quarantinedId) => surveyStranded(dr, performance, quarantinedId),
+    strandedNews: () => strandedNews(dr, performance),
     async dropStranded(id) {
       const dropped = await dropStranded(barrier, id);
       await dr.stranded.recount();

@@ -78,7 +78,7 @@ const FAILOVER_WRITES = [
     DR,
     `failover switchover follow failback secondary/promote secondary/update-primary secondary/generate-public-key
     primary/demote primary/rejoin-token primary/revoke-secondary primary/carried-rekey lost-rekey/carry-over lost-rekey/confirm
-    revived/revoke auto-failover/pause auto-failover/resume safety/suspend safety/resume doctor doctor/node`,
+    auto-failover/pause auto-failover/resume safety/suspend safety/resume doctor doctor/node`,
   ),
   ...below('sys/storage/raft', 'configuration autopilot/state'),
 ];
@@ -94,7 +94,7 @@ const RUNBOOK_WRITES = [
   ...below(
     'sys/replication/performance',
     `doctor secondary/promote secondary/update-primary primary/demote primary/rejoin-token primary/revoke-secondary
-    primary/paths-filter/x revived/revoke put-back/x stranded/x`,
+    primary/paths-filter/x put-back/x stranded/x`,
   ),
   ...below(
     'sys',
@@ -144,14 +144,4 @@ test('of all declared operations, the tokens may write only what the manual list
     );
     assert.equal((await a.send('update', 'sys/audit/x', { type: 'file' }, token)).status, 403);
   }
-});
-
-test('the smaller token revokes all revived credentials, but no row that needs an ID', async () => {
-  const { a, full, small } = await deployment();
-  const status = async (token: string, body: Record<string, unknown>) =>
-    (await a.send('update', `${DR}/revived/revoke`, body, token)).status;
-  const ids = ['0123456789ab'];
-  assert.equal(await status(small, { all: true, ids: [] }), 200);
-  assert.deepEqual([await status(small, { ids }), await status(small, { ids, all: false })], [403, 403]);
-  assert.deepEqual([await status(small, { ids, all: true }), await status(full, { ids })], [400, 400]);
 });

@@ -6,14 +6,13 @@ import type { Json } from '../model/logical/request.ts';
 import { World } from '../replication/testing/world.ts';
 import { CachingPlugin, mountAcme } from '../testing/backends/caching-plugin.ts';
 import { AcmeDatabase, EXTERNAL_CONNECTION } from '../testing/backends/database-plugin.ts';
+import { firstSet, overwrite } from '../testing/put-back.ts';
 import { RecoveryWorld } from '../testing/recovery.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 import { isPrimary, witnessedPair } from '../testing/witnessed-pair.ts';
 
 const leaseOf = async (site: Site, path: string) => ({ lease_id: (await site.read(path)).text('lease_id') });
-const revived = async (site: Site) =>
-  (await site.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'path');
 
 function hosts() {
   const [sites, plugin] = [new RecoveryWorld(), new CachingPlugin()];
@@ -133,7 +132,7 @@ test('readiness and the doctor name the standby nodes of both sites, and a silen
   await a.close();
 });
 
-test('lost leases are listed and revoked once, and lost entries make the list incomplete', async () => {
+test('lost leases are put back and can be revoked, and lost entries count as possible revocations', async () => {
   const { sites, plugin, a, b } = await pair();
   await a.write('acme/role', { value: 'wide' });
   const ended = await leaseOf(a, 'acme/creds/ended');
@@ -141,7 +140,7 @@ test('lost leases are listed and revoked once, and lost entries make the list in
   await a.write('sys/leases/renew', ended);
   await a.write('sys/leases/revoke', await leaseOf(a, 'acme/creds/brief'));
   await a.read('acme/creds/lost');
-  const kept = await leaseOf(a, 'acme/creds/kept');
+  await a.read('acme/creds/kept');
   await a.send('delete', 'acme/role');
   await a.write('sys/mounts/new', { type: 'acme' });
   await a.write('new/own/x', { value: '1' });
@@ -150,36 +149,21 @@ test('lost leases are listed and revoked once, and lost entries make the list in
   await b.write('sys/leases/revoke', ended);
   await sites.rejoin(b, a);
 
-  assert.deepEqual(
-    await revived(b),
-    ['acme/creds/lost', 'acme/creds/kept', 'new/creds/late'].map((path) => `lost-lease ${path}`),
-  );
-  assert.match(
-    (await b.read(`${DR}/revived`)).text('data.reason'),
-    /plugins at acme\/, which may have revoked/,
-  );
-  const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
-  await b.write(set, { paths: [`sys/leases/${kept.lease_id}`] });
-  const revoke = async () =>
-    (await b.write(`${DR}/revived/revoke`, { all: true })).rows('data.results', 'result');
-  assert.deepEqual(await revoke(), ['revoked', 'failed']);
-  await b.write(set, { paths: ['sys/mounts/new'] });
+  const set = await firstSet(b);
+  assert.match((await b.read(set)).text('data.unapplied_revocations'), /plugin at acme\/$/);
+  for (const _ of ['the mount', 'its lease']) await b.write(set, { all: true });
   assert.equal((await b.read('new/own/x')).at('data.value'), '1');
-  assert.deepEqual(await revoke(), ['revoked']);
+  for (const prefix of ['acme/creds/lost', 'new'])
+    await sites.settle(b.write(`sys/leases/revoke-prefix/${prefix}`));
   await sites.until('they are revoked', () => `${[...plugin.live]}` === 'creds/kept');
 
   await b.write(set, { all: true });
   assert.equal((await b.send('list', 'sys/leases/lookup/acme/creds/lost')).status, 404);
-  await b.write('sys/leases/revoke', kept);
   await b.send('delete', 'acme/role');
-  assert.deepEqual((await b.read(`${DR}/revived`)).at('data'), {
-    credentials: [],
-    complete: true,
-    reason: '',
-  });
+  assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations'), []);
 });
 
-test("a database plugin's lost users are dropped, also one whose lease arrived without its name", async () => {
+test("a database plugin's lost users can be dropped after the put-back, also one whose lease arrived without its name", async () => {
   const [sites, database] = [new Sites(), new AcmeDatabase()];
   sites.pluginsOf = () => database.plugins;
   const { a, b } = await Sites.pair({}, sites);
@@ -193,7 +177,12 @@ test("a database plugin's lost users are dropped, also one whose lease arrived w
   await sites.settle(b.operate('promote'));
   assert.equal((await b.send('list', 'sys/leases/lookup/db/creds/reader')).at('data.keys.length'), 1);
   await sites.rejoin(b, a);
-  assert.equal((await b.write(`${DR}/revived/revoke`, { all: true })).at('data.revoked'), 2);
+  const paths = (await b.read(await firstSet(b))).rows('data.writes', 'path');
+  await overwrite(
+    b,
+    paths.filter((path) => path.startsWith('sys/leases/')),
+  );
+  await sites.settle(b.write('sys/leases/revoke-prefix/db'));
   await sites.until('both are dropped', () => `${[...database.users.keys()]}` === 'engine,app');
 });
 

@@ -118,10 +118,18 @@ function factsOf(state: State, isBrowser: boolean): Facts {
     readsOtherSites: !isBrowser,
     ...(state.fault === 'revived' && {
       lost: {
-        revocable: 1,
-        undecided: 0,
         isComplete: true,
-        sets: [{ id: 's', keeper: 'b', isOfRestore: false, ready: 0, undecided: 0 }],
+        sets: [
+          {
+            id: 's',
+            keeper: 'b',
+            isOfRestore: false,
+            ready: 0,
+            undecided: 0,
+            revocations: 1,
+            restrictions: 0,
+          },
+        ],
       },
     }),
   };

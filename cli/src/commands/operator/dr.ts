@@ -26,9 +26,8 @@ Usage: {program} operator dr <subcommand> [options] [args]
 
       $ {program} operator dr follow
 
-  Then, on the new primary, list the lost revocations and the lost writes:
+  Lost revocations are then applied. On the new primary, list what else was lost:
 
-      $ {program} operator dr revived
       $ {program} operator dr put-back
 
   If something was deleted, do not fail over: use "{program} recover".

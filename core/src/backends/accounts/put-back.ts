@@ -43,8 +43,7 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
 
 /**
  * Returns the put-back rule for one kind of document with a password. A lost write to a document that still exists here may have
- * removed access. `restrictions` then reports the document as a possibly revived credential, without further details (`[{}]`),
- * and the `revived` command lists it.
+ * removed access. `restrictions` then reports the whole write (`[{}]`).
  */
 export function passwordPutBack(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;

@@ -23,16 +23,12 @@ import { handleLease, revokesOnPrimary } from './secondary.ts';
 import { hostingOf, inSession, mountFields } from './session.ts';
 import { boundedMs, secretIn, storedSecret } from './stored.ts';
 
-/**
- * The lease callbacks of a plugin's mount: `revoke` revokes a secret, and `extend` renews it. `isUntraceable` says that a
- * plugin's secrets cannot be searched for if a failover loses their leases.
- */
+/** The lease callbacks of a plugin's mount: `revoke` revokes a secret, and `extend` renews it. */
 export const secrets: NonNullable<Backend['secrets']> = {
   async revoke(internal, { instance, signal }, { id, issueTime }) {
     // The AWS plugin treats a missing user as revoked unless the lease is recent.
     await sendSecret(instance, signal, 'revoke', internal, { issuedAt: issueTime }, id);
   },
-  stranded: { isUntraceable: () => true },
   async extend({ internal, issueTime }, incrementMs, { instance, signal }) {
     const {
       secret,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
 import { Regions } from '../../testing/regions.ts';
-import { DR, PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
+import { PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
 import { entriesOf, Team } from '../../testing/teams.ts';
 import { testRequest } from '../logical/testing/request.ts';
 
@@ -125,7 +125,7 @@ test('a merged member counts for its successor, and a deleted namespace leaves n
   assert.ok(!(await indexed()));
 });
 
-test('a membership survives a failover; a lost removal is listed as revived, and can be put back', async () => {
+test('a membership survives a failover; a lost removal is applied at the rejoin', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   const { red, ann, id } = await company(a);
   await group(red, 'readers', { member_entity_ids: id, policies: 'reader' });
@@ -135,12 +135,7 @@ test('a membership survives a failover; a lost removal is listed as revived, and
   await sites.settle(b.operate('promote'));
   assert.deepEqual(await readable(ann.on(b)), ['red']);
   await sites.rejoin(b, a);
-  const set = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
-  assert.match(
-    (await b.read(`${DR}/revived`)).rows('data.credentials', 'path').join(),
-    /^red\/identity\/group\/id\//,
-  );
-  await b.write(`${DR}/put-back/${set}`, { all: true });
+  await clock.advance(1000);
   assert.deepEqual(await readable(ann.on(b)), []);
 });
 

@@ -26,11 +26,11 @@ import { owns } from './owned.ts';
 import { type RevokeOutcome, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
-const JOBS = 'local/lease/revoking/';
+export const JOBS = 'local/lease/revoking/';
 /** The feature flag that is set while a job releases leases. An older version would continue the job by revoking their secrets. */
 const RELEASING: Feature = 'local-released-leases';
 
-type PrefixJob = {
+export type PrefixJob = {
   /** Lease id prefix, ends with "/". */
   readonly prefix: string;
   /** The last lease ID that was processed. */
@@ -100,6 +100,14 @@ export async function revokePrefix(
     revoked: done.filter((one) => one !== undefined).length,
     more: beyond || done.includes('due'),
   };
+}
+
+/** Starts the job of another cluster from its beginning, unless one here covers the same leases. */
+export async function repeatPrefixJob(tx: Tx, deps: TokenDeps, job: PrefixJob): Promise<void> {
+  const { prefix, before, owner } = job;
+  if (((await getJson<PrefixJob>(tx, jobKey(deps, job)))?.before ?? 0) >= before) return;
+  await addRevokedPrefix(tx, { prefix, before, owner });
+  putJson(tx, jobKey(deps, job), { ...job, after: undefined } satisfies PrefixJob);
 }
 
 /**

@@ -151,15 +151,6 @@ export type Backend = Plugin & {
       external: ExternalContext,
     ) => Promise<LeaseExtension>;
     /**
-     * For secrets whose leases a failover lost, and that a search of the external system cannot find (`isUntraceable`). The
-     * `revived` command lists them, and revokes them by their stranded leases.
-     */
-    readonly stranded?: {
-      readonly isUntraceable: (internal: Json) => boolean;
-      /** Throws Refusal 400 if `revoke` would succeed without invalidating the secret. */
-      readonly mustBeRevocable?: (internal: Json, view: Tx) => Promise<void>;
-    };
-    /**
      * Returns the serial number of a lease's dynamic user. After a failover, the search for users whose leases were lost may have
      * given that user another lease.
      */

@@ -13,10 +13,11 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 import {
   BOOKKEEPING,
   copyRows,
-  ifPresent,
   type LostRule,
   type PutBack,
   type Restrictions,
+  revokesIfDeleted,
+  revokesIfNew,
   unlessDeleted,
   unlessWidened,
 } from './lost-writes.ts';
@@ -133,13 +134,13 @@ const DEFAULTS: Readonly<Record<KeyClass, Defaults>> = {
   },
   grant: { putBack: { kind: 'role', restrictions: unlessWidened }, recover: asInSnapshot },
   credential: {
-    putBack: { kind: 'credential', withMount: true, restrictions: ifPresent },
+    putBack: { kind: 'credential', withMount: true, restrictions: revokesIfDeleted },
     recover: ifKnown(asLastWritten),
   },
   // Copying a lost key could overwrite one that is in use, so only a custom rule puts it back.
   'key-material': { recover: asLastReplaced },
   revocation: {
-    putBack: { kind: 'revocation', withMount: true, restrictions: unlessDeleted },
+    putBack: { kind: 'revocation', withMount: true, restrictions: revokesIfNew },
     recover: asLastStored,
   },
   index: { recover: asInSnapshot },

@@ -8,7 +8,8 @@ import { type Bytes, sameValue } from '../../base/bytes.ts';
 import { Memory } from '../../base/memory.ts';
 import { getJson, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { roleOnlyWidens } from '../policy/widening.ts';
+import { roleOnlyNarrows, roleOnlyWidens } from '../policy/widening.ts';
+import type { TokenEntry } from '../tokens/token.ts';
 import type { Context } from './context.ts';
 import type { Fork } from './ended.ts';
 
@@ -31,6 +32,14 @@ export type PutBackContext = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly related: RelatedRows;
   /** Where the stranded set diverged from this cluster. Absent if that is unknown. */
   readonly fork?: Fork | undefined;
+  /** The time from which this cluster has lacked the write, ms since 1970. Absent if that is unknown. */
+  readonly since?: number | undefined;
+  /** A lost write deleted one of the rows, even if a later one wrote it again. */
+  readonly wasDeleted?: boolean;
+  /** The write was made while its mount was elsewhere, perhaps by another tenant. */
+  readonly isDisplaced?: boolean;
+  /** The last lost change was part of a request that issued a token. */
+  readonly isByLogin?: boolean;
 };
 
 /** The rows that one request has read for a mount. Rules keep in `memory` what they derive from them. */
@@ -56,22 +65,34 @@ export type PutBackPlan = {
   readonly mount?: Context['mount'];
   /** The plan is only a first step, and the next plan has the rest. */
   readonly isPartial?: boolean;
+  /** The write has key material, and this cluster has all of it. */
+  readonly isKeyHere?: boolean;
   /** Writes into the transaction in which the plan was created. Throws Refusal if a conflict must not be overwritten. */
   readonly apply: () => Promise<void> | void;
 };
 
-/** Access that a lost write took away, or may have, and that this cluster still grants. The `revived` command lists it. */
+/** Access that a lost write took away, or may have, and that this cluster still grants. */
 export type Restriction = {
   /** The default is the kind of the rule. */
   readonly kind?: string;
   readonly name?: string;
-  /** Applies only this part of the write, and keeps this cluster's changes. The default is the whole plan. */
-  readonly apply?: () => Promise<void> | void;
-  /** `apply` is correct whatever this cluster has changed, so the operator need not decide. */
-  readonly isCertain?: boolean;
-  /** Why the operator must decide, in place of the reason of the plan. */
-  readonly danger?: string;
+  /** It revokes, replaces or spends a credential. */
+  readonly isCredential?: boolean;
+  /**
+   * Takes that access away, which the cluster does by itself. So it must grant nothing, delete no data, and keep what this cluster
+   * has decided since. `whole` stands for the plan, and applies only while that is `ready`. If absent, the write waits for an
+   * operator.
+   */
+  readonly narrow?: 'whole' | (() => Promise<void> | void) | undefined;
 };
+
+/** The restriction of a write that only takes access away. */
+export const NARROWS: Restriction = { narrow: 'whole' };
+
+/** The restriction of a write that only ends a credential. */
+export const REVOKES: Restriction = { narrow: 'whole', isCredential: true };
+
+export type LoginTest = (token: TokenEntry) => boolean;
 
 /** Finds the access that a lost write took away. */
 export type Restrictions = (
@@ -112,6 +133,11 @@ export type PutBack = RuleBase & {
   readonly otherwise?: string;
   /** Absent for rows that govern no access. It is called only while this cluster lacks the write. */
   readonly restrictions?: Restrictions;
+  /**
+   * For an auth method: returns a test for the tokens of logins with a credential that the write revoked or replaced. It gets
+   * only tokens that the mount has issued `since`.
+   */
+  readonly revivedLogins?: (at: PutBackContext, rows: LostRows) => Promise<LoginTest | undefined>;
   /** These rows are always put back together with a lost mount. */
   readonly withMount?: boolean;
 };
@@ -225,7 +251,7 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
 }
 
 /**
- * A restriction without fields, `{}`, stands for the whole write. Counts every change as a restriction, including a creation and
+ * A restriction without fields, `{}`, stands for a whole write that waits for an operator. Counts every change as a restriction, including a creation and
  * a deletion.
  */
 export const alwaysRestricts: Restrictions = async () => [{}];
@@ -239,12 +265,32 @@ export const ifPresent: Restrictions = async ({ view }, rows) => {
   return [];
 };
 
-/** Like `ifPresent` for one JSON document, but ignores a change that only grants more: "revived -revoke" must not grant. */
-export const unlessWidened: Restrictions = async ({ tx, view }, rows) => {
-  const [key, lost] = onlyRow(rows);
-  const here = await getJson<unknown>(view, key);
-  return here === undefined || (lost && (await roleOnlyWidens(tx, here, parseJsonEntry(lost)))) ? [] : [{}];
+/**
+ * Like `ifPresent` for one JSON document, but ignores a change that only grants more. A deletion narrows access only in an auth
+ * method: the role of a secrets engine also serves to renew and revoke its secrets.
+ */
+export const unlessWidened: Restrictions = async ({ tx, view, mount }, rows) => {
+  const [key, stored] = onlyRow(rows);
+  const here = await getJson<{ readonly policies?: unknown; readonly groups?: unknown }>(view, key);
+  if (here === undefined) return [];
+  if (stored === undefined) {
+    // Who is named in a mapping can also log in without it, and would escape its deny rules.
+    const { policies = [], groups = [] } = here;
+    const isSafe = await roleOnlyNarrows(tx, { policies, groups }, { policies: [], groups: [] });
+    return [mount.table === 'auth' && isSafe ? NARROWS : {}];
+  }
+  const lost = parseJsonEntry(stored);
+  if (await roleOnlyWidens(tx, here, lost)) return [];
+  return [(await roleOnlyNarrows(tx, here, lost)) ? NARROWS : {}];
 };
+
+/** Like `ifPresent`, for rows that hold one credential each. */
+export const revokesIfDeleted: Restrictions = async (at, rows, plan) =>
+  (await ifPresent(at, rows, plan)).map(() => (plan.action === 'delete' ? REVOKES : {}));
+
+/** Like `unlessDeleted`, for rows that each record a revocation. */
+export const revokesIfNew: Restrictions = async ({ isNew }, _rows, { action }) =>
+  action === 'write' ? [isNew ? REVOKES : {}] : [];
 
 /** Counts every write but a deletion as a restriction. It is for rows that forbid something. */
 export const unlessDeleted: Restrictions = async (_at, _rows, { action }) => (action === 'write' ? [{}] : []);

@@ -1,13 +1,13 @@
 /**
- * Whether a change of a policy or a role certainly takes no access away. Each check is conservative: in doubt, it reports that
- * access may be lost.
+ * Whether a change of a policy or a role certainly takes no access away, or certainly grants none. Each check is conservative:
+ * in doubt, it reports false.
  */
 
 import { isObject } from '@holdfast/api/values';
 import { sameJson } from '../../base/json.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { grantsOf, overlap } from './grants.ts';
+import { grantsOf, mayAllowMore, overlap } from './grants.ts';
 import { getPolicy } from './policies.ts';
 
 /**
@@ -24,6 +24,10 @@ const ALLOWING = /^allow(?:_|[A-Z])/;
 const DEMANDING = /^(?:enforce_|require_|bindSecretId$)/;
 const LIFETIME = /^(?:ttl|max_ttl)$|[tT]tlMs$/;
 const ALLOWED_LIST = /^(?:allowed|bound|secretIdBound)(?!.*_template$)|^(?:names|namespaces|cidr_list)$/;
+/** Lists that restrict nothing while they are empty. */
+const ADDRESS_LIST = /[bB]oundCidrs$/;
+/** Fields that only record under which names a role was written. */
+const COSMETIC = ['legacy', 'oldNames'];
 
 /** Whether the policy text may restrict what other policies grant. */
 export function mayForbid(policyText: string): boolean {
@@ -64,19 +68,39 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
   });
 }
 
-/** Whether a change of a stored role or user only widens access. `name` is that of the field that holds both values. */
-export async function roleOnlyWidens(
-  tx: ReadTx,
+/** Whether the policy text `after` certainly allows nothing that `before` did not. An empty text stands for an absent policy. */
+export async function policyOnlyNarrows(before: string, after: string, pace: Pace): Promise<boolean> {
+  return (await mayAllowMore(after, before, pace)).length === 0 || policyOnlyWidens(after, before, pace);
+}
+
+/** Whether a change of a stored role or user only widens access. */
+export function roleOnlyWidens(tx: ReadTx, before: unknown, after: unknown): Promise<boolean> {
+  return isWider(before, after, '', (policy) => mayRestrict(tx, policy));
+}
+
+/** Whether a change of a stored role or user only narrows access. Removing a policy with deny rules does not. */
+export function roleOnlyNarrows(tx: ReadTx, before: unknown, after: unknown): Promise<boolean> {
+  return isWider(
+    after,
+    before,
+    '',
+    async (policy) => (await getPolicy(tx, policy)) !== undefined && mayRestrict(tx, policy),
+  );
+}
+
+/** `name` is that of the field that holds both values. `forbids` says whether a policy that only `after` has may forbid something. */
+async function isWider(
   before: unknown,
   after: unknown,
-  name = '',
+  name: string,
+  forbids: (policy: string) => Promise<boolean>,
 ): Promise<boolean> {
-  if (sameJson(before, after)) return true;
+  if (sameJson(before, after) || COSMETIC.includes(name)) return true;
   if (isObject(before) && isObject(after)) {
     // The keys of a map, such as bound claims, are names that users chose.
     if (!['', 'token'].includes(name)) return false;
     for (const field of Object.keys({ ...before, ...after }))
-      if (!(await roleOnlyWidens(tx, before[field], after[field], field))) return false;
+      if (!(await isWider(before[field], after[field], field, forbids))) return false;
     return true;
   }
   if (typeof before === 'boolean' && typeof after === 'boolean')
@@ -85,10 +109,11 @@ export async function roleOnlyWidens(
   if (typeof before === 'number' && typeof after === 'number')
     return LIFETIME.test(name) && before > 0 && after > before;
   const [old, now] = [itemsOf(before), itemsOf(after)];
+  if (ADDRESS_LIST.test(name) && now?.length === 0) return true;
   if (old === undefined || now === undefined || !old.every((item) => now.includes(item))) return false;
   // An empty list may allow everything.
   if (name !== 'policies') return ALLOWED_LIST.test(name) && old.length > 0;
-  for (const policy of now) if (!old.includes(policy) && (await mayRestrict(tx, policy))) return false;
+  for (const policy of now) if (!old.includes(policy) && (await forbids(policy))) return false;
   return true;
 }
 

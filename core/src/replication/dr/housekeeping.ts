@@ -1,12 +1,14 @@
 /**
  * Periodic work in every DR role: re-evaluates the write lease and synchronous mode, deletes the notes of key material that
- * secondaries have confirmed, trims and purges the WAL, and stores when a quorum of key shares was last used and which versions
+ * secondaries have confirmed, trims and purges the WAL, drops stranded sets that hold nothing more, and stores when a quorum of key shares was last used and which versions
  * are running.
  */
 
 import { Jobs } from '../../base/jobs.ts';
 import { LOG_RETAINED_BYTES_MAX } from '../../base/limits.ts';
 import { orAborted, type Scope } from '../../base/scope.ts';
+import { reviewOf } from '../skeleton/stranded/review.ts';
+import { dropStranded, listStranded } from '../skeleton/stranded/set.ts';
 import { eraseDiscarded, purgeWhenDue } from '../sync/purge.ts';
 import type { WalFollower } from '../sync/retention.ts';
 import { trimLog } from '../sync/trim-log.ts';
@@ -48,6 +50,21 @@ export function runHousekeeping(
       },
     });
   };
+  // A set goes only in the second round that finds it empty, so that the primary has learned its size from a heartbeat.
+  let empty: readonly string[] = [];
+  const dropEmptySets = async () => {
+    const before = empty;
+    empty = await barrier.read(async (tx) => {
+      const ids: string[] = [];
+      for (const set of await listStranded(tx)) if ((await reviewOf(tx, set))?.isEmpty) ids.push(set.id);
+      return ids;
+    });
+    for (const id of empty.filter((one) => before.includes(one))) {
+      await dropStranded(barrier, id);
+      await stranded.recount();
+      log.write('info', 'dropped a stranded set that holds nothing more', { set: id });
+    }
+  };
   jobs.every(HOUSEKEEPING_MS, {
     name: 'trim the WAL',
     async run() {
@@ -59,6 +76,7 @@ export function runHousekeeping(
       if (!isPurging) purge(readers);
       await saveLastQuorum(deps);
       await deps.versionGate?.().remember();
+      await dropEmptySets();
     },
     failure: ['error', 'could not trim the WAL; retrying'],
   });

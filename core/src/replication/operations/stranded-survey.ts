@@ -84,6 +84,29 @@ export async function surveyStranded(
   };
 }
 
+/**
+ * Returns a text that changes whenever a survey may find a new set, and is empty on a cluster that has none to expect. It asks no
+ * other cluster.
+ */
+export async function strandedNews(dr: Dr, performance: Performance): Promise<string> {
+  const row = dr.state.row();
+  const wasPromoted = row.mode === 'primary' && row.formerly !== undefined;
+  const news = dr.state
+    .sessions()
+    .filter(({ connected, strandedRecords }) => connected && (wasPromoted || strandedRecords > 0))
+    .map(({ id, phase, strandedRecords }) => `${id} ${phase} ${strandedRecords}`);
+  if (dr.stranded.sets() > 0) news.push(`${dr.stranded.sets()} ${dr.stranded.records()}`);
+  const role = performance.roles.running();
+  if (role?.kind === 'primary' && (await dr.deps.barrier.read(loadPromotion)) !== undefined) {
+    const connected = role.server.sessions.views().filter((view) => view.connected);
+    news.push(
+      'promoted',
+      ...connected.map(({ hello, applied }) => `${hello.secondaryId} ${applied !== undefined}`),
+    );
+  }
+  return news.join();
+}
+
 async function locatedSetsOf(
   keeper: string,
   rows: StrandedRows,

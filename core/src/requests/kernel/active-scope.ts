@@ -53,6 +53,8 @@ export type ActiveDeps = OutsideDeps & {
   /** Whether a performance secondary may still need the data of a disabled mount. */
   readonly awaitsRelease: (tx: ReadTx, uuid: string) => Promise<boolean>;
   readonly mountDeps: () => MountDeps;
+  /** One round of the review of stranded sets. Returns the pause before the next, ms. */
+  readonly reviewStranded?: ((signal: Signal) => Promise<number>) | undefined;
 };
 
 /** A handle on the running background jobs of the active role. */
@@ -134,6 +136,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
       return BATCH_KEYS_CHECK_MS;
     });
   }
+  if (deps.reviewStranded !== undefined) leasedJob('review of stranded sets', deps.reviewStranded);
   leasedJob('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
     (await migrateMounts(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,

@@ -1,6 +1,7 @@
 /** Namespaces through a DR failover, on performance secondaries and on request workers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { overwrite, waitingRestrictions } from '../../testing/put-back.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
 import { entriesOf, Team } from '../../testing/teams.ts';
@@ -85,7 +86,7 @@ for (const changesMounts of [false, true]) {
   });
 }
 
-test('a lost lock, deletion, policy change and revocation are listed as revived', async () => {
+test('a lost lock, policy change and revocation are applied at the rejoin, and a deletion waits', async () => {
   const { b, clock, made, rejoined } = await failover(
     async (a) => [await Team.create(a, 'red'), await Team.create(a, 'blue'), await Team.create(a, 'green')],
     async (a, [, , green]) => {
@@ -96,19 +97,9 @@ test('a lost lock, deletion, policy change and revocation are listed as revived'
     },
   );
   await rejoined();
-  const listed = (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'path', 'needs_id');
-  for (const row of [
-    'namespace-lock sys/namespaces/red false',
-    'namespace sys/namespaces/blue true',
-    'token green/auth/token/create-orphan false',
-    'policy green/sys/policies/acl/admin false',
-  ])
-    assert.ok(listed.includes(row), `${row} in ${listed.join('\n')}`);
-  await b.write(`${DR}/revived/revoke`, { all: true });
-  const ids = (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'id');
-  await b.write(`${DR}/revived/revoke`, {
-    ids: ids.filter((row) => row.startsWith('namespace ')).map((row) => row.slice(10)),
-  });
+  assert.deepEqual(await waitingRestrictions(b), ['blue/sys/mounts/kv', 'sys/namespaces/blue']);
+  assert.equal((await b.read('green/sys/policies/acl/admin')).status, 404);
+  await overwrite(b, ['sys/namespaces/blue']);
   await clock.advance(2000);
   const statuses = [];
   for (const team of made) statuses.push((await team.on(b).read('sys/mounts')).status);

@@ -2,7 +2,7 @@
 import type { Core } from '../kernel/core.ts';
 import { gaugeJobs } from './job-status.ts';
 import { nodeStatusOf } from './node-status.ts';
-import { gaugeRevived } from './replication/revived/gauge.ts';
+import { gaugeRevived } from './replication/stranded/review.ts';
 import { thisNode } from './storage/raft/this-node.ts';
 
 /** Gauges that only an unsealed node knows, and only the active node. */

@@ -117,6 +117,7 @@ export const systemKeys: KeyTable = keyTable([
   { keys: 'local/replication/dr/roster', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/restores/', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/warm-standby/', class: 'cluster', path: 'replication/dr/status' },
+  { keys: 'shared/core/mended/', class: 'cluster', path: 'replication/performance/put-back' },
   { keys: 'local/core/mended/', class: 'cluster', path: 'replication/dr/put-back' },
   { keys: 'local/backup/settings/', class: 'cluster', putBack: 'kernel' },
   { keys: 'local/backup/', class: 'cluster', path: 'replication/dr/backup/status' },

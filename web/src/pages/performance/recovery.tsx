@@ -1,6 +1,6 @@
 /**
  * The recovery page for writes that a performance promotion stranded on the former primary. On the current primary it lists
- * revived credentials and the writes that can be put back. On any cluster it lists that cluster's own stranded sets, which can be
+ * the writes that can be put back. On any cluster it lists that cluster's own stranded sets, which can be
  * dropped.
  */
 
@@ -8,7 +8,6 @@ import { Fragment } from 'react';
 import { useSearchParams } from 'wouter';
 import { OwnSets } from '../replication/own-sets.tsx';
 import { PutBack } from '../replication/put-back.tsx';
-import { RevivedCard } from '../replication/revived.tsx';
 import { useLostWriteLists } from '../replication/use-lost-write-lists.ts';
 import { PerformanceLayout } from './layout.tsx';
 
@@ -25,7 +24,6 @@ export default function Recovery() {
           <Fragment
             key={[status.stranded_sets, ...status.secondaries.map((row) => row.connection_status)].join()}
           >
-            {shows('revived') && <RevivedCard type="performance" />}
             {shows('put-back') && <PutBack type="performance" />}
             {shows('stranded') && (status.stranded_sets > 0 || !shows('put-back')) && (
               <OwnSets type="performance" />

@@ -1,4 +1,4 @@
-/** Code shared by the lists of lost writes and of revived credentials: row selection, and the outcome of putting back or revoking. */
+/** The row selection of a list of lost writes, and the outcome of putting them back. */
 import { useEffect, useState } from 'react';
 import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
 import { Notice } from '../../components/page.tsx';
@@ -10,7 +10,7 @@ type List = { readonly complete: boolean; readonly reason: string };
 
 /**
  * Holds the selected rows and the outcome of a bulk operation. `settle` runs the operation and shows its outcome. `again` is
- * called to reload `list` whenever this page has put back or revoked something.
+ * called to reload `list` whenever this page has put back something.
  */
 export function useBulkAction(list: List | undefined, again: () => void) {
   useEffect(() => recoveryChangesStore.subscribe(again), [again]);

@@ -33,6 +33,8 @@ type Write = {
   readonly name: string;
   readonly reason: string;
   readonly cas: string;
+  /** It takes access away, but needs a decision. */
+  readonly restricts?: boolean;
 };
 type Unrestorable = {
   readonly kind: string;
@@ -94,6 +96,8 @@ function OneSet({
   const { data, error, loading, again } = useTypedRead<{
     readonly writes: readonly Write[];
     readonly left: readonly Unrestorable[];
+    readonly unapplied_revocations: readonly string[] | null;
+    readonly sole_keys: readonly string[] | null;
     readonly complete: boolean;
     readonly reason: string;
   }>(TYPES[type].putBackSet, { id });
@@ -127,6 +131,16 @@ function OneSet({
       {loading && <Loading what="Comparing the writes" />}
       <ErrorNotice error={error} title="The writes cannot be read" />
       {notices}
+      {Boolean(data?.unapplied_revocations?.length) && (
+        <Notice tone="warning" title="These revocations are not applied.">
+          {data?.unapplied_revocations?.join(', ')}
+        </Notice>
+      )}
+      {Boolean(data?.sole_keys?.length) && (
+        <Notice tone="warning" title="These keys exist only in this stranded set.">
+          {data?.sole_keys?.join(', ')}
+        </Notice>
+      )}
       {writes.length > 0 && (
         <PickTable
           label={`Writes of ${id}`}
@@ -176,7 +190,7 @@ function OneSet({
       {data !== undefined && data.left.length > 0 && <NotPutBack left={data.left} />}
       {strandedPage.address && (
         <p className="help">
-          When you no longer need any of these,{' '}
+          The set is dropped by itself once nothing is left. To give up the rest,{' '}
           <UiLink address={strandedPage.address} page={strandedPage.page}>
             drop the set on {kept_by}
           </UiLink>
@@ -244,6 +258,9 @@ function rowOf(path: string, writes: readonly Write[]): PickRow {
             {reason && <p className="help">{reason}</p>}
           </div>
         ))}
+        {writes.some(({ restricts }) => restricts) && (
+          <p className="help">It takes access away that this cluster still grants.</p>
+        )}
       </td>
     </>
   );

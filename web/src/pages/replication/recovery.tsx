@@ -1,5 +1,5 @@
 /**
- * The Lost writes page of the serving cluster, for cleaning up after a failover or restore. It lists revived credentials, writes
+ * The Lost writes page of the serving cluster, for cleaning up after a failover or restore. It lists writes
  * that can be put back, this cluster's own stranded sets, and leases in their grace period.
  */
 
@@ -9,7 +9,6 @@ import { GraceCard } from './grace.tsx';
 import { DrLayout } from './layout.tsx';
 import { OwnSets } from './own-sets.tsx';
 import { PutBack } from './put-back.tsx';
-import { RevivedCard } from './revived.tsx';
 import { useLostWriteLists } from './use-lost-write-lists.ts';
 
 export default function Recovery() {
@@ -30,7 +29,6 @@ export default function Recovery() {
               dr.protection?.connected,
             ].join()}
           >
-            {shows('revived') && <RevivedCard type="dr" />}
             {shows('put-back') && <PutBack type="dr" />}
             {shows('stranded') && (dr.strandedSets > 0 || dr.mode === 'disabled' || !shows('put-back')) && (
               <OwnSets type="dr" />

@@ -72,7 +72,7 @@ function List({ type, sets }: { readonly type: ReplicationType; readonly sets: r
     <Card title="Stranded writes on this cluster">
       <p className="help">
         These writes existed only on a former primary, and were kept when it became a secondary. Review them,
-        and <PutBackLink type={type} />. Then drop the stranded set.
+        and <PutBackLink type={type} />. Drop the stranded set if you leave any out.
       </p>
       {sets.length === 0 ? (
         <Empty title="This cluster has no stranded writes">

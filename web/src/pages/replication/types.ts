@@ -26,9 +26,7 @@ type Operation =
   | 'strandedSet'
   | 'strandedRecords'
   | 'putBack'
-  | 'putBackSet'
-  | 'revived'
-  | 'revokeRevived';
+  | 'putBackSet';
 
 type Description = Readonly<Record<Operation, Endpoint>> & {
   readonly title: string;
@@ -60,8 +58,6 @@ export const TYPES: Readonly<Record<ReplicationType, Description>> = {
     strandedRecords: dr.sysReplicationDrStrandedRecords,
     putBack: drSafety.sysReplicationDrPutBack,
     putBackSet: drSafety.sysReplicationDrPutBackSet,
-    revived: drSafety.sysReplicationDrRevived,
-    revokeRevived: drSafety.sysReplicationDrRevivedRevoke,
   },
   performance: {
     title: TYPE_TITLES.performance,
@@ -80,8 +76,6 @@ export const TYPES: Readonly<Record<ReplicationType, Description>> = {
     strandedRecords: operations.sysReplicationPerformanceStrandedRecords,
     putBack: operations.sysReplicationPerformancePutBack,
     putBackSet: operations.sysReplicationPerformancePutBackSet,
-    revived: operations.sysReplicationPerformanceRevived,
-    revokeRevived: operations.sysReplicationPerformanceRevivedRevoke,
   },
 };
 

@@ -8,7 +8,7 @@ import type { ReplicationType } from './types.ts';
  */
 export function useLostWriteLists(
   type: ReplicationType,
-): (list: 'put-back' | 'revived' | 'stranded' | 'grace') => boolean {
+): (list: 'put-back' | 'stranded' | 'grace') => boolean {
   const isOffered = useOffered();
   return (list) =>
     isOffered({ needs: [sudoArea(type, 'read', list)] }) || !isOffered({ needs: lostWritesAreas(type) });

@@ -9,7 +9,7 @@ import { type Call, command, type ExitCode } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { flags } from '../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../input/confirmation.ts';
-import { mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
+import { isList, mapOf, numberOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import { awaitWithProgress, printResponse, type ReplicationType, rowsOf, rowsTable } from './rows.ts';
 
 const SETS_FAILED = 'Error reading stranded sets';
@@ -42,8 +42,9 @@ export const drPutBack = command({
 Usage: {program} operator dr put-back [options] [PATH...]
 
   Run it on the current primary, after a restore or after the former primary
-  has rejoined. Your token needs the sudo capability. Without PATH it lists
-  the stranded writes and changes nothing:
+  has rejoined. The rejoin has applied the lost writes that only take access
+  away, such as revocations. Those that also grant or delete wait here. Your
+  token needs the sudo capability. Without PATH it only lists them:
 
       $ {program} operator dr put-back
 
@@ -87,7 +88,14 @@ export async function runPutBack(
   const answer = await awaitWithProgress(call, SETS_FAILED, client.read(sets));
   const [only, another] = rowsOf(answer?.data?.get('sets'));
   if (only !== undefined && another === undefined) return act(call, client, sets, textOf(only.get('id')));
-  if (act === putBack) throw new Failure(2, setsText(mapOf(answer?.data)).filter(Boolean).join('\n\n'));
+  const data = mapOf(answer?.data);
+  // The cluster drops a set that holds nothing more, so -all may find its work done.
+  const isDone =
+    all &&
+    only === undefined &&
+    data.get('awaits_former_primary') === false &&
+    rowsOf(data.get('unreachable')).length === 0;
+  if (act === putBack && !isDone) throw new Failure(2, setsText(data).filter(Boolean).join('\n\n'));
   await printResponse(call, SETS_FAILED, Promise.resolve(answer), setsText);
   return 0;
 }
@@ -142,6 +150,7 @@ async function list(
         time: 'Time',
         state: 'State',
         cas: 'CAS',
+        ...(has('restricts') && { restricts: 'Restricts' }),
         ...(has('name') && { name: 'Name' }),
         ...(has('reason') && { reason: 'Reason' }),
       }),
@@ -149,6 +158,10 @@ async function list(
       ...rowsOf(data.get('left')).map((row) =>
         unrecoverableChangesText(row, `"${call.program} operator dr stranded ${id}" on ${keeper}`),
       ),
+      has('restricts') &&
+        'A write that restricts takes access away, but needs a decision. Until it is put back, that access remains.',
+      namesText(data, 'unapplied_revocations', 'Revocations that are not applied'),
+      namesText(data, 'sole_keys', 'Keys that exist only in this set'),
       incompleteText(data),
       writes.some((write) => write.get('state') === 'conflict' && canOverwrite(write)) && OVERWRITE,
       count('ready') + count('conflict') > 0 &&
@@ -161,6 +174,11 @@ async function list(
 /** Whether -cas can resolve the conflict. A write that waits for an earlier lost change has its own advice. */
 function canOverwrite(conflict: TreeMap): boolean {
   return conflict.get('waits') !== true;
+}
+
+function namesText(data: TreeMap, field: string, title: string): string | false {
+  const names = data.get(field);
+  return isList(names) && names.length > 0 && `${title}: ${names.map(textOf).join(', ')}.`;
 }
 
 function incompleteText(data: TreeMap): string | false {

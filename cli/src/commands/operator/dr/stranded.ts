@@ -35,8 +35,9 @@ Usage: {program} operator dr stranded [options] [ID]
 
       $ {program} operator dr stranded export -id=122-9d10 > lost.jsonl
 
-  Permanently delete a stranded set, once it holds nothing that you need. At a
-  terminal the command asks first:
+  A set that holds nothing more is dropped by itself. To give up the writes
+  that you did not put back, drop it. That is refused while it has the only
+  copy of a key, or a revocation that is not applied:
 
       $ {program} operator dr stranded -drop 122-9d10
 
@@ -51,6 +52,11 @@ Usage: {program} operator dr stranded [options] [ID]
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
     drop: { kind: 'bool', usage: 'Permanently delete the stranded set.' },
+    force: {
+      kind: 'bool',
+      usage:
+        'With -drop, also drop a set with a key or a revocation. Risk: what was encrypted with a lost key stays unreadable, and revoked credentials keep working.',
+    },
     ...yesFlag,
   }),
   output: ['format'],
@@ -58,13 +64,16 @@ Usage: {program} operator dr stranded [options] [ID]
     const id = atMostOne(call.args, '0-1');
     if (call.flags.drop && id === '')
       throw new Failure(1, 'Not enough arguments with -drop (expected 1, got 0)');
+    if (call.flags.force && !call.flags.drop) throw new Failure(1, '-force requires -drop');
     const { client, base, withTokenHint: explained } = await strandedClient(call);
     const path = id === '' ? base : `${base}/${id}`;
     if (call.flags.drop) {
       await confirm(call, client, dropQuestion(id));
-      const dropped = client.delete(path).catch((error: unknown) => {
-        throw error instanceof ApiError && error.status === 404 ? nothingToDrop(id) : error;
-      });
+      const dropped = client
+        .delete(path, call.flags.force ? { force: 'true' } : {})
+        .catch((error: unknown) => {
+          throw error instanceof ApiError && error.status === 404 ? nothingToDrop(id) : error;
+        });
       await orFail(`Error dropping ${id}`, explained(dropped));
       call.terminal.output(`Success! Dropped the stranded set: ${id}`);
       return 0;

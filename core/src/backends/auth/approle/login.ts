@@ -17,7 +17,14 @@ import { WrongCredentials } from '../lockout/wrong-credentials.ts';
 import type { Client } from '../token-parameters.ts';
 import { checkWithin } from './options.ts';
 import { type Role, roleOfId } from './role.ts';
-import { findSecretId, type SecretId, secretIdsOf, spendSecretId, subjectOfSecretIds } from './secret-id.ts';
+import {
+  type FoundSecretId,
+  findSecretId,
+  loginDigestOf,
+  secretIdsOf,
+  spendSecretId,
+  subjectOfSecretIds,
+} from './secret-id.ts';
 
 type Call = Context<typeof approleLogin>;
 
@@ -28,7 +35,8 @@ const login = route(approleLogin, {
     if (roleId === '') throw badRequest('missing role_id');
     const role = await roleOfId(view, env, roleId);
     if (role === undefined) throw badRequest('invalid role or secret ID');
-    const secretId = role.bindSecretId ? await spend(call, role) : undefined;
+    const found = role.bindSecretId ? await spend(call, role) : undefined;
+    const secretId = found?.secretId;
     checkAddress(request, role.secretIdBoundCidrs, 'role');
 
     const { token } = role;
@@ -43,6 +51,7 @@ const login = route(approleLogin, {
         metadata,
         renewable: true,
         alias: { name: role.roleId, metadata },
+        internal: { secretId: loginDigestOf(found?.hash ?? '') },
       },
     };
   },
@@ -58,7 +67,7 @@ export const loginRoute = withSubject(withRole(login, roleOf), async ({ view, en
 );
 
 /** Returns the request's secret ID, and consumes one use. */
-async function spend(call: Call, role: Role): Promise<SecretId> {
+async function spend(call: Call, role: Role): Promise<FoundSecretId> {
   const { fields, env, request } = call;
   const { secret_id: text = '' } = fields;
   if (text === '') throw badRequest('missing secret_id');
@@ -74,7 +83,7 @@ async function spend(call: Call, role: Role): Promise<SecretId> {
   if (found.secretId.numUses > 0 && !role.localSecretIds && !(await isWritable(call.tx, call.mount)))
     throw new SharedWrite();
   spendSecretId(ids, env, role, found);
-  return found.secretId;
+  return found;
 }
 
 function checkAddress(

@@ -3,18 +3,21 @@
  * this cluster's. The role ID index is rebuilt, because each cluster may have generated its own salt.
  */
 
+import { isObject } from '@holdfast/api/values';
 import type { Slot } from '../../../base/memory.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { wasEnded } from '../../../model/logical/ended-marks.ts';
 import {
   copyRows,
-  grantingRows,
   type LostRows,
+  namedRows,
   onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  REVOKES,
+  unlessWidened,
   usesLeft,
 } from '../../../model/logical/lost-writes.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
@@ -26,6 +29,7 @@ import {
   endedName,
   findByHash,
   isClearingSecretIdsOf,
+  loginDigestOf,
   removeSecretId,
   removeSecretIdsEverywhere,
   type SecretId,
@@ -42,7 +46,19 @@ const ROLE_NAMES: Slot<{ names?: Promise<ReadonlyMap<string, string>> }> = { cre
 
 /** The put-back rule for roles. It also updates the role ID index. */
 export const rolePutBack: PutBack = {
-  ...grantingRows('role', ROLES, 'role/'),
+  ...namedRows('role', ROLES, 'role/'),
+  async restrictions(at, rows, plan) {
+    const replaced = await replacedRoleId(at, rows);
+    const ofRole = await unlessWidened(at, rows, plan);
+    if (replaced === undefined) return ofRole;
+    const { here, roleId } = replaced;
+    const narrow = () => putRole(at.view, at.env, { ...here, roleId }, here);
+    return [{ kind: 'role-id', isCredential: true, narrow: at.isDisplaced ? undefined : narrow }, ...ofRole];
+  },
+  async revivedLogins(at, rows) {
+    const { name } = (await replacedRoleId(at, rows))?.here ?? {};
+    return name === undefined ? undefined : ({ metadata }) => metadata['role_name'] === name;
+  },
   plan: async (at, rows) => ({
     ...(await copyRows(at, rows)),
     async apply() {
@@ -64,9 +80,48 @@ export const secretIdPutBack: PutBack = {
   locate: async (at, rows) => `role/${(await roleNameOf(at, rows)) ?? '-'}/secret-id`,
   plan: planSecretId,
   otherwise: 'The role of these secret IDs was deleted.',
-  restrictions: async (at, rows) =>
-    (await at.view.get(onlyRow(rows)[0])) === undefined ? [] : [{ isCertain: true }],
+  async restrictions(at, rows) {
+    const { lost, here, remove } = await secretIdsIn(at, rows);
+    if (here === undefined || isCreatedHere(at, here)) return [];
+    // A client may register the same text again. The lost secret ID is then another grant, and only the old one ends.
+    const isOther = lost !== undefined && lost.accessor !== here.accessor;
+    return [isOther ? { isCredential: true, narrow: remove } : REVOKES];
+  },
+  async revivedLogins(at, rows) {
+    const { lost, here, hash } = await secretIdsIn(at, rows);
+    // The token of the lost login that used it up is lost too, so its client has rightly logged in again.
+    if (lost !== undefined || at.isByLogin || (here !== undefined && isCreatedHere(at, here)))
+      return undefined;
+    const [role, digest] = [await roleNameOf(at, rows), loginDigestOf(hash)];
+    return ({ metadata, internal }) => {
+      // Releases up to 0.5.0 do not record the secret ID of a login.
+      const used = isObject(internal) ? internal['secretId'] : undefined;
+      return used === undefined ? here !== undefined && metadata['role_name'] === role : used === digest;
+    };
+  },
 };
+
+/** Returns the role and its lost role ID, if the lost writes replaced that of this cluster's role. */
+async function replacedRoleId({ view, untouched }: PutBackContext, rows: LostRows) {
+  const [key, stored] = onlyRow(rows);
+  const [lost, here] = [stored && parseJsonEntry<Role>(stored), await getJson<Role>(view, key)];
+  const isReplaced =
+    untouched && here !== undefined && lost?.uuid === here.uuid && lost.roleId !== here.roleId;
+  return isReplaced ? { here, roleId: lost.roleId } : undefined;
+}
+
+async function secretIdsIn({ view, env }: PutBackContext, rows: LostRows) {
+  const [key, stored] = onlyRow(rows);
+  const [, uuid = '', hash = ''] = SECRET_ID.exec(key) ?? [];
+  const found = await findByHash(view, env, { uuid }, hash);
+  const remove = () => found && removeSecretId(view, { uuid }, found);
+  return { key, uuid, hash, lost: stored && parseJsonEntry<SecretId>(stored), here: found?.secretId, remove };
+}
+
+/** Whether a client has registered the secret ID again on this cluster. */
+function isCreatedHere({ untouched, since }: PutBackContext, { creationTime }: SecretId): boolean {
+  return !untouched && since !== undefined && creationTime >= since;
+}
 
 async function replaceRole(
   at: PutBackContext,
@@ -87,16 +142,13 @@ async function replaceRole(
  */
 async function planSecretId(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { view, env, untouched } = at;
-  const [key, stored] = onlyRow(rows);
-  const [, uuid = '', hash = ''] = SECRET_ID.exec(key) ?? [];
-  const lost = stored && parseJsonEntry<SecretId>(stored);
-  const found = await findByHash(view, env, { uuid }, hash);
-  const here = found?.secretId;
+  const { key, uuid, hash, lost, here, remove } = await secretIdsIn(at, rows);
   const name = (lost ?? here)?.accessor;
-  const remove = () => found && removeSecretId(view, { uuid }, found);
   const same = { action: lost ? 'write' : 'delete', state: 'same', name, apply() {} } as const;
   if (lost === undefined || (lost.expirationTime ?? Number.POSITIVE_INFINITY) <= env.clock.now())
-    return here === undefined ? same : { action: 'delete', state: 'ready', name, apply: remove };
+    return here === undefined
+      ? same
+      : { action: 'delete', state: isCreatedHere(at, here) ? 'conflict' : 'ready', name, apply: remove };
   if (await isClearingSecretIdsOf(view, { uuid })) return undefined;
   const roleName = await roleNameOf(at, rows);
   if (roleName === undefined) return undefined;

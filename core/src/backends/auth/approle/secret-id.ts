@@ -57,6 +57,11 @@ export function secretIdsOf(
   return role.localSecretIds ? viewOf(tx, localPrefix(mount)) : view;
 }
 
+/** Returns the start of a secret ID's hash, by which a token records the secret ID of its login. */
+export function loginDigestOf(hash: string): string {
+  return hash.slice(0, 16);
+}
+
 /** Returns whether a request about the role's secret IDs concerns local or shared data. */
 export function subjectOfSecretIds(role: Role | undefined): Subject {
   return role?.localSecretIds ? LOCAL_SUBJECT : SHARED_SUBJECT;

@@ -13,7 +13,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
-  unlessDeleted,
+  revokesIfNew,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { rootKeyPutBack } from '../../accounts/aws-root-key.ts';
@@ -34,7 +34,7 @@ export const accessListPutBack: PutBack = {
   ...namedRows('instance-nonce', ACCESS_LIST, ACCESS_LIST),
   plan: planAccessEntry,
   withMount: true,
-  restrictions: unlessDeleted,
+  restrictions: revokesIfNew,
 };
 
 /**

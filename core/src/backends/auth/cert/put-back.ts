@@ -2,8 +2,16 @@
  * Put-back for the TLS certificate auth method: reapplies a CRL write that a failover lost. A CRL is stored as `crl/<name>` and
  * as groups of serial numbers at `serials/<group>/<name>`, which are put back together.
  */
-import { copyRows, type PutBack, unlessDeleted } from '../../../model/logical/lost-writes.ts';
-import { deleteList, getOrigin } from './lists.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { eachSerial } from '../../../base/x509/revocation-list.ts';
+import {
+  copyRows,
+  type LostRows,
+  type PutBack,
+  type PutBackContext,
+  REVOKES,
+} from '../../../model/logical/lost-writes.ts';
+import { deleteList, getOrigin, SERIALS } from './lists.ts';
 
 const nameOf = (key: string) => /^(?:crl|serials\/[^/]+)\/(.+)$/.exec(key)?.[1];
 
@@ -29,5 +37,19 @@ export const crlPutBack: PutBack = {
       },
     };
   },
-  restrictions: unlessDeleted,
+  async restrictions(at, rows, { action }) {
+    if (action !== 'write') return [];
+    return [(await keepsSerials(at, rows)) ? REVOKES : { isCredential: true }];
+  },
 };
+
+/** Whether the lost CRL lists every certificate that this cluster's does. */
+async function keepsSerials({ view }: PutBackContext, rows: LostRows): Promise<boolean> {
+  for (const [key, lost] of rows) {
+    const here = key.startsWith(SERIALS) ? await view.get(key) : undefined;
+    if (here === undefined) continue;
+    const listed = new Set(lost ? [...eachSerial(lost)].map((serial) => toHex(serial)) : []);
+    for (const serial of eachSerial(here)) if (!listed.has(toHex(serial))) return false;
+  }
+  return true;
+}

@@ -21,9 +21,12 @@ export const passwordRoute = route(userpassPassword, {
       return given;
     },
     call: hashOf,
-    async handle({ view, fields }, passwordHash) {
+    async handle({ view, fields, env }, passwordHash) {
       const user = await userOf(view, fields.username);
-      putUser(view, userName(fields.username), { ...user, ...(passwordHash && { passwordHash }) });
+      putUser(view, userName(fields.username), {
+        ...user,
+        ...(passwordHash && { passwordHash, passwordTime: env.clock.now() }),
+      });
       return passwordSetResponse(fields.password);
     },
   }),

@@ -13,6 +13,8 @@ import { formatOf, type TokenParameters } from '../token-parameters.ts';
 export type User = {
   /** bcrypt. */
   readonly passwordHash: string;
+  /** When a client set the password, ms since 1970. Absent for a migrated user, and for a password that 0.5.0 or earlier set. */
+  readonly passwordTime?: number | undefined;
   readonly token: TokenParameters;
   /** The deprecated field names with which the user was written. Reads show them too. */
   readonly legacy: readonly OldTokenField[];

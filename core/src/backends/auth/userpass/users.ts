@@ -40,7 +40,7 @@ async function prepareWrite({ fields }: Call): Promise<GivenPassword | undefined
   return givenPassword(fields);
 }
 
-async function update({ view, fields }: Call, hash: string | undefined): Promise<Response> {
+async function update({ view, fields, env }: Call, hash: string | undefined): Promise<Response> {
   const name = userName(fields.username);
   const before = await getUser(view, name);
   if (before === undefined) checkNewName(name);
@@ -53,7 +53,13 @@ async function update({ view, fields }: Call, hash: string | undefined): Promise
     token_max_ttl: fields.token_max_ttl ?? fields.max_ttl,
     token_bound_cidrs: fields.token_bound_cidrs ?? fields.bound_cidrs,
   });
-  putUser(view, name, { passwordHash, token, legacy: oldNamesAfter(before?.legacy ?? [], fields) });
+  const passwordTime = hash === undefined ? before?.passwordTime : env.clock.now();
+  putUser(view, name, {
+    passwordHash,
+    passwordTime,
+    token,
+    legacy: oldNamesAfter(before?.legacy ?? [], fields),
+  });
   return passwordSetResponse(fields.password);
 }
 

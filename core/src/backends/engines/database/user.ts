@@ -212,25 +212,11 @@ async function promisedUntil(
   return end !== undefined && end > expireTime + 2 * SLACK_MS ? end : undefined;
 }
 
-async function mustBeRevocable(user: User, view: ReadTx): Promise<void> {
-  if ((await getConnectionOfUsers(view, user.connection)) === undefined)
-    throw badRequest(`this cluster lacks the connection "${user.connection}": put that back first`);
-  if (!user.isUnique && !user.isNamedByPlugin && (await getUserState(view, user)) === undefined)
-    throw badRequest(`the name "${user.name}" may belong to another user by now: drop it manually`);
-}
-
-/**
- * The lease callbacks of the engine. The `internal` data of each lease is a User. `stranded` applies to leases that a failover
- * lost: the user of an external plugin cannot be found by a search, and a lease is put back only if this cluster can revoke it.
- */
+/** The lease callbacks of the engine. The `internal` data of each lease is a User. */
 export const userLeases: NonNullable<Backend['secrets']> = {
   revoke: (user, external) => revoke(user as User, external),
   revokeMoved: (user, runExternal) => revokeMoved(user as User, runExternal),
   renew: (user, expireTime, external) => renew(user as User, expireTime, external),
-  stranded: {
-    isUntraceable: (user) => (user as User).isExternal === true,
-    mustBeRevocable: (user, view) => mustBeRevocable(user as User, view),
-  },
   serialOf: (user) => user as User,
   times: (user, view) => roleToRenew(view, user as User),
   promisedUntil: (user, expireTime, external) => promisedUntil(user as User, expireTime, external),

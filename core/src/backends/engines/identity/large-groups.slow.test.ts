@@ -9,6 +9,7 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { type TouchedKeys, TrackedTx } from '../../../storage/barrier/tracked-tx.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
+import { waitingRestrictions } from '../../../testing/put-back.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../../../testing/sites.ts';
@@ -143,12 +144,13 @@ test('lost writes to large groups are put back, and never as a part of the membe
   await b.send('delete', deleted);
   await sites.rejoin(b, a);
 
-  assert.ok((await b.read(`${DR}/revived`)).rows('data.credentials', 'path').includes(listed));
+  assert.ok((await waitingRestrictions(b)).includes(listed));
   const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
   const cas = Object.fromEntries(
     (await b.read(set)).rows('data.writes', 'path', 'cas').map((row) => row.split(' ')),
   );
-  await b.write(set, { paths: [created, renamed] });
+  // The rejoin has deleted the entity, and so changed the groups that had it.
+  await b.write(set, { paths: [created, renamed], cas: { [renamed]: cas[renamed] } });
   await b.write(set, {
     paths: [listed, deleted],
     overwrite: true,

@@ -119,11 +119,7 @@ async function missingRows(at: PutBackContext, rows: LostRows): Promise<LostRows
  * Lists the access that the lost writes took away: versions that are readable on this cluster although the former primary deleted
  * or destroyed them, and changed limits in the metadata.
  */
-async function restrictions(
-  at: PutBackContext,
-  rows: LostRows,
-  plan: PutBackPlan,
-): Promise<readonly Restriction[]> {
+async function restrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const lost = await lostSecret(at, rows);
   if (lost === undefined) return [];
   const { name, history } = lost;
@@ -134,19 +130,8 @@ async function restrictions(
   const { destroyed, deleted } = endedVersions(at, history, here);
   const isRecreated = at.untouched && history.createdTime !== here.createdTime;
   const found: Restriction[] = [];
-  if (isRecreated || destroyed.length + deleted.length > 0) {
-    const apply = async () => storeHistory(at, name, await endVersions(at, name, history));
-    found.push(plan.state === 'ready' ? { name } : { name, apply, isCertain: true });
-  }
-  if (!sameJson(limitsOf(history), limitsOf(here))) {
-    const apply = async () =>
-      storeHistory(
-        at,
-        name,
-        withNewMetadataVersion({ ...(await historyToChange(at, name)), ...limitsOf(history) }, history),
-      );
-    found.push({ kind: 'metadata', name, ...(plan.state !== 'ready' && { apply }) });
-  }
+  if (isRecreated || destroyed.length + deleted.length > 0) found.push({ name });
+  if (!sameJson(limitsOf(history), limitsOf(here))) found.push({ kind: 'metadata', name });
   return found;
 }
 

@@ -7,15 +7,16 @@ import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import {
   copyRows,
-  grantingRows,
   type LostRows,
   namedRows,
   onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  REVOKES,
   settingRow,
   unlessDeleted,
+  unlessWidened,
 } from '../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { ACCOUNT_PREFIX, type Account, accountWithKey, deleteAccount, putAccount } from './acme/records.ts';
@@ -51,9 +52,18 @@ export const crlConfigPutBack: PutBack = {
 
 /** Stores a lost ACME account, unless its key has since been registered as another account. */
 export const accountPutBack: PutBack = {
-  ...grantingRows('acme-account', ACCOUNT_PREFIX, 'acme/account/'),
+  ...namedRows('acme-account', ACCOUNT_PREFIX, 'acme/account/'),
   withMount: true,
   plan: planAccount,
+  async restrictions(at, rows, plan) {
+    const [key, stored] = onlyRow(rows);
+    const [lost, here] = [stored && parseJsonEntry<Account>(stored), await getJson<Account>(at.view, key)];
+    if (lost === undefined || lost.status === 'valid' || here?.status !== 'valid')
+      return unlessWidened(at, rows, plan);
+    // An account never becomes valid again, so this undoes no decision.
+    const narrow = () => putAccount(at.view, { ...here, status: lost.status, activeTime: lost.activeTime });
+    return [at.untouched ? REVOKES : { isCredential: true, narrow }];
+  },
 };
 
 async function planRevocation(at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {

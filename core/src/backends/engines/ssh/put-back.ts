@@ -71,8 +71,7 @@ export const DEFAULT_ISSUER: Collection<string> = {
 
 export const lostPasswords: StaysLost = {
   kind: 'one-time-password',
-  reason:
-    'One-time passwords cannot be put back: their holders must request new ones. "holdfast operator dr revived" lists those that were used and are valid again.',
+  reason: 'One-time passwords cannot be put back: their holders must request new ones.',
   pathOf(key, _mount, value) {
     if (!key.startsWith(PASSWORDS)) return undefined;
     const stored = value();

@@ -9,6 +9,7 @@ import {
   namedRows,
   onlyRow,
   type PutBack,
+  REVOKES,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { getKey, KEYS } from './key.ts';
@@ -26,8 +27,7 @@ export const keyPutBack: PutBack = {
 };
 
 /**
- * Adds the lost spent periods whose codes are still valid to this cluster's. That always takes access away, so `restrictions`
- * always reports the write, without further details (`[{}]`).
+ * Adds the lost spent periods whose codes are still valid to this cluster's. That only takes access away.
  */
 export const spentPutBack: PutBack = {
   ...namedRows('code', SPENT, 'code/'),
@@ -46,5 +46,5 @@ export const spentPutBack: PutBack = {
       apply: () => key && putSpent({ view, env }, name, key, [...here, ...valid]),
     };
   },
-  restrictions: async () => [{}],
+  restrictions: async () => [REVOKES],
 };

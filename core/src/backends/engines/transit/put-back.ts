@@ -74,43 +74,34 @@ export const transitPutBack: PutBack = {
 };
 
 /**
- * Lists the access that the lost writes took away. Each is applied in a way that an operator can undo: a deletion as a soft
- * delete, a trim as a minimum version.
+ * Lists the access that the lost writes took away. Only stricter settings are applied without an operator, and only if they leave
+ * the latest version usable.
  */
 async function restrictions(
-  { view, isNew }: PutBackContext,
+  { view, isNew, untouched }: PutBackContext,
   rows: LostRows,
-  plan: PutBackPlan,
 ): Promise<readonly Restriction[]> {
   const name = nameIn([...rows.keys()][0] ?? '') ?? '';
   const here = await getKey(view, name);
   if (here === undefined || here.softDeleted || isNew) return [];
-  const { key: lost, versions } = lostKey(name, rows, here);
-  if (lost === undefined || lost.softDeleted)
-    return [{ danger: IN_USE, apply: () => putKey(view, { ...here, softDeleted: true }) }];
+  const { key: lost } = lostKey(name, rows, here);
+  if (lost === undefined || lost.softDeleted) return [{}];
   const isStricter =
     lost.minDecryptionVersion > here.minDecryptionVersion ||
     lost.minEncryptionVersion > here.minEncryptionVersion ||
     (here.deletionAllowed && !lost.deletionAllowed);
   if (!isStricter) return [];
-  const latestAtFailover = Math.min(lost.latestVersion + 1, ...versions.keys()) - 1;
-  const apply = async () => {
-    // The lost minimum may name a lost version, so add the lost material first.
-    if (plan.state === 'ready') await plan.apply();
-    const key = (await getKey(view, name)) ?? here;
-    const limit = (...minimums: number[]) => Math.min(key.latestVersion, Math.max(...minimums));
-    const minDecryptionVersion = limit(key.minDecryptionVersion, lost.minDecryptionVersion);
-    const minEncryption = limit(key.minEncryptionVersion, lost.minEncryptionVersion);
-    putKey(view, {
-      ...key,
-      deletionAllowed: key.deletionAllowed && lost.deletionAllowed,
-      minDecryptionVersion,
-      minEncryptionVersion: minEncryption && Math.max(minEncryption, minDecryptionVersion),
-    });
+  if (!untouched || Math.max(lost.minDecryptionVersion, lost.minEncryptionVersion) > here.latestVersion)
+    return [{}];
+  const minDecryptionVersion = Math.max(here.minDecryptionVersion, lost.minDecryptionVersion);
+  const minEncryption = Math.max(here.minEncryptionVersion, lost.minEncryptionVersion);
+  const stricter = {
+    ...here,
+    deletionAllowed: here.deletionAllowed && lost.deletionAllowed,
+    minDecryptionVersion,
+    minEncryptionVersion: minEncryption && Math.max(minEncryption, minDecryptionVersion),
   };
-  return [
-    lost.minDecryptionVersion > latestAtFailover ? { apply, danger: IN_USE } : { apply, isCertain: true },
-  ];
+  return [{ narrow: () => putKey(view, stricter) }];
 }
 
 function nameIn(row: string): string | undefined {
@@ -253,6 +244,7 @@ function planSettings(view: Tx, here: Key, lost: Key): PutBackPlan {
   return {
     action: destroys ? 'destroy' : 'write',
     state: 'conflict',
+    isKeyHere: true,
     danger: destroys || next.minDecryptionVersion > here.minDecryptionVersion ? IN_USE : SETTINGS_DIFFER,
     apply() {
       deleteVersions(view, here.name, Math.max(1, here.minAvailableVersion), next.minAvailableVersion - 1);

@@ -23,6 +23,7 @@ async function exportUser(item: ExportItem): Promise<void> {
   item.put(`user/${item.name}`, {
     ...fieldsOf(user, {
       passwordHash: (hash) => ({ PasswordHash: toBase64(utf8(hash)) }),
+      passwordTime: { omitted: 'the target does not record it' },
       token: IN_TOKEN_FIELDS,
       legacy: IN_TOKEN_FIELDS,
     }),

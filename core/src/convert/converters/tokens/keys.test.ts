@@ -113,9 +113,6 @@ test('an imported batch token promotes a DR secondary, where a lost deletion of 
   assert.equal((await sites.settle(promote(tokens.batch))).status, 200);
   assert.deepEqual(await accepted(b, tokens), ['long', 'batch']);
   await sites.rejoin(b, a);
-  await sites.until('the deletion is listed', async () =>
-    JSON.stringify((await b.send('read', `${DR}/revived`)).json).includes(WINDOW),
-  );
-  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  await sites.env.clock.advance(1000);
   assert.deepEqual(await accepted(b, tokens), ['long']);
 });

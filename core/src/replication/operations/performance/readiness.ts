@@ -168,7 +168,7 @@ function primaryChecks(status: PerformancePrimaryStatus, facts: ReadinessFacts):
           'epoch',
           '',
           'The former primary has not rejoined, so it may still accept writes, and its last ones are unknown.',
-          'Run update-primary on it, then put-back and revived here.',
+          'Run update-primary on it, then put-back here.',
         )
       : go('epoch', '', `Epoch ${status.epoch} is the latest known to this cluster.`),
     facts.lackingMounts === 0

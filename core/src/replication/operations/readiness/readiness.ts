@@ -150,8 +150,8 @@ function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {
   const link = protectionCheck(protectionOf(snapshot, stored?.secondaries ?? []));
   const lost = stored && lostWritesOf(snapshot, stored.promotion);
   if (lost?.state !== 'stranded') return [link];
-  // A lost key version or revocation stays lost until an operator acts.
-  const remedy = `Run "holdfast operator dr revived -revoke". List the writes with "holdfast operator dr put-back", and put them back with -all or by path. Only when a set holds nothing that you still need, delete it with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it. ${OR_BATCH_TOKEN}`;
+  // A lost key version stays lost until an operator acts.
+  const remedy = `List the writes with "holdfast operator dr put-back", and put them back with -all or by path. If you leave any out, delete the set with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it. ${OR_BATCH_TOKEN}`;
   return [link, warn('lag', 'lost writes', lost.summary, remedy)];
 }
 

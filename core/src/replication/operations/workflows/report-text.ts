@@ -11,7 +11,7 @@ import { stepsAfterStandby } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
-import { clusterNameOf, nameAndAddressOf, OR_BATCH_TOKEN } from '../facts/words.ts';
+import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
 import { automaticFailoverOf, automaticRows } from './automatic-text.ts';
 import type { WorkflowRun } from './journal.ts';
 import { STEPS, stepsOf } from './steps.ts';
@@ -248,7 +248,6 @@ function nextStepsOf(
   }
   if (missing === null || outdated !== undefined) return [];
   const primary = run.promotion === undefined ? run.other : run.self;
-  const former = run.promotion === undefined ? run.self : run.other;
   const lost = present.lostWrites && (missing.exact ? missing.records !== 0 : run.claim?.maxLossMs !== 0);
   const formerAbsent = absent.some(({ clusterId }) => clusterId === run.other?.clusterId);
   const cooldown =
@@ -287,14 +286,6 @@ function nextStepsOf(
       linkedStep(
         primary,
         LOST_WRITES_PAGE,
-        'Review revived credentials',
-        `Revoke the revived credentials on ${clusterNameOf(primary)}.`,
-        `Revoke the revived credentials with ${command('revived -revoke')} on ${clusterNameOf(primary)}.`,
-      ),
-    lost &&
-      linkedStep(
-        primary,
-        LOST_WRITES_PAGE,
         'Review lost writes',
         `List the missing writes on ${clusterNameOf(primary)}.`,
         `List the missing writes with ${command('put-back')} on ${clusterNameOf(primary)}.`,
@@ -306,14 +297,6 @@ function nextStepsOf(
         'Put back lost writes',
         'Put them back, and resolve any conflicts.',
         `Put them back with ${command('put-back -all')}, or by path, and resolve any conflicts.`,
-      ),
-    lost &&
-      linkedStep(
-        former,
-        'dr-secondary/stranded',
-        `Open the stranded sets of ${clusterNameOf(former)}`,
-        'Only when a stranded set holds nothing that you still need, delete it permanently.',
-        `Only when a stranded set holds nothing that you still need, delete it permanently with ${command('stranded -dr-token=- -drop ID')} on the cluster that keeps it. ${OR_BATCH_TOKEN}`,
       ),
     cooldown &&
       linkedStep(

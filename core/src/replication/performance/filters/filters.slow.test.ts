@@ -200,7 +200,7 @@ test('a primary whose mount table no longer fits a filter narrows it before it s
   assert.equal(wasSent(SECRET), false);
 });
 
-test('a filter that a DR failover has lost is listed as revived access, and put back', async () => {
+test('a filter that a DR failover has lost is applied again at the rejoin', async () => {
   const { regions, a, b, clock } = await withFilter();
   const c = await regions.add('c');
   await regions.settle(a.write(`${DR}/primary/enable`));
@@ -215,8 +215,6 @@ test('a filter that a DR failover has lost is listed as revived access, and put 
   const isComplete = async ({ vault }: Site) =>
     (await vault.core.replication.strandedSets()).map(({ complete }) => complete);
   assert.deepEqual([await isComplete(a), await isComplete(b)], [[true], [false]]);
-  assert.deepEqual((await c.read(`${DR}/revived`)).rows('data.credentials', 'path'), [`${FILTER}/b`]);
-  await regions.settle(c.write(`${DR}/revived/revoke`, { all: true }));
   assert.deepEqual(await data(c, `${FILTER}/b`), { mode: 'deny', paths: ['eu/'] });
   assert.equal((await performanceStatus(c))('mode'), 'primary');
 });

@@ -251,8 +251,7 @@ test('a put-back withholds what the lost filter did before it writes a secret, a
   await regions.rejoin(spare, a);
   await putBack(regions, spare, { paths: [`kv/${LATER}`] });
   await putBack(regions, spare, { all: true });
-  assert.deepEqual(await undecided(spare), ['b']);
-  await regions.settle(spare.write(`${DR}/revived/revoke`, { all: true }));
+  assert.equal(await undecided(spare), undefined);
   await regions.inStep(spare, b);
   assert.deepEqual(await data(spare, `${FILTER}/b`), deny('eu/', 'kv/'));
   assert.deepEqual([wasSent(LATER), wasSent(SECRET)], [false, false]);
@@ -365,11 +364,8 @@ test('a revocation that a DR failover has lost is repeated when the secondary kn
   await failOver(regions, a, spare, c);
   await spare.write(`kv/${LATER}`, { value: 'later' });
   await regions.rejoin(spare, a);
-  await regions.until('b is revoked', async () => `${await statusOf(spare, 'known_secondaries')}` === 'c');
+  await regions.until('both are revoked', async () => `${await statusOf(spare, 'known_secondaries')}` === '');
   assert.equal(wasSent(LATER), false);
-  const revived = await regions.settle(spare.write(`${DR}/revived/revoke`, { all: true }));
-  assert.deepEqual(revived.rows('data.results', 'kind', 'name'), ['performance-secondary c']);
-  assert.deepEqual(await statusOf(spare, 'known_secondaries'), []);
   await spare.send('delete', `${FILTER}/b`);
   await regions.follow(spare, b);
 });

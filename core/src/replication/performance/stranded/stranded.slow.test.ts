@@ -55,10 +55,7 @@ test("an old primary's shared writes are kept, exported and put back, and nothin
     compared.rows('data.writes', 'path', 'state').filter((row) => row.startsWith('kv/')),
     ['kv/data/lost ready', 'kv/data/both conflict'],
   );
-  const revived = () => regions.settle(b.read(`${PERFORMANCE}/revived`));
-  assert.deepEqual((await revived()).rows('data.credentials', 'kind'), ['secret-id']);
-  await regions.settle(b.write(`${PERFORMANCE}/revived/revoke`, { all: true }));
-  assert.deepEqual((await revived()).at('data.credentials'), []);
+  assert.ok(compared.rows('data.writes', 'kind', 'action', 'state').includes('secret-id delete same'));
   await regions.settle(b.write(`${PERFORMANCE}/put-back/${id}`, { all: true }));
   await regions.inStep(b, a);
   assert.deepEqual([await get(a, 'lost'), await get(a, 'both')], ['lost', 'from b']);

@@ -69,7 +69,7 @@ const folderOf = (id: string): string => `${STRANDED_PREFIX}${id}/`;
  * Returns the kind of a set. The sets of a restore and of damage count as DR's: they may hold local entries, and have the
  * cluster's own keyring.
  */
-export function strandedKindOf({ cause }: StrandedSet): ReplicationKind {
+export function strandedKindOf({ cause }: Pick<StrandedSet, 'cause'>): ReplicationKind {
   return cause === 'performance' ? 'performance' : 'dr';
 }
 

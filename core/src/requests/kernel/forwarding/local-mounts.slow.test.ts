@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passcodeOf } from '../../../backends/engines/identity/mfa/testing/passcode.ts';
 import { constraintNames, ENFORCEMENT, hasToken, requestIdOf, TOTP } from '../../../testing/backends/mfa.ts';
+import { waitingRestrictions } from '../../../testing/put-back.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
 
@@ -165,7 +166,7 @@ test('a former primary keeps the quotas of its local mounts, and the aliases of 
   assert.equal(await admitted(a, 'auth/moved'), 1);
 });
 
-test('a local quota that a DR failover has lost is listed as revived, and is put back', async () => {
+test('a local quota that a DR failover has lost is listed as a restriction, and is put back', async () => {
   const c = await regions.add('c');
   await enable(a, 'auth/dr');
   await write(a, `${DR}/primary/enable`);
@@ -174,9 +175,7 @@ test('a local quota that a DR failover has lost is listed as revived, and is put
   await a.write('sys/quotas/lease-count/dr', { path: 'auth/dr', max_leases: 1 });
   await regions.settle(c.operate('promote'));
   await regions.rejoin(c, a);
-  assert.deepEqual((await c.read(`${DR}/revived`)).rows('data.credentials', 'path'), [
-    'sys/quotas/lease-count/dr',
-  ]);
+  assert.deepEqual(await waitingRestrictions(c), ['sys/quotas/lease-count/dr']);
   await write(c, `${DR}/put-back/${(await c.read(`${DR}/put-back`)).text('data.sets.0.id')}`, { all: true });
   await regions.until('connected', () => c.vault.core.replication.performance.isConnected());
   assert.equal(await admitted(c, 'auth/dr'), 1);

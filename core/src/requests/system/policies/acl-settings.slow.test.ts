@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rfc3339, ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import { waitingRestrictions } from '../../../testing/put-back.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
 
@@ -157,7 +158,7 @@ test('a recovery brings the settings back under a new version, and ignores a rep
   assert.equal((await a.read(P)).at('data.version'), 3);
 });
 
-test('a lost extension of a denial is listed as revived access', async () => {
+test('a lost extension of a denial is listed as a restriction', async () => {
   const { sites, a, b } = await Sites.pair();
   const write = async (ttl: string) => {
     await a.write(P, { policy: rule('x', 'deny'), ttl });
@@ -168,7 +169,7 @@ test('a lost extension of a denial is listed as revived access', async () => {
   await write('9h');
   await sites.settle(b.operate('promote'));
   await sites.rejoin(b, a);
-  assert.deepEqual((await b.read(`${DR}/revived`)).rows('data.credentials', 'path'), [P]);
+  assert.deepEqual(await waitingRestrictions(b), [P]);
 });
 
 test('a patch keeps what it omits, and obeys check-and-set', async () => {

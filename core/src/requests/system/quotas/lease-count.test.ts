@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { overwrite, waitingRestrictions } from '../../../testing/put-back.ts';
 import { appRole, inTurn } from '../../../testing/quota-logins.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { servedSite, statuses } from '../../../testing/served.ts';
@@ -152,9 +153,8 @@ test('the limit holds after a restart and a promotion, and a lost quota is appli
   await sites.settle(b.operate('promote'));
   assert.equal((await token(b)).status, 429);
   await sites.rejoin(b, a);
-  const revived = await b.read(`${DR}/revived`);
-  assert.deepEqual(revived.rows('data.credentials', 'kind', 'path'), [`quota team/${QUOTA}/own`]);
-  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  assert.deepEqual(await waitingRestrictions(b), [`team/${QUOTA}/own`]);
+  await sites.settle(overwrite(b, [`team/${QUOTA}/own`]));
   await b.send('delete', `${QUOTA}/all`);
   assert.deepEqual([(await token(b)).status, (await token(team.on(b))).status], [200, 429]);
 });

@@ -124,7 +124,7 @@ const USED_ELSEWHERE =
   'It was also recovered in another namespace. Passwords, keys and certificates that were written there are left out.';
 const STRANDED = 'Revocations that a failover or a restore has stranded count too.';
 const STRANDED_UNKNOWN =
-  'A failover or a restore may have stranded revocations that are unknown here. Once the former primary has rejoined, run "holdfast operator dr revived -revoke".';
+  'A failover or a restore may have stranded revocations that are unknown here. They are applied once the former primary has rejoined.';
 
 function noWrites(): WritesSinceSnapshot {
   return {

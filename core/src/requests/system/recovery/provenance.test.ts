@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { snapshotOf } from '../../../replication/testing/snapshot.ts';
 import { restore } from '../../../testing/performance/steps.ts';
+import { overwrite } from '../../../testing/put-back.ts';
 import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
 
@@ -204,7 +205,7 @@ test('a secret of a time that a restore has undone returns after the restriction
   await world.settle(a.write('sys/unseal', { key: a.keys.unseal }));
   const undone = (await late.on(a)).as(onCall);
   await assert.rejects(undone.recover('kv/late'), /403.*policy at sys\/policies\/acl\/dev/s);
-  await a.write('sys/replication/dr/revived/revoke', { all: true });
+  await overwrite(a, ['sys/policies/acl/dev']);
   assert.equal((await undone.recover('kv/late')).counts.create, 1);
 });
 
@@ -316,6 +317,6 @@ test('a namespace of a time that a restore has undone returns after the restrict
   await world.settle(a.write('sys/unseal', { key: a.keys.unseal }));
   const undone = (await late.on(a)).as(onCall);
   await assert.rejects(undone.recover('team/'), /403.*policy at sys\/policies\/acl\/dev/s);
-  await a.write('sys/replication/dr/revived/revoke', { all: true });
+  await overwrite(a, ['sys/policies/acl/dev']);
   assert.equal((await undone.recover('team/')).counts.create, 1);
 });

@@ -39,7 +39,7 @@ const SCAN_PAGE_KEYS = 256;
 const REMEDY_LATER_KEYS =
   'the mount got keys or credentials there after the snapshot. Choose a time after its move, and recover it at that path';
 const REMEDY_LOST_RESTRICTIONS =
-  'repeat the lost restrictions with "holdfast operator dr revived -revoke", or ask an administrator';
+  'repeat the lost restrictions with "holdfast operator dr put-back", or ask an administrator';
 const REMEDY_REUSED_POLICY = 'give that policy another name, or ask an administrator';
 const REMEDY_EARLIER_RECOVERY = 'choose the time of that recovery, or ask an administrator';
 const REMEDY_LATER_TIME = 'choose a time after that change, or ask an administrator';

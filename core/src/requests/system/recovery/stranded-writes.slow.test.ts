@@ -86,11 +86,11 @@ test('stranded writes reach a mount that was recovered before the rejoin, once, 
   await revoke();
   for (const path of ['kv/new', 'team/kv/new']) await a.write(path, { v: 'new' });
   await world.settle(b.operate('promote'));
-  assert.match(await again(b), /revived -revoke/);
+  assert.match(await again(b), /applied once the former primary has rejoined/);
   await world.remove(b, 'team/sys/mounts/kv');
   await (await past.on(b)).recover('team/', 'copy/');
   await world.rejoin(b, a);
-  await world.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  await world.env.clock.advance(1000);
   assert.deepEqual([await isRevoked(), await login('ended'), await login('kept')], [true, 400, 200]);
   await putBack();
   assert.deepEqual([(await b.read('kv/new')).status, (await b.read('copy/kv/new')).status], [200, 404]);
@@ -105,7 +105,7 @@ test('a stranded disable and recovery cancel out, and the stranded writes after 
   await a.write('kv/new', { v: 'new' });
   await failOver();
   await b.write(`${ROLE}/secret-id/destroy`, { secret_id: 'kept' });
-  await world.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  await world.env.clock.advance(1000);
   assert.ok(await isRevoked());
   assert.deepEqual(
     (await putBack()).filter((row) => !row.endsWith(' same')),
@@ -126,7 +126,7 @@ test('a stranded write waits for an administrator where a recovery has brought b
   await world.settle(b.operate('promote'));
   await again(b, [...MOUNTS, 'sys/namespaces/team']);
   await world.rejoin(b, a);
-  await world.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  await world.env.clock.advance(1000);
   assert.ok(await isRevoked());
   assert.deepEqual(
     (await putBack({}, 'reason')).flatMap((row) => /^(\w+)\/.* was recovered, /.exec(row)?.[1] ?? []),

@@ -17,7 +17,7 @@ export type WriteConsumer = (value: Bytes | undefined, index: number) => void;
 const HOLDER_UNREACHABLE =
   'the former primary keeps stranded writes, which may hold revocations, and is not connected: reconnect it, or give it up with "holdfast write sys/replication/dr/primary/revoke-secondary id=ID"';
 const DROP =
-  'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop ID" (with -dr-token on a DR secondary)';
+  'It may hold revocations: try again, or give it up with "holdfast operator dr stranded -drop -force ID" (with -dr-token on a DR secondary)';
 
 /**
  * Yields the storage keys of the writes after the WAL entry `index` that this cluster's restores have undone. The background

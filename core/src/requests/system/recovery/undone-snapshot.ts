@@ -6,7 +6,7 @@
 
 import { legsFrom } from '../../../backup/wal-since.ts';
 import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
-import { lostRestrictions } from '../replication/revived.ts';
+import { lostRestrictions } from '../replication/put-back/restrictions.ts';
 import type { Comparison } from './comparison.ts';
 
 const UNDONE = 'a failover or a restore has undone the chosen time';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Json } from '../../../model/logical/request.ts';
+import { waitingRestrictions } from '../../../testing/put-back.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
 
 type Act = (site: Site) => Promise<unknown>;
@@ -133,7 +134,7 @@ test('an AppRole role that this cluster deleted waits until its secret ids are g
     lost: (a) => role(a, 'shop', 'new').then(() => a.send('delete', 'auth/apps/role/old')),
   });
   await b.send('delete', 'auth/apps/role/shop');
-  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['failed', 'put-back']);
+  assert.deepEqual(await putBack({ all: true, cas: await listedCas() }), ['failed', 'same']);
   await role(b, 'heir', 'old');
   assert.equal((await b.read('auth/apps/role/heir/role-id')).at('data.role_id'), 'old');
 });
@@ -313,7 +314,7 @@ test('a lost merge of entities needs no cas', async () => {
     },
     lost: (a) => a.write('identity/entity/merge', { from_entity_ids: [from], to_entity_id: to }),
   });
-  assert.deepEqual((await b.read(`${DR}/revived`)).at('data.credentials'), []);
+  assert.deepEqual(await waitingRestrictions(b), []);
   assert.deepEqual(await putBack({ all: true }), ['put-back', 'put-back']);
   assert.equal((await enter(b)).at('auth.entity_id'), to);
 });
@@ -430,7 +431,7 @@ test('a lost rekey is named, with the command that settles it', async () => {
   assert.match(answer.text('data.left.0.reason'), /operator dr follow/);
 });
 
-test('a lost revocation of a token points to revived', async () => {
+test('a lost revocation of a token is reported as repeated', async () => {
   let token = '';
   const { b, set } = await failover({
     async before(a) {
@@ -439,6 +440,7 @@ test('a lost revocation of a token points to revived', async () => {
     lost: (a) => a.write('auth/token/revoke', { token }),
   });
   const answer = await b.read(set);
-  assert.equal(answer.at('data.left.0.paths.0.path'), 'auth/token/revoke');
-  assert.match(answer.text('data.left.0.reason'), /^Lost revocations .* dr revived/);
+  assert.match(answer.text('data.left.0.reason'), /repeats the revocations by itself/);
+  assert.deepEqual(answer.at('data.unapplied_revocations'), []);
+  assert.equal((await b.send('read', 'auth/token/lookup-self', {}, token)).status, 403);
 });

@@ -27,10 +27,11 @@ import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
 import { casOf, type LostWrite, planOf, reasonOf, rowsOf, type WritePlan } from './put-back/plan.ts';
 import { inWalOrder } from './put-back/prerequisites.ts';
+import { lostRestrictions } from './put-back/restrictions.ts';
 import type { LostRestriction } from './put-back/revived-access.ts';
 import { SkippedChanges } from './put-back/skipped.ts';
-import { lostRestrictions } from './revived.ts';
 import { type ApplyOutcome, applyEach, deniedTo, inBatches, mustChoose } from './stranded/apply.ts';
+import { type Reviewed, reviewed } from './stranded/review.ts';
 import { expandId, setJson } from './stranded.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrPutBackSet>, 'core' | 'fields' | 'caller'>;
@@ -71,12 +72,17 @@ async function isUndoneDeletion(
   if (how.kind !== 'secret' && how.kind !== 'key') return false;
   // A write may include a deletion: a secret that was deleted and written again, or the soft deletion of a key.
   return (await plan.restrictions()).some(
-    ({ kind = how.kind, danger }) => kind === 'secret' || danger !== undefined,
+    ({ kind = how.kind, narrow }) => kind === 'secret' || (kind === 'key' && narrow === undefined),
   );
 }
 
 function completeness(set: StrandedSet): Json {
   return { complete: set.complete, reason: set.complete ? '' : incompleteText(set) };
+}
+
+/** What keeps a set from being dropped. Null while that is unknown. */
+function reviewJson({ review }: Reviewed): Json {
+  return { sole_keys: review?.keys ?? null, unapplied_revocations: review?.revocations ?? null };
 }
 
 /**
@@ -137,6 +143,7 @@ async function readyAmong(
 
 async function compareSet({ core, fields }: Call): Promise<Response> {
   const stranded = await findSet(core, fields.id);
+  const review = await reviewed(core, stranded, ({ hasFailures }) => hasFailures);
   const skipped = new SkippedChanges();
   const mounts = await mountWrites(core, stranded);
   const writes = await lostWrites(core, stranded, {
@@ -153,7 +160,14 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
   const all = await inBatches(core.env, writes, (write) =>
     core.store.read((tx) => describeWrite(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
   );
-  const shown = all.filter((write) => write !== undefined);
+  const restricting = new Set(
+    missing.restrictions
+      .filter(({ kind }) => kind !== 'overwrite')
+      .map(({ source }) => 'mark' in source && source.mark),
+  );
+  const shown = all.flatMap((row, at) =>
+    row ? { ...row, ...(restricting.has(writes[at]?.mark ?? '') && { restricts: true }) } : [],
+  );
   for (const [at, { how, path }] of writes.entries())
     if (all[at] === undefined)
       skipped.count({ kind: how.kind, reason: how.otherwise ?? TARGET_DELETED_TEXT }, path);
@@ -164,6 +178,7 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
       writes: shown,
       other_changes: skipped.total(),
       left: skipped.rows(),
+      ...reviewJson(review),
       ...completeness(stranded.set),
     },
   };
@@ -227,6 +242,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   const stranded = await findSet(core, fields.id);
   if (stranded.set.cause === 'performance' && core.replication.performance.mode() === 'secondary')
     throw badRequest(ON_PRIMARY);
+  await reviewed(core, stranded, ({ hasFailures }) => hasFailures);
   const mounts = await mountWrites(core, stranded);
   const writes = await lostWrites(core, stranded, {
     mounts,
@@ -259,6 +275,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
       }),
     ({ mark }) => (awaited.has(mark) ? mark : undefined),
   );
+  await reviewed(core, stranded, () => true);
   const count = outcomes.filter(({ result }) => result === 'put-back').length;
   const { history } =
     stranded.set.cause === 'performance' ? core.replication.performanceMonitor : core.replication;
@@ -280,7 +297,11 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
 
 async function listSets({ core }: Pick<Call, 'core'>): Promise<Response> {
   const { sets, unreachable, awaitsFormerPrimary } = await core.replication.surveyStranded();
-  const shown = sets.map(({ set, keeper }) => ({ ...setJson(set), kept_by: keeper }));
+  const shown: Json[] = [];
+  for (const stranded of sets) {
+    const review = await reviewed(core, stranded, ({ isEmpty }) => !isEmpty);
+    shown.push({ ...setJson(stranded.set), kept_by: stranded.keeper, ...reviewJson(review) });
+  }
   return { data: { sets: shown, unreachable, awaits_former_primary: awaitsFormerPrimary } };
 }
 

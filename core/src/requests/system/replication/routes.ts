@@ -32,8 +32,6 @@ import { putBackRoutes } from './put-back.ts';
 import { readinessRoutes } from './readiness.ts';
 import { recoverRoutes } from './recover.ts';
 import { reindexRoutes } from './reindex.ts';
-import { revivedRevokeRoutes } from './revived/revoke.ts';
-import { revivedRoutes } from './revived.ts';
 import { statusRoutes } from './status.ts';
 import { strandedRecordsRoutes } from './stranded/records.ts';
 import { strandedRoutes } from './stranded.ts';
@@ -73,8 +71,6 @@ export const replicationRoutes: readonly Route[] = [
   ...putBackRoutes,
   ...recoverRoutes,
   ...reindexRoutes,
-  ...revivedRevokeRoutes,
-  ...revivedRoutes,
   ...statusRoutes,
   ...strandedRecordsRoutes,
   ...strandedRoutes,

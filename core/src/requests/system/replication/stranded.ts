@@ -12,12 +12,17 @@ import {
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { wasEmptied } from '../../../replication/skeleton/stranded/review.ts';
+import { ownStrandedRows } from '../../../replication/skeleton/stranded/rows.ts';
 import { listQuarantined, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { namesOf } from './stranded/names.ts';
+import { reviewed } from './stranded/review.ts';
 import { secretLocator } from './stranded/stored-places.ts';
 
 const CHANGES_MAX = 10_000;
+const NAMED_MAX = 5;
+const FORCE = 'To give up what it holds, drop it with force';
 
 /** All sets, oldest first. */
 async function listSets(core: Core): Promise<Response> {
@@ -93,10 +98,41 @@ async function showSet(core: Core, id: string, from: number, limit: number): Pro
   };
 }
 
-/** Drops a set. Refusal 404 for an unknown id. */
-async function dropSet(core: Core, id: string): Promise<Response> {
-  if (!(await core.replication.dropStranded(await setId(core, id)))) throw notFound();
-  return NO_CONTENT;
+/** Drops a set. Refusal 404 for an unknown id, unless the set has just been dropped because it held nothing more. */
+async function dropSet(core: Core, given: string, force: boolean): Promise<Response> {
+  const id = await setId(core, given);
+  const set = (await core.replication.strandedSets()).find((one) => one.id === id);
+  if (set !== undefined && !force) await mustBeDispensable(core, set);
+  if ((await core.replication.dropStranded(id)) || (await core.store.read((tx) => wasEmptied(tx, id))))
+    return NO_CONTENT;
+  throw notFound();
+}
+
+/** Refusal 400 unless the primary has found that the set has neither the only copy of a key nor a revocation that it lacks. */
+async function mustBeDispensable(core: Core, set: StrandedSet): Promise<void> {
+  const { review, failure } = await reviewed(
+    core,
+    { set, keeper: '', rows: ownStrandedRows(core.store) },
+    () => true,
+  );
+  if (review === undefined) {
+    const why = failure ?? 'run "put-back" on the primary while this cluster follows it, and try again';
+    throw badRequest(
+      `the stranded set may hold keys and revocations, because the primary has not reviewed it: ${why}. ${FORCE}`,
+    );
+  }
+  const named = (what: string, all: readonly string[]) =>
+    all.length === 0
+      ? []
+      : [`${what} (${all.slice(0, NAMED_MAX).join(', ')}${all.length > NAMED_MAX ? ', and more' : ''})`];
+  const held = [
+    ...named('the only copy of a key', review.keys),
+    ...named('a revocation that is not applied', review.revocations),
+  ];
+  if (held.length > 0)
+    throw badRequest(
+      `the stranded set has ${held.join(' and ')}: use "put-back" on the primary first. ${FORCE}`,
+    );
 }
 
 export const strandedRoutes = [
@@ -108,7 +144,7 @@ export const strandedRoutes = [
     [sysReplicationDrStrandedSet, sysReplicationDrSecondaryStrandedSet, sysReplicationPerformanceStrandedSet],
     {
       read: ({ core, fields }) => showSet(core, fields.id, fields.from, fields.limit),
-      delete: ({ core, fields }) => dropSet(core, fields.id),
+      delete: ({ core, fields }) => dropSet(core, fields.id, fields.force),
     },
   ),
 ];

@@ -131,9 +131,6 @@ function doneText({ program }: BaseCall, restored: BackupRestored, force: boolea
     'Tokens and other credentials that were revoked after the restore point are valid again.',
     ...(isReplaced
       ? []
-      : [
-          `"${program} operator dr revived" lists them, and revokes them with -revoke.`,
-          `"${program} operator dr put-back" lists the later writes, and puts back those that you select.`,
-        ]),
+      : [`"${program} operator dr put-back" lists the later writes, and puts back those that you select.`]),
   ].join('\n');
 }

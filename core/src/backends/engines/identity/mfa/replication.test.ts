@@ -8,8 +8,9 @@ import {
   requestIdOf,
   TOTP,
 } from '../../../../testing/backends/mfa.ts';
+import { overwrite, waitingRestrictions } from '../../../../testing/put-back.ts';
 import { Regions } from '../../../../testing/regions.ts';
-import { DR, PERFORMANCE, Sites } from '../../../../testing/sites.ts';
+import { PERFORMANCE, Sites } from '../../../../testing/sites.ts';
 
 test('a promoted secondary completes a pending login, and knows the used passcodes and the failed attempts', async () => {
   const { sites, a, b } = await Sites.pair();
@@ -37,7 +38,7 @@ test('a secondary whose version is unknown holds the first enforcement back', as
   assert.match(answer.text('errors'), /cannot use the feature login-mfa yet/);
 });
 
-test('revived lists a lost enforcement, membership, self-enrollment and used passcode, and applies them again', async () => {
+test('a lost enforcement and a used passcode are applied at the rejoin, and a membership and a self-enrollment are put back', async () => {
   const { sites, a, b } = await Sites.pair();
   const { code, addMethod, addRole, addUser, enforce, logIn, validate } = await mfaWorld(sites, a);
   const [ann, cem] = [await addUser('ann'), await addUser('cem')];
@@ -59,13 +60,12 @@ test('revived lists a lost enforcement, membership, self-enrollment and used pas
   assert.ok(hasToken(await logIn('ann', `phone:${used}`)));
   await logIn('ann');
   await sites.settle(b.operate('promote'));
+  assert.ok(hasToken(await logIn('bob', undefined, b)));
   await sites.rejoin(b, a);
 
-  assert.ok(hasToken(await logIn('bob', undefined, b)));
-  const kinds = async () => (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind').sort();
-  assert.deepEqual(await kinds(), ['group', 'mfa-enforcement', 'mfa-passcode', 'mfa-passcode', 'mfa-secret']);
-  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
-  assert.deepEqual(await kinds(), []);
+  const waiting = await waitingRestrictions(b);
+  assert.deepEqual(waiting, [`identity/group/id/${group}`, `identity/entity/id/${bob}/mfa/${open}`]);
+  await sites.settle(overwrite(b, waiting));
   assert.deepEqual(constraintNames(await logIn('cem', undefined, b)), ['group']);
   assert.deepEqual(constraintNames(await logIn('bob', undefined, b)), ['bob']);
   assert.ok(hasToken(await logIn('bob', `${open}:${code(url, 1)}`, b)));
@@ -80,7 +80,7 @@ test('a lost first enforcement is applied again, and starts the feature', async 
   await enforce('all');
   await sites.settle(b.operate('promote'));
   await sites.rejoin(b, a);
-  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
+  await sites.env.clock.advance(1000);
   assert.deepEqual(constraintNames(await logIn('ann', undefined, b)), ['all']);
   assert.deepEqual(b.vault.core.barrier.ledger.features(), ['login-mfa']);
 });

@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Json } from '../../../../model/logical/request.ts';
+import { putReview } from '../../../../replication/skeleton/stranded/review.ts';
 import { snapshotOf } from '../../../../replication/testing/snapshot.ts';
 import { restore } from '../../../../testing/performance/steps.ts';
+import { waitingRestrictions } from '../../../../testing/put-back.ts';
 import { dropWal, RecoveryWorld } from '../../../../testing/recovery.ts';
 import { DR, type Site, Sites } from '../../../../testing/sites.ts';
+import { applyRestrictions } from '../stranded/narrow.ts';
 
 type Act = (site: Site, world: RecoveryWorld) => Promise<unknown>;
 
 const ALL = 'create read update delete list sudo';
 const ON_CALL = {
   [`${DR}/put-back*`]: 'read update sudo',
-  [`${DR}/revived*`]: 'read update sudo',
   '*': 'recover sudo',
 };
 
@@ -28,7 +30,23 @@ const reads = async (site: Site, path: string, token?: string) =>
 const policyStates = (rows: readonly string[]) =>
   rows.filter((row) => row.startsWith('sys/policies/')).map((row) => row.split('/').at(-1));
 
-/** A crash failover between sites with the tenants shop and payroll, and a KV mount in shop. */
+/** Stores a review of the set that `former` is going to keep. */
+function markReviewed({ vault: { core } }: Site, former: Site): Promise<void> {
+  const { index, hash } = former.vault.core.barrier.ledger.head();
+  const set = {
+    id: `${index}-${hash.slice(0, 16)}`,
+    from: core.barrier.ledger.epochs().at(-1)?.fromIndex ?? 0,
+    complete: true,
+  };
+  return core.store.transact(async (tx) =>
+    putReview(tx, set, { keys: [], revocations: [], hasFailures: false, isEmpty: false }),
+  );
+}
+
+/**
+ * A crash failover between sites with the tenants shop and payroll, and a KV mount in shop. The rejoin applies no
+ * restriction, so that the order of put-back alone decides, as it does after a restore that revives credentials.
+ */
 async function failover(story: { readonly before?: Act; readonly lost: Act; readonly since?: Act }) {
   const world = new RecoveryWorld();
   const { a, b } = await Sites.pair({}, world);
@@ -40,6 +58,8 @@ async function failover(story: { readonly before?: Act; readonly lost: Act; read
   await story.lost(a, world);
   await world.settle(b.operate('promote'));
   await story.since?.(b, world);
+  await world.settle(a.write(`${DR}/primary/demote`));
+  await markReviewed(b, a);
   await world.rejoin(b, a);
   const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
   const list = async (...fields: string[]) => (await b.read(set)).rows('data.writes', 'path', ...fields);
@@ -49,9 +69,14 @@ async function failover(story: { readonly before?: Act; readonly lost: Act; read
     const cas = (await list('cas')).find((row) => row.startsWith(`${path} `))?.split(' ')[1];
     return putBack({ paths: [path], cas: { [path]: cas }, ...more }, token);
   };
-  const revoke = async (body: Json = { all: true }) =>
-    (await b.send('update', `${DR}/revived/revoke`, body, onCall)).rows('data.results', 'kind', 'result');
-  return { world, b, root: b.keys.root, list, putBack, withCas, revoke };
+  /** Applies what only narrows access, and puts back the other restrictions that have no conflict. */
+  const restrict = async () => {
+    for (const stranded of (await b.vault.core.replication.surveyStranded()).sets)
+      await applyRestrictions(b.vault.core, stranded);
+    const paths = await waitingRestrictions(b);
+    return paths.length === 0 ? [] : putBack({ paths });
+  };
+  return { world, b, root: b.keys.root, list, putBack, withCas, restrict };
 }
 
 test('a write that follows a lost move is listed where it was written, and waits for the move', async () => {
@@ -145,7 +170,7 @@ test('a write returns once its mount is back, but not into a new namespace of th
 });
 
 test('neither command gives a user of one tenant the policies of another', async () => {
-  const { b, putBack, revoke } = await failover({
+  const { b, putBack, restrict } = await failover({
     async before(a) {
       await a.write('sys/auth/people', { type: 'userpass' });
       for (const name of ['ann', 'bob']) await a.write(`auth/people/users/${name}`, { password: 'old' });
@@ -159,9 +184,7 @@ test('neither command gives a user of one tenant the policies of another', async
   });
   const login = async (name: string, password: string) =>
     (await b.write(`auth/people/login/${name}`, { password }).catch(() => undefined))?.status === 200;
-  await revoke();
-  const ids = (await b.read(`${DR}/revived`)).rows('data.credentials', 'kind', 'id');
-  await revoke({ ids: ids.filter((row) => !row.startsWith('mount')).map((row) => row.split(' ')[1]) });
+  await restrict();
   await putBack({ all: true });
   assert.deepEqual(
     [await login('ann', 'new'), await login('eve', 'new'), await login('bob', 'old')],
@@ -170,15 +193,11 @@ test('neither command gives a user of one tenant the policies of another', async
 });
 
 test('only an administrator repeats a move that would take along what was written since', async () => {
-  const { b, root, withCas, revoke } = await failover({
+  const { root, withCas } = await failover({
     lost: (a) => move(a, 'shop/secret', 'payroll/secret'),
     since: (b) => b.write('shop/secret/new', { v: 'shop' }),
   });
-  const ids = (await b.read(`${DR}/revived`)).rows('data.credentials', 'id');
-  assert.deepEqual(
-    [await withCas('sys/remount'), await revoke({ ids })],
-    [['sys/remount conflict'], ['mount skipped']],
-  );
+  assert.deepEqual(await withCas('sys/remount'), ['sys/remount conflict']);
   assert.deepEqual(await withCas('sys/remount', root), ['sys/remount put-back']);
 });
 
@@ -266,12 +285,12 @@ test('a key and a policy that were changed in turn return together, or not at al
   assert.deepEqual(await list('state'), ['totp/keys/a ready', 'sys/policies/acl/dev ready']);
   assert.deepEqual(await putBack({ paths: ['totp/keys/a'] }), ['totp/keys/a conflict']);
   assert.deepEqual(await putBack({ all: true }), ['totp/keys/a put-back', 'sys/policies/acl/dev put-back']);
-  assert.deepEqual(await (await failover(story)).revoke(), ['key revoked', 'policy revoked']);
+  assert.deepEqual(await (await failover(story)).restrict(), ['totp/keys/a put-back']);
 });
 
 test('a secret that a policy excluded for a while also waits for the later restrictions', async () => {
   let token = '';
-  const { b, putBack, revoke } = await failover({
+  const { b, putBack, restrict } = await failover({
     async before(a) {
       await policy(a, 'dev', 'shop/*');
       token = await holder(a, 'dev');
@@ -286,7 +305,7 @@ test('a secret that a policy excluded for a while also waits for the later restr
   });
   const secrets = () => putBack({ all: true, prefix: 'shop/secret/' });
   assert.deepEqual(await secrets(), ['shop/secret/early put-back', 'shop/secret/hidden conflict']);
-  await revoke();
+  await restrict();
   await secrets();
   assert.deepEqual(
     [await reads(b, 'shop/secret/hidden'), await reads(b, 'shop/secret/hidden', token)],
@@ -404,7 +423,7 @@ for (const [name, { path, before, earlier, login }] of Object.entries(INDIRECT))
 
 test('a secret waits for the lost revocation of a token that could read it', async () => {
   let token = '';
-  const { putBack, revoke } = await failover({
+  const { putBack, restrict } = await failover({
     async before(a) {
       await policy(a, 'ci', 'shop/secret/ci/*');
       token = await holder(a, 'ci');
@@ -418,14 +437,14 @@ test('a secret waits for the lost revocation of a token that could read it', asy
     'shop/secret/ci/key conflict',
     'shop/secret/other put-back',
   ]);
-  await revoke();
+  await restrict();
   assert.deepEqual(await putBack({ all: true }), ['shop/secret/ci/key put-back', 'shop/secret/other same']);
 });
 
 for (const isNew of [false, true]) {
   test(`a secret waits for a restriction before the move that brought its ${isNew ? 'new mount there' : 'mount back'}`, async () => {
     let token = '';
-    const { b, putBack, revoke } = await failover({
+    const { b, putBack, restrict } = await failover({
       async before(a) {
         await policy(a, 'reader', 'shop/*');
         token = await holder(a, 'reader');
@@ -441,7 +460,7 @@ for (const isNew of [false, true]) {
     const path = isNew ? 'shop/new/bank' : 'shop/secret/bank';
     assert.ok((await putBack({ all: true })).includes(`${path} conflict`));
     assert.equal(await reads(b, path, token), undefined);
-    await revoke();
+    await restrict();
     assert.ok((await putBack({ all: true })).includes(`${path} put-back`));
     assert.deepEqual([await reads(b, path), await reads(b, path, token)], ['payroll', undefined]);
   });
@@ -516,7 +535,7 @@ test('a grant waits for the lost deletion of the key or the secret that it would
 
 test('a policy gets no new right while a token that was revoked afterwards still has it', async () => {
   let token = '';
-  const { list, revoke } = await failover({
+  const { list, restrict } = await failover({
     async before(a) {
       token = await holder(a, 'wider');
     },
@@ -526,14 +545,14 @@ test('a policy gets no new right while a token that was revoked afterwards still
     },
   });
   assert.deepEqual(policyStates(await list('state')), ['wider conflict']);
-  await revoke();
+  await restrict();
   assert.deepEqual(policyStates(await list('state')), ['wider ready']);
 });
 
 test('a grant waits for the later restrictions of its policy and of its holders', async () => {
   const user = (site: Site, name: string, token_policies: string) =>
     site.write(`auth/people/users/${name}`, { password: 'secret', token_policies });
-  const { putBack, revoke } = await failover({
+  const { putBack, restrict } = await failover({
     async before(a) {
       await a.write('sys/auth/people', { type: 'userpass' });
       await policy(a, 'app', 'shop/*');
@@ -551,7 +570,7 @@ test('a grant waits for the later restrictions of its policy and of its holders'
     ...(await putBack({ all: true, prefix: 'sys/policies/acl/wider' })),
   ];
   assert.deepEqual(await each(), ['auth/people/users/joiner conflict', 'sys/policies/acl/wider conflict']);
-  await revoke();
+  await restrict();
   assert.deepEqual(await each(), ['auth/people/users/joiner put-back', 'sys/policies/acl/wider put-back']);
 });
 

@@ -1,5 +1,5 @@
 /**
- * Decides whether a lost write may be put back, for `put-back` and for `revived`. Its data must not become accessible to anyone
+ * Decides whether a lost write may be put back. Its data must not become accessible to anyone
  * who had no access when it was written (the provenance rule, see kernel/provenance.ts). So a write waits while its mount is at
  * another path, or while a restriction (a lost write that took access away) is not in force here. Data is displaced if it would
  * return at another location than where it was written, and `lacks` names a missing restriction. An administrator can override
@@ -219,8 +219,7 @@ export function onlyRemoves({ how, changes, owner }: LostWrite, { action }: Writ
 function remedyFor(write: LostWrite, data: Examined): string {
   if (data.remedy !== undefined) return data.remedy;
   const to = mountRequestPath(data.destination);
-  if (!isDisplaced(data))
-    return `repeat that first with "holdfast operator dr revived -revoke", or have an administrator name this path`;
+  if (!isDisplaced(data)) return 'put that back first, or have an administrator name this path';
   if (movedTo(write.item))
     return 'the mount may have been written to or moved since, so an administrator must confirm this move';
   return `put back the lost move first, move the mount back, or have an administrator pass -to=${to}`;

@@ -4,6 +4,7 @@ import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../../../model/logical/request.ts';
 import { backendOf, findMount } from '../../../../model/mounts/table.ts';
 import { HANDLERS } from '../../../../node/handlers.ts';
+import { waitingRestrictions } from '../../../../testing/put-back.ts';
 import { DR, Sites } from '../../../../testing/sites.ts';
 import { stepRunner } from '../../../../testing/step-runner.ts';
 import { createRouter } from '../../../kernel/routing/path-router.ts';
@@ -41,7 +42,6 @@ async function loseEveryWrite() {
   const wanted = new Map<Step, string>();
   for (const step of probed) wanted.set(step, await probe(a, step));
   await sites.settle(b.operate('promote'));
-  await sites.rejoin(b, a);
   /** The steps whose effect this cluster lacks. */
   const lacking = async (fates: readonly string[]) => {
     const lines: string[] = [];
@@ -49,8 +49,10 @@ async function loseEveryWrite() {
       if ((await probe(b, step)) !== wanted.get(step)) lines.push(step.line);
     return lines;
   };
+  const lackedBefore = await lacking(['back', 'tightens']);
+  await sites.rejoin(b, a);
   const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
-  return { sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking };
+  return { lackedBefore, sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking };
 }
 
 /** Serial numbers are written with colons or without. */
@@ -58,7 +60,7 @@ const bare = (path: string) => path.replaceAll(':', '');
 const linesOf = (steps: readonly Step[]) => steps.map(({ line }) => line);
 
 test('every writing endpoint has a step or a stated reason, and each step is named and put back', async () => {
-  const { sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking } =
+  const { sites, a, b, id, kinds, records, kept, auditLines, probed, nameOf, lacking, lackedBefore } =
     await loseEveryWrite();
 
   const writing = HANDLERS.routes.flatMap(({ endpoint }) =>
@@ -107,15 +109,10 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
 
   const fates = ['back', 'tightens'];
   assert.deepEqual(
-    await lacking(fates),
+    lackedBefore,
     linesOf(probed.filter(({ fate }) => fates.includes(fate))),
     'a probe shows nothing',
   );
-  // The revived tokens have the root policy, so all data waits for their revocation.
-  const tokens = (await b.read(`${DR}/revived`))
-    .rows('data.credentials', 'kind', 'id')
-    .filter((row) => row.startsWith('token'));
-  await sites.settle(b.write(`${DR}/revived/revoke`, { ids: tokens.map((row) => row.split(' ')[1]) }));
   const conflicts = (await b.read(`${DR}/put-back/${id}`))
     .rows('data.writes', 'state', 'path', 'cas')
     .filter((row) => row.startsWith('conflict'));
@@ -160,27 +157,38 @@ test('every writing endpoint has a step or a stated reason, and each step is nam
   assert.equal((await b.read('database/creds/narrow')).status, 200);
 });
 
-test('every lost tightening is listed in revived, and is applied again', async () => {
-  const { sites, b, kept, nameOf, lacking } = await loseEveryWrite();
-  const listed = async (field: string) => (await b.read(`${DR}/revived`)).rows('data.credentials', field);
-  const paths = await listed('path');
-  const tightening = LOST.filter(({ fate }) => fate === 'tightens' || fate === 'ends');
-  assert.deepEqual(linesOf(tightening.filter((step) => !paths.includes(nameOf(step)))), []);
-  const expected = [
-    ...tightening.map(nameOf),
-    ...['c1', 'c2', 'revokedSerial'].map((name) => `pki/cert/${kept.get(name)}`),
-  ];
+test('every lost tightening is applied at the rejoin or listed as a restriction, and nothing else is', async () => {
+  const { sites, b, id, kept, nameOf, lacking, probed } = await loseEveryWrite();
+  await sites.env.clock.advance(2000);
+  const paths = await waitingRestrictions(b);
+  assert.deepEqual(await lacking(['ends']), []);
+  assert.equal((await b.send('update', 'ssh/verify', { otp: kept.get('o1') })).status, 400);
+  const tightening = LOST.filter(({ fate }) => fate === 'tightens');
+  // A lost enforcement brings its method, without which nobody could log in.
+  const ofEnforcement = 'POST identity/mfa/method/totp';
+  const settled = (await b.read(`${DR}/put-back/${id}`)).rows('data.writes', 'state', 'path');
+  const missing = await lacking(['tightens']);
   assert.deepEqual(
-    paths.filter((path) => !expected.includes(path)).map((path) => path.replace(/[0-9a-f-]{36}/, 'ID')),
+    linesOf(
+      tightening.filter(
+        (step) =>
+          missing.includes(step.line) &&
+          !paths.includes(nameOf(step)) &&
+          !settled.includes(`same ${nameOf(step)}`),
+      ),
+    ),
+    [],
+  );
+  assert.deepEqual(
+    paths
+      .filter((path) => !tightening.map(nameOf).includes(path))
+      .map((path) => path.replace(/[0-9a-f-]{36}/, 'ID')),
     ['pki-gone/key/ID'],
     'the step of a write that can take access away is tightens, not back, in testing/every-write.ts',
   );
-
-  await sites.settle(b.write(`${DR}/revived/revoke`, { all: true }));
-  assert.deepEqual(new Set(await listed('needs_id')), new Set(['true']));
-  await sites.settle(b.write(`${DR}/revived/revoke`, { ids: await listed('id') }));
-  await sites.env.clock.advance(2000);
-  assert.deepEqual(await listed('path'), []);
-  assert.deepEqual(await lacking(['tightens', 'ends']), []);
-  assert.equal((await b.send('update', 'ssh/verify', { otp: kept.get('o1') })).status, 400);
+  assert.deepEqual(
+    await lacking(['back']),
+    linesOf(probed.filter(({ fate, line }) => fate === 'back' && line !== ofEnforcement)),
+    'the rejoin has granted something',
+  );
 });

@@ -210,9 +210,13 @@ export async function lostWrites(
 
 /**
  * Returns the lost writes to the mount tables. They are read first, in a separate pass, because the new mounts own other keys of
- * the set.
+ * the set. `known` replaces the search for the underlying sets.
  */
-export async function mountWrites(core: Core, stranded: LocatedStrandedSet): Promise<MountWrites> {
+export async function mountWrites(
+  core: Core,
+  stranded: LocatedStrandedSet,
+  known?: readonly LocatedStrandedSet[],
+): Promise<MountWrites> {
   const rules = new PutBackRules(core);
   const tables = (owner: KeyOwner, key: string) =>
     rules
@@ -224,7 +228,7 @@ export async function mountWrites(core: Core, stranded: LocatedStrandedSet): Pro
   const collected = new CollectionChanges();
   const wants: FoldOptions['wants'] = ({ owner, key }) =>
     owner?.mount === SYSTEM_MOUNT && tables(owner, key).length > 0;
-  const underlying = await underlyingSets(core, stranded.set);
+  const underlying = known ?? (await underlyingSets(core, stranded.set));
   const origins = new Origins(core, stranded.set, underlying !== undefined);
   for (const other of underlying ?? [])
     await lostChanges(core, other, { wants, each: (change) => origins.seeUnderlying(change) });

@@ -58,12 +58,12 @@ export const PATHS_FILTERS: PutBack = {
     const { here, lost, merged, isKnown } = await compared(at, rows);
     const isWithheld = isNarrowed(here) && isKnown;
     if (!isWithheld && sameRule(merged, here)) return [];
-    const apply = async () => {
+    const narrow = async () => {
       await noteLostFilter(at.tx, lost);
       await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
     };
     // If neither holds, an operator who knew of the lost revision has changed the filter since.
-    return [{ apply, isCertain: isWithheld || !isKnown }];
+    return [isWithheld || !isKnown ? { narrow } : {}];
   },
 };
 

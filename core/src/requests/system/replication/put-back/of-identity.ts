@@ -1,7 +1,7 @@
 /**
  * Put-back rules for entities and groups. They keep their IDs, and pass the same checks of names, aliases and members as a
  * client's write. A user whose entity was lost gets a new one at the next login: its successor. `lost` is the stranded value, and
- * `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not. `untouched` means
+ * `here` this cluster's. `untouched` means
  * that this cluster has not changed the entries since the failover, and `danger` explains a conflict.
  */
 
@@ -22,6 +22,7 @@ import {
 import { memberFolder } from '../../../../model/identity/foreign-members.ts';
 import {
   deleteGroup,
+  directGroupIds,
   type Group,
   getGroup,
   groupByName,
@@ -52,6 +53,7 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
+  NARROWS,
   namedRows,
   onlyRow,
   type PutBack,
@@ -59,13 +61,14 @@ import {
   type PutBackPlan,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
-import { mayRestrict } from '../../../../model/policy/widening.ts';
+import { mayRestrict, roleOnlyNarrows } from '../../../../model/policy/widening.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import type { Feature } from '../../../../storage/ledger/features.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { type LostChange, lostChanges } from '../stranded/lost-changes.ts';
+import { policiesOfGroups } from './login-policies.ts';
 
 const MERGES = 'its user has logged in here since and got another entity: put-back merges that one into it';
 
@@ -100,7 +103,9 @@ export const MEMBER_RULES: readonly LostRule[] = [
     plan: planExternalMember,
     otherwise:
       'The auth method decides who is in an external group: the next login or renewal joins it again.',
-    restrictions: async () => [{}],
+    restrictions: async ({ tx }, rows) => [
+      (await onlyGrant(tx, onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/', 1))) ? NARROWS : {},
+    ],
   },
   {
     kind: 'entity',
@@ -208,21 +213,38 @@ function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): bool
 
 /** Deleting or disabling an entity invalidates all its tokens. A merge also deletes an entity, but its tokens stay valid. */
 async function entityRestrictions(
-  { tx, untouched, related }: PutBackContext,
+  { tx, untouched, related, firstVersions }: PutBackContext,
   rows: LostRows,
 ): Promise<readonly Restriction[]> {
   const [key, stored] = onlyRow(rows);
   const lost = parsed<Entity>(stored);
   const here = await sharedEntity(tx, key.slice(ENTITIES.length));
   if (here === undefined || here.disabled) return [];
-  if (lost === undefined) return related.get(mergedKey(here.id)) === undefined ? [{}] : [];
-  if (lost.disabled)
-    return [untouched ? {} : { apply: () => saveEntity(tx, { ...here, disabled: true }, here) }];
+  if (lost === undefined) {
+    if (related.get(mergedKey(here.id)) !== undefined) return [];
+    // The next login creates a new entity, which escapes the deny rules and the MFA of this one.
+    const isSafe =
+      (await onlyGrant(tx, await directGroupIds(tx, here.id), here.policies)) &&
+      (await allEnforcements(tx)).length === 0;
+    return [{ isCredential: true, narrow: isSafe ? 'whole' : undefined }];
+  }
+  if (lost.disabled) {
+    const disable = () => saveEntity(tx, { ...here, disabled: true }, here);
+    // If it was disabled before the failover, this cluster has enabled it since.
+    const isLost = untouched || parsed<Entity>(firstVersions.get(key))?.disabled === false;
+    const isAll = sameJson({ ...lost, lastUpdateTime: 0 }, { ...here, disabled: true, lastUpdateTime: 0 });
+    return [{ isCredential: true, narrow: !isLost ? undefined : untouched && isAll ? 'whole' : disable }];
+  }
   const isAlike =
     lost.name === here.name &&
     sameJson(lost.metadata, here.metadata) &&
     keepsAliases(here.aliases, lost.aliases);
-  return isAlike && !(await narrows(tx, here.policies, lost.policies)) ? [] : [{}];
+  if (!isAlike) return [{}];
+  if (!(await narrows(tx, here.policies, lost.policies))) return [];
+  const isOnlyNarrower =
+    lost.aliases.length === here.aliases.length &&
+    (await roleOnlyNarrows(tx, { policies: here.policies }, { policies: lost.policies }));
+  return [isOnlyNarrower ? NARROWS : {}];
 }
 
 async function groupRestrictions(
@@ -231,7 +253,8 @@ async function groupRestrictions(
 ): Promise<readonly Restriction[]> {
   const pace = paceOf(env);
   const { here, written: lost } = await groupsOfWrite(tx, rows, pace);
-  if (lost === undefined) return [{}];
+  const restriction = async () => (here !== undefined && (await onlyGrant(tx, [here.id])) ? NARROWS : {});
+  if (lost === undefined) return [await restriction()];
   const membersOf = (group?: Group) => [
     ...(group?.memberEntityIds ?? []),
     ...(group?.memberGroupIds ?? []),
@@ -246,7 +269,24 @@ async function groupRestrictions(
     // New members become subject to the deny rules of the group's policies.
     (after.length > before.length && (await narrows(tx, [], lost.policies))) ||
     (after.length > before.length && (await requiresMfa(tx, lost.id)));
-  return isNarrower ? [{}] : [];
+  if (!isNarrower) return [];
+  const grantsNothing =
+    here !== undefined &&
+    sameJson(factsOf(here), factsOf(lost)) &&
+    lost.policies.every((name) => here.policies.includes(name)) &&
+    (await idsWithout(after, before, pace)).length === 0;
+  return [grantsNothing ? await restriction() : {}];
+}
+
+/** Whether these groups and policies only grant, so that nobody gains by losing them. */
+async function onlyGrant(
+  tx: ReadTx,
+  groupIds: readonly string[],
+  own: readonly string[] = [],
+): Promise<boolean> {
+  for (const id of groupIds) if (await requiresMfa(tx, id)) return false;
+  const policies = [...own, ...(await policiesOfGroups(tx, groupIds))];
+  return roleOnlyNarrows(tx, { policies }, { policies: [] });
 }
 
 async function requiresMfa(tx: ReadTx, groupId: string): Promise<boolean> {

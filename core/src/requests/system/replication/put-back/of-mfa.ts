@@ -1,6 +1,6 @@
 /**
  * Put-back rules for MFA methods, enforcements and secrets, and for passcodes that the former primary had accepted. `lost` is the
- * stranded value, and `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
+ * stranded value, and `here` this cluster's.
  */
 
 import { deleteMethod, saveMethod } from '../../../../backends/engines/identity/mfa/method.ts';
@@ -19,10 +19,12 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
+  NARROWS,
   namedRows,
   onlyRow,
   type PutBack,
   type PutBackContext,
+  REVOKES,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -77,7 +79,8 @@ function enforcements({ replication }: Core): PutBack {
     },
     async restrictions(at, rows) {
       const { lost, here } = await lostAndCurrent<Enforcement>(at, rows);
-      return lost !== undefined && (here === undefined || isStricter(lost, here)) ? [{}] : [];
+      if (lost === undefined || (here !== undefined && !isStricter(lost, here))) return [];
+      return [here === undefined || !isStricter(here, lost) ? NARROWS : {}];
     },
   };
 }
@@ -103,7 +106,7 @@ const SECRET: PutBack = {
     const { key, lost, here } = await lostAndCurrent<MfaSecret>(at, rows);
     const [entityId, methodId] = ownerOf(key);
     // A merge only moves the secret.
-    if (here !== undefined) return at.related.get(mergedKey(entityId)) === undefined ? [{}] : [];
+    if (here !== undefined) return at.related.get(mergedKey(entityId)) === undefined ? [REVOKES] : [];
     // Without its secret, whoever has the user's password may enroll.
     const lostMethod = at.related.get(METHODS + methodId);
     const method =
@@ -126,7 +129,7 @@ const USE: PutBack = {
       apply: () => putUse(at.tx, key.slice(USES.length), { ...here, spent, spentUntil }),
     };
   },
-  restrictions: async () => [{}],
+  restrictions: async () => [REVOKES],
 };
 
 async function lostAndCurrent<T>({ tx }: PutBackContext, rows: LostRows) {

@@ -90,7 +90,8 @@ export function namespaceRules(core: Core): readonly LostRule[] {
       const { lost, here } = await entriesOf(at, rows);
       if (here === undefined || lost === undefined) return here === undefined ? [] : [{}];
       if (here.id !== lost.id || lost.lock === undefined || here.lock !== undefined) return [];
-      return [{ kind: 'namespace-lock', apply: () => storeNamespace(at.tx, { ...here, lock: lost.lock }) }];
+      const lock = () => storeNamespace(at.tx, { ...here, lock: lost.lock });
+      return [{ kind: 'namespace-lock', narrow: at.untouched ? lock : undefined }];
     },
   };
   return [namespaces];

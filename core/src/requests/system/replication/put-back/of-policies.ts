@@ -1,6 +1,5 @@
 /**
- * Put-back rules for ACL and password policies. `lost` is the stranded policy, and `here` this cluster's. `restrictions` returns
- * `[{}]` if the lost write may take access away, and `[]` if not.
+ * Put-back rules for ACL and password policies. `lost` is the stranded policy, and `here` this cluster's.
  */
 
 import { paceOf } from '../../../../base/pace.ts';
@@ -8,6 +7,7 @@ import {
   copyRows,
   grantingRows,
   type LostRule,
+  NARROWS,
   namedRows,
   onlyRow,
 } from '../../../../model/logical/lost-writes.ts';
@@ -18,9 +18,10 @@ import {
   POLICY_PREFIX,
   type PolicyEntry,
   putPolicy,
+  sameSettings,
   versionOf,
 } from '../../../../model/policy/policies.ts';
-import { mayForbid, policyOnlyWidens } from '../../../../model/policy/widening.ts';
+import { mayForbid, policyOnlyNarrows, policyOnlyWidens } from '../../../../model/policy/widening.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 
@@ -56,13 +57,19 @@ function aclPolicies(core: Core): LostRule {
       const [key, stored] = onlyRow(rows);
       const lost = stored && parseJsonEntry<PolicyEntry>(stored);
       const here = await getJson<PolicyEntry>(view, key);
+      const pace = paceOf(env);
+      const restriction = async (before: string, isComparable: boolean) =>
+        isComparable && (await policyOnlyNarrows(before, lost?.policy ?? '', pace)) ? NARROWS : {};
       // Even a new policy can restrict, because tokens may carry its name before it exists.
       if (here === undefined || expireTimeOf(here) <= env.clock.now())
-        return lost !== undefined && mayForbid(lost.policy) ? [{}] : [];
-      if (lost === undefined || settingsMayNarrow(here, lost)) return [{}];
-      return here.policy === lost.policy || (await policyOnlyWidens(here.policy, lost.policy, paceOf(env)))
+        return lost !== undefined && mayForbid(lost.policy) ? [await restriction('', true)] : [];
+      const isWider =
+        lost !== undefined &&
+        !settingsMayNarrow(here, lost) &&
+        (here.policy === lost.policy || (await policyOnlyWidens(here.policy, lost.policy, pace)));
+      return isWider
         ? []
-        : [{}];
+        : [await restriction(here.policy, lost === undefined ? !here.isClosed : sameSettings(here, lost))];
     },
   };
 }

@@ -71,7 +71,7 @@ async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost
   await storeQuota(core, tx, type, lost);
 }
 
-/** Whether the lost change only raises a limit, which "revived -revoke" must not do. */
+/** Whether the lost change only raises a limit. */
 function onlyRaises(here: Stored, lost: Stored): boolean {
   if ('maxLeases' in here)
     return (

@@ -1,10 +1,10 @@
 /**
- * The put-back rule for lost revocations of performance secondaries. A lost enrolment is not put back. `restrictions` returns
- * `[{}]` because every revocation takes access away. `isNew` means that the lost writes created the entry, and `untouched` that
+ * The put-back rule for lost revocations of performance secondaries. A lost enrolment is not put back.
+ * `isNew` means that the lost writes created the entry, and `untouched` that
  * this cluster has not changed it since the failover. `otherwise` is the operator's message when `plan` returns undefined.
  */
 
-import { namedRows, onlyRow, type PutBack } from '../../../../model/logical/lost-writes.ts';
+import { namedRows, onlyRow, type PutBack, REVOKES } from '../../../../model/logical/lost-writes.ts';
 import { isSameEnrolment } from '../../../../replication/link/enroll/registry.ts';
 import {
   type KnownSecondary,
@@ -37,6 +37,6 @@ export function revokedSecondaries({ replication }: Core): PutBack {
         apply: async () => void (await replication.performance.revokeSecondary(tx, here.id)),
       };
     },
-    restrictions: async () => [{}],
+    restrictions: async () => [REVOKES],
   };
 }

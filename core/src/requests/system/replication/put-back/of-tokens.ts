@@ -1,7 +1,6 @@
 /**
  * Put-back rules for tokens, leases and user lockouts. Tokens are never put back; their rules only give the reason. `lost` is the
- * stranded value, and `here` this cluster's. `restrictions` returns `[{}]` if the lost write takes access away, and `[]` if not.
- * `untouched` means that this cluster has not changed the entry since the failover.
+ * stranded value, and `here` this cluster's. `untouched` means that this cluster has not changed the entry since the failover.
  */
 
 import { takeoverBy } from '../../../../backends/accounts/found-users.ts';
@@ -16,12 +15,13 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
+  NARROWS,
   namedRows,
   onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
-  unlessDeleted,
+  REVOKES,
 } from '../../../../model/logical/lost-writes.ts';
 import { engineNamed } from '../../../../model/mounts/catalog.ts';
 import { mountPrefix } from '../../../../model/mounts/mount.ts';
@@ -39,9 +39,8 @@ import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/js
 import { type Core, tokenDeps } from '../../../kernel/core.ts';
 
 const TOKENS =
-  'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again. "holdfast operator dr revived" lists lost revocations and spent uses.';
-const REVOCATIONS =
-  'Lost revocations have their own command: "holdfast operator dr revived" lists the tokens that are valid again, and revokes them with -revoke.';
+  'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again.';
+const REVOCATIONS = 'These tokens were revoked or ran out. A rejoin repeats the revocations by itself.';
 
 const REVOKED = 'this cluster has revoked the secret of this lease';
 const PERHAPS_REVOKED =
@@ -73,14 +72,13 @@ export function tokenRules(core: Core): readonly LostRule[] {
       async restrictions({ tx, env }, rows) {
         const [, lost] = onlyRow(rows);
         const until = (lost && parseJsonEntry<BatchKeys>(lost).window?.until) ?? 0;
-        return until < ((await batchKeys(tx, env))?.window?.until ?? 0) ? [{}] : [];
+        return until < ((await batchKeys(tx, env))?.window?.until ?? 0) ? [REVOKES] : [];
       },
     },
     {
       ...namedRows('lease', LEASE_PREFIX, 'leases/'),
       plan: (at, rows) => planLease(core, at, rows),
-      otherwise:
-        'These leases were revoked or ran out, or their mount is missing here. "holdfast operator dr revived" lists those that are still valid.',
+      otherwise: 'These leases were revoked or ran out, or their mount is missing here.',
     },
     lockRule(core),
   ];
@@ -106,7 +104,7 @@ function lockRule({ lockout }: Core): PutBack {
       if (lost === undefined) return { ...copy, apply: () => lockout.unlock(at.tx, accessor, name) };
       return lost.until <= Math.max(at.env.clock.now(), here?.until ?? 0) ? { ...copy, state: 'same' } : copy;
     },
-    restrictions: unlessDeleted,
+    restrictions: async (_at, _rows, { action }) => (action === 'write' ? [NARROWS] : []),
   };
 }
 
@@ -119,7 +117,7 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
   const { tx, untouched, env } = at;
   const [stored] = rows.values();
   const lost = stored && parseJsonEntry<LeaseRow>(stored);
-  // A lost revocation is handled by `revived`, not by put-back.
+  // A lost revocation is repeated by the cluster itself (stranded/endings.ts).
   if (lost?.kind !== 'secret' || lost.attempts !== undefined) return undefined;
   const found = await findMountInCluster(tx, lost.path);
   if (found === undefined || mountPrefix(found.mount) !== lost.storage) return undefined;

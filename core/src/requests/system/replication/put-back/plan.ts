@@ -23,7 +23,7 @@ import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
-import type { ReturningData } from '../../../kernel/provenance.ts';
+import { isDisplaced, type ReturningData } from '../../../kernel/provenance.ts';
 import {
   type KeyOwner,
   keyOfOwner,
@@ -119,9 +119,14 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
     }
     await apply();
   };
+  const displaced = isDisplaced({
+    origins: write.origins ?? [at.mount],
+    destination: at.mount,
+    below: write.below,
+  });
   const restrictions = async () =>
-    ((await how.restrictions?.(at, rows, plan)) ?? []).map((one) =>
-      one.apply ? { ...one, apply: gated(one.apply) } : one,
+    ((await how.restrictions?.({ ...at, isDisplaced: displaced }, rows, plan)) ?? []).map((one) =>
+      typeof one.narrow === 'function' ? { ...one, narrow: gated(one.narrow) } : one,
     );
   const { mount = at.mount } = plan;
   if (plan.state === 'same') return { ...plan, mount, isTouched, restrictions };

@@ -18,6 +18,7 @@ import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
 import { mountAt, mountByUuid } from '../../../../model/mounts/table.ts';
+import { TOKEN_PREFIX } from '../../../../model/tokens/keys.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { keyringIn, replacedIn, walEntriesIn } from '../../../../replication/skeleton/stranded/rows.ts';
 import { inNamespace, logicalKey, storedKey } from '../../../../storage/barrier/namespace-view.ts';
@@ -54,6 +55,9 @@ export type LostChange = {
   /** A lost write has deleted it, even if a later one wrote it again. */
   readonly wasDeleted: boolean;
   readonly time: number | undefined;
+  /** As in `PutBackContext`. */
+  readonly since: number | undefined;
+  readonly isByLogin: boolean;
   /** The WAL entries of its first and its last change; undefined when the set has none. */
   readonly firstIndex: number | undefined;
   readonly index: number | undefined;
@@ -165,6 +169,9 @@ export async function putBackContextOf(
     firstVersions,
     related,
     fork,
+    since: changes[0]?.since,
+    wasDeleted: changes.some(({ wasDeleted }) => wasDeleted),
+    isByLogin: changes.some(({ isByLogin }) => isByLogin),
   };
 }
 
@@ -210,6 +217,12 @@ async function folded(
   const changes = new Map<string, LostChange>();
   let bytes = 0;
   let isPurge = false;
+  let isByLogin = false;
+  // The former primary may have made a write after the promotion, and its clock may be ahead.
+  const promotion =
+    set.cause === undefined
+      ? core.barrier.ledger.epochs().find(({ counter }) => counter > set.head.epoch.counter)
+      : undefined;
   const foldOperation = async (
     op: Pick<Op, 'key' | 'value'>,
     replaced: string | undefined,
@@ -246,6 +259,8 @@ async function folded(
       wasDeleted: value === undefined || before?.wasDeleted === true,
       index: record?.index,
       time: record?.time,
+      since: before?.since ?? (record && Math.min(record.time, promotion?.time ?? record.time)),
+      isByLogin: record !== undefined && isByLogin,
     };
     each?.(change, record);
     if (was === '' && value === undefined) changes.delete(keyHere);
@@ -260,6 +275,7 @@ async function folded(
   for await (const record of walEntriesIn(rows, set)) {
     sees?.(record);
     isPurge = isPurgeStep(record.ops);
+    isByLogin = record.ops.some(({ key, value, was }) => key.startsWith(TOKEN_PREFIX) && value && !was);
     for (const op of writesIn(record))
       await foldOperation(op, op.was === undefined ? '' : toHex(op.was), record);
   }

@@ -1,5 +1,5 @@
 /**
- * A mark records that an operator has put back one path of one stranded set. The data cannot show that: a secret that was put
+ * A mark records that one write of a stranded set, or its restriction, was applied. The data cannot show that: a secret that was put
  * back and then deleted looks like one that never came back. Marks are replicated, so they also apply after a failback.
  */
 

@@ -52,7 +52,6 @@ export const MORE_ENDINGS: readonly Step[] = [
   ending('DELETE sys/plugins/catalog/plugin'),
   ending('DELETE sys/loggers/core'),
   ending(`DELETE sys/replication/dr/stranded/7-${'4a'.repeat(8)}`),
-  ending('POST sys/replication/dr/revived/revoke', { ids: ['4a'.repeat(16)] }),
 ];
 
 /** Maps the path of a step to the same path below another parent in its mount. */

@@ -9,7 +9,7 @@ import {
 import type { Json } from '../../../../model/logical/request.ts';
 
 /**
- * `back`: put-back restores it. `tightens`: so does `revived`. `ends`: it has no put-back, and `revived` repeats it.
+ * `back`: put-back restores it. `tightens`: the same, and it takes access away. `ends`: it has no put-back, and the rejoin repeats it.
  * `stays`: it is listed with a reason. `nothing`: it stores nothing.
  */
 export type Fate = 'back' | 'tightens' | 'ends' | 'stays' | 'nothing';
@@ -411,7 +411,11 @@ export const LOST: readonly Step[] = [
   stays('DELETE cubbyhole/note'),
 
   ...optionRequests((method, role, option, body) =>
-    tightens(`${method} ${role}/${option}`, body(1), { name: role }),
+    (method === 'DELETE' && option.endsWith('cidrs') ? back : tightens)(
+      `${method} ${role}/${option}`,
+      body(1),
+      { name: role },
+    ),
   ),
   tightens('POST auth/approle/role/narrow', { token_ttl: 5 }),
   tightens('DELETE auth/approle/role/gone'),

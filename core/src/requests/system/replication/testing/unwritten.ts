@@ -112,7 +112,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
     ),
     ...of(
       'sys',
-      'raw/{path...} replication/dr/put-back/{id} replication/dr/revived/revoke replication/performance/put-back/{id} replication/performance/revived/revoke leases/revoke-force/{prefix...} leases/revoke-prefix/{prefix...}',
+      'raw/{path...} replication/dr/put-back/{id} replication/performance/put-back/{id} leases/revoke-force/{prefix...} leases/revoke-prefix/{prefix...}',
     ),
     ...of('transit', 'keys/{name}/import keys/{name}/import_version keys/{name}/set-certificate'),
   ],

@@ -8,11 +8,13 @@ import {
   grantingRows,
   type LostRows,
   type LostRule,
+  NARROWS,
   namedRows,
   onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  REVOKES,
 } from '../../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../../storage/barrier/json-entry.ts';
 import { mustHavePairs } from '../put-back.ts';
@@ -35,7 +37,7 @@ export const providerPutBack: readonly LostRule[] = [
 ];
 
 /**
- * Builds the rule for entries whose lists grant access. A lost write counts as taking access away (`[{}]`, the whole write)
+ * Builds the rule for entries whose lists grant access. A lost write counts as taking access away
  * unless it only added items to this cluster's entry. A built-in entry counts as present, so the first change of the provider
  * `default` can take access away too.
  */
@@ -45,14 +47,17 @@ function listingRows<T extends object>(kind: string, table: Table<T>): PutBack {
     async restrictions({ tx }, rows) {
       const [key, stored] = onlyRow(rows);
       const here = await table.get(tx, key.slice(table.prefix.length));
-      return here === undefined || (stored && onlyAdds(here, parseJsonEntry(stored))) ? [] : [{}];
+      const lost = stored && parseJsonEntry<T>(stored);
+      if (here === undefined || (lost && onlyAdds(here, lost))) return [];
+      if (lost === undefined) return [kind === 'client' ? REVOKES : {}];
+      return [onlyAdds(lost, here) ? NARROWS : {}];
     },
   };
 }
 
-function onlyAdds(before: object, after: Readonly<Record<string, unknown>>): boolean {
+function onlyAdds(before: object, after: object): boolean {
   return Object.entries(before).every(([name, old]) => {
-    const now = after[name];
+    const now: unknown = Reflect.get(after, name);
     if (!Array.isArray(old) || !Array.isArray(now)) return old === now;
     const items = new Set(now);
     return (name === 'allowedClientIds' && items.has('*')) || old.every((item) => items.has(item));

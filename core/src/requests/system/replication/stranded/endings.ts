@@ -8,15 +8,16 @@ import { TOKEN_DEPTH_MAX } from '../../../../base/limits.ts';
 import { dueLeaseAt } from '../../../../model/leases/expiry.ts';
 import type { LeaseRow } from '../../../../model/leases/lease.ts';
 import { revokeLease } from '../../../../model/leases/revoke.ts';
+import { JOBS, type PrefixJob, repeatPrefixJob } from '../../../../model/leases/revoke-prefix.ts';
 import { type RevivedCredential, usesLeft } from '../../../../model/logical/lost-writes.ts';
 import type { TokenDeps } from '../../../../model/tokens/deps.ts';
 import {
   authLeaseId,
+  childKey,
   LEASE_EXPIRES_PREFIX,
   LEASE_PREFIX,
   leaseKey,
   PARENT_PREFIX,
-  REVOKED_PREFIXES_KEY,
   TOKEN_PREFIX,
   tokenKey,
 } from '../../../../model/tokens/keys.ts';
@@ -24,16 +25,17 @@ import { revocableToken } from '../../../../model/tokens/lookup.ts';
 import { revokeOrphan, revokeTree } from '../../../../model/tokens/revoke.ts';
 import { isWrappingToken, type TokenEntry } from '../../../../model/tokens/token.ts';
 import { getJson, parseJsonEntry, putJson } from '../../../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../../../storage/barrier/listing.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { LogRecord } from '../../../../storage/ledger/ledger.ts';
-import type { LostChange } from '../stranded/lost-changes.ts';
-import { hasMark, putMark } from '../stranded/marks.ts';
+import type { LostChange } from './lost-changes.ts';
+import { hasMark, putMark } from './marks.ts';
 
 type Ending = { readonly time: number; readonly how: 'expired' | 'revoked' };
 
+const CHILDREN_PER_PAGE = 500;
+
 export class Endings {
-  /** The former primary stopped in the middle of revoking a prefix. */
-  unfinishedPrefix = false;
   readonly #deps: TokenDeps;
   readonly #byLease = new Map<string, Ending>();
   /** Tokens that were revoked without their children. */
@@ -48,9 +50,9 @@ export class Endings {
     this.#deps = deps;
   }
 
-  /** Whether the storage key holds a token or a lease. */
+  /** Whether the storage key holds a token, a lease, or the revocation of a prefix. */
   concern(key: string): boolean {
-    return key.startsWith(TOKEN_PREFIX) || key.startsWith(LEASE_PREFIX);
+    return key.startsWith(TOKEN_PREFIX) || key.startsWith(LEASE_PREFIX) || key.startsWith(JOBS);
   }
 
   /** Records how a lost WAL entry ended tokens and leases. Call it for each entry, in order. */
@@ -62,7 +64,6 @@ export class Endings {
       ops.map(({ key }) => /^local\/(?:lease|token\/parent)\/.*([0-9a-f]{64})$/.exec(key)?.[1]),
     );
     for (const { key } of ops) {
-      if (key === REVOKED_PREFIXES_KEY) this.unfinishedPrefix = written.has(key);
       const tokenId = key.startsWith(TOKEN_PREFIX) ? key.slice(TOKEN_PREFIX.length) : undefined;
       if (tokenId !== undefined && !this.#spending.has(tokenId))
         this.#spending.set(tokenId, !others.has(tokenId));
@@ -83,10 +84,21 @@ export class Endings {
    * key that records that those uses were subtracted here.
    */
   async revived(tx: Tx, change: LostChange, mark: string): Promise<RevivedCredential | undefined> {
-    const { key, value, time } = change;
+    const { key, value, time, since = 0 } = change;
+    if (key.startsWith(JOBS)) return value && this.#prefix(tx, parseJsonEntry<PrefixJob>(value), mark);
     if (key.startsWith(LEASE_PREFIX)) return this.#lease(tx, key.slice(LEASE_PREFIX.length));
     if (value !== undefined) return this.#uses(tx, change, parseJsonEntry<TokenEntry>(value), mark);
-    return time === undefined ? undefined : this.#token(tx, key.slice(TOKEN_PREFIX.length), time);
+    return time === undefined ? undefined : this.#token(tx, key.slice(TOKEN_PREFIX.length), time, since);
+  }
+
+  /** The former primary stopped in the middle of revoking a prefix. A job that releases leases revokes no secret. */
+  async #prefix(tx: Tx, job: PrefixJob, mark: string): Promise<RevivedCredential | undefined> {
+    if (job.releasesAfter !== undefined || (await hasMark(tx, mark))) return undefined;
+    const revoke = async () => {
+      putMark(tx, mark);
+      await repeatPrefixJob(tx, this.#deps, job);
+    };
+    return { kind: 'lease-prefix', name: job.prefix, path: job.prefix, revoke };
   }
 
   async #uses(
@@ -113,12 +125,22 @@ export class Endings {
     };
   }
 
-  async #token(tx: Tx, id: string, time: number): Promise<RevivedCredential | undefined> {
+  async #token(tx: Tx, id: string, time: number, since: number): Promise<RevivedCredential | undefined> {
     const token = await revocableToken(tx, this.#deps, id);
     if (token === undefined || (await this.#hadExpired(tx, id, time))) return undefined;
-    const revoke = this.#orphaning.has(id) ? revokeOrphan : revokeTree;
+    const revoke = () =>
+      this.#orphaning.has(id) ? this.#orphan(tx, id, since) : revokeTree(tx, this.#deps, id);
     const kind = isWrappingToken(token) ? 'wrapping-token' : 'token';
-    return { kind, name: token.accessor, path: token.path, revoke: () => revoke(tx, this.#deps, id) };
+    return { kind, name: token.accessor, path: token.path, revoke };
+  }
+
+  /** Only the children that the token had before its revocation become orphans. */
+  async #orphan(tx: Tx, id: string, since: number): Promise<void> {
+    for await (const key of eachKey(tx, childKey(id), CHILDREN_PER_PAGE)) {
+      const child = await getJson<TokenEntry>(tx, tokenKey(key.slice(childKey(id).length)));
+      if (child !== undefined && child.creationTime >= since) await revokeTree(tx, this.#deps, child.id);
+    }
+    await revokeOrphan(tx, this.#deps, id);
   }
 
   async #lease(tx: Tx, id: string): Promise<RevivedCredential | undefined> {

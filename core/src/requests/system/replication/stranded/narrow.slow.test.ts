@@ -1,0 +1,467 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { REVOCATION_LEASES_INLINE_MAX } from '../../../../base/limits.ts';
+import { joinExternalGroup, leaveExternalGroup } from '../../../../model/identity/group.ts';
+import { revokePrefix } from '../../../../model/leases/revoke-prefix.ts';
+import type { Json } from '../../../../model/logical/request.ts';
+import { testRequest } from '../../../../model/logical/testing/request.ts';
+import { firstSet } from '../../../../testing/put-back.ts';
+import { DR, type Site, Sites } from '../../../../testing/sites.ts';
+import { tokenDeps } from '../../../kernel/core.ts';
+
+const tokenOf = async (site: Site, body: Json = {}, parent?: string) =>
+  (await site.write('auth/token/create', body, parent)).text('auth.client_token');
+const lives = async (site: Site, token: string) =>
+  (await site.send('read', 'auth/token/lookup-self', {}, token)).status === 200;
+const hashOf = (letter: string) => ({ password_hash: `$2a$04$${letter.repeat(53)}` });
+const policy = (...rules: string[]) => ({
+  policy: rules.map((rule) => rule.replace(/(\S+) (.+)/, 'path "$1" { capabilities = [$2] }')).join('\n'),
+});
+
+/** Lets `a` follow `b`, and sends no request to `b`. */
+async function rejoin(sites: Sites, b: Site, a: Site): Promise<void> {
+  await sites.rejoin(b, a);
+  await sites.env.clock.advance(2000);
+}
+
+/** The writes that are left for an operator. */
+const waiting = async (site: Site) =>
+  (await site.read(await firstSet(site)))
+    .rows('data.writes', 'state', 'path')
+    .filter((row) => !/^(same|done)/.test(row));
+
+async function drop(sites: Sites, keeper: Site, force = false) {
+  const [set] = await keeper.vault.core.replication.strandedSets();
+  await keeper.vault.core.replication.storeOperationToken('hvs.operator');
+  await sites.env.clock.advance(200);
+  const path = `${DR}/secondary/stranded/${set?.id}`;
+  return keeper.handle(
+    testRequest({ operation: 'delete', path, query: { force: [`${force}`] }, token: 'hvs.operator' }),
+  );
+}
+
+test('every kind of lost revocation is applied at the rejoin, without a request', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/auth/approle', { type: 'approle' });
+  await a.write('sys/auth/userpass', { type: 'userpass' });
+  for (const role of ['app', 'gone'])
+    await a.write(`auth/approle/role/${role}`, { role_id: role, secret_id_num_uses: 1 });
+  for (const user of ['left', 'leaked']) await a.write(`auth/userpass/users/${user}`, hashOf('a'));
+  const login = {
+    role_id: 'app',
+    secret_id: (await a.write('auth/approle/role/app/secret-id')).at('data.secret_id'),
+  };
+  const [revoked, parent, kept] = [await tokenOf(a, { ttl: '1h' }), await tokenOf(a), await tokenOf(a)];
+  const orphan = await tokenOf(a, {}, parent);
+  const lease = { lease_id: (await a.read('accounts/creds/app')).at('lease_id') };
+
+  await sites.part(a, b);
+  await a.write('auth/token/revoke', { token: revoked });
+  await a.write('auth/token/revoke-orphan', { token: parent });
+  await a.write('auth/token/revoke', { token: await tokenOf(a) });
+  await a.write('sys/leases/revoke', { ...lease, sync: false });
+  await a.write('auth/approle/login', login);
+  await a.send('delete', 'auth/approle/role/gone');
+  await a.send('delete', 'auth/userpass/users/left');
+  await a.write('auth/userpass/users/leaked/password', hashOf('b'));
+  await sites.settle(b.operate('promote'));
+  const offspring = await tokenOf(b, { ttl: '1h' }, revoked);
+  const lateOrphan = await tokenOf(b, { ttl: '1h' }, parent);
+
+  await rejoin(sites, b, a);
+  const alive = await Promise.all(
+    [revoked, offspring, parent, lateOrphan, orphan, kept].map((token) => lives(b, token)),
+  );
+  assert.deepEqual(alive, [false, false, false, false, true, true]);
+  assert.equal((await b.send('update', 'auth/approle/login', login)).status, 400);
+  assert.equal((await b.send('update', 'sys/leases/lookup', lease)).status, 400);
+  for (const path of ['auth/approle/role/gone', 'auth/userpass/users/left'])
+    assert.equal((await b.read(path)).status, 404);
+  await b.write(await firstSet(b), { all: true });
+  await clock.advance(15_000);
+  assert.deepEqual(await a.vault.core.replication.strandedSets(), []);
+});
+
+test('a token that expired on a primary that was cut off, and was renewed here, stays valid, and so does what it owns', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const token = await tokenOf(a, { ttl: '20s' });
+  const child = await tokenOf(a, { ttl: '1h' }, token);
+  const lease_id = (await a.send('read', 'accounts/creds/app', {}, token)).at('lease_id');
+  await sites.part(a, b);
+  await b.operate('promote');
+  await b.write('auth/token/renew', { token, increment: '1h' });
+  await clock.advance(25_000);
+  await rejoin(sites, b, a);
+  assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations'), []);
+  assert.deepEqual([await lives(b, token), await lives(b, child)], [true, true]);
+  await b.write('sys/leases/lookup', { lease_id });
+});
+
+test('a certificate that was issued and revoked in the loss window comes back as a revoked one', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/mounts/pki', { type: 'pki' });
+  await a.write('pki/root/generate/internal', { common_name: 'root', key_type: 'ec' });
+  await a.write('pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '1h' });
+  await sites.part(a, b);
+  const serial = (await a.write('pki/issue/web', { common_name: 'web' })).text('data.serial_number');
+  await a.write('pki/revoke', { serial_number: serial });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  assert.equal((await b.send('list', 'pki/certs/revoked')).text('data.keys.0'), serial);
+  await b.write(await firstSet(b), { all: true });
+  assert.ok(Number((await b.read(`pki/cert/${serial}`)).at('data.revocation_time')) > 0);
+});
+
+test('a replaced password ends with its logins, and what this cluster has decided since stays', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const users = ['leaked', 'edited', 'changed', 'left', 'rehired', 'other'];
+  const user = (name: string) => `auth/people/users/${name}`;
+  const login = async (site: Site, name: string, password: string) =>
+    (await sites.settle(site.send('update', `auth/people/login/${name}`, { password }))).text(
+      'auth.client_token',
+    );
+  const accepts = async (name: string, password: string) =>
+    (await sites.settle(b.send('update', `auth/people/login/${name}`, { password }))).status === 200;
+  const set = (site: Site, name: string, password: string) =>
+    sites.settle(site.write(user(name), { password }));
+  await a.write('sys/auth/people', { type: 'userpass' });
+  for (const name of users) await set(a, name, 'old');
+  const earlier = await login(a, 'leaked', 'old');
+  await clock.advance(5000);
+  await sites.part(a, b);
+  for (const name of ['leaked', 'edited', 'changed']) await set(a, name, 'lost');
+  for (const name of ['left', 'rehired']) await a.send('delete', user(name));
+  await clock.advance(1000);
+  await sites.settle(b.operate('promote'));
+  const meanwhile: string[] = [];
+  for (const name of users) meanwhile.push(await login(b, name, 'old'));
+  await clock.advance(1000);
+  for (const name of ['edited', 'left']) await b.write(user(name), { token_ttl: 600 });
+  for (const name of ['changed', 'rehired']) await set(b, name, 'later');
+  const later = await login(b, 'changed', 'later');
+
+  await rejoin(sites, b, a);
+  const alive = await Promise.all([...meanwhile, earlier, later].map((token) => lives(b, token)));
+  assert.deepEqual(alive, [false, false, false, false, false, true, true, true]);
+  for (const name of users) assert.equal(await accepts(name, 'old'), name === 'other', name);
+  for (const [name, password] of Object.entries({
+    leaked: 'lost',
+    edited: 'lost',
+    changed: 'later',
+    rehired: 'later',
+  }))
+    assert.ok(await accepts(name, password), name);
+  for (const name of ['edited', 'left']) assert.equal((await b.read(user(name))).at('data.token_ttl'), 600);
+});
+
+test('logins with a destroyed secret ID or a deleted role end, but not the repetition of a lost login', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  for (const role_id of ['app', 'gone']) await a.write(`auth/apps/role/${role_id}`, { role_id });
+  const ids = { leaked: 0, 'leaked-once': 1, once: 1, fine: 0 };
+  for (const [secret_id, num_uses] of Object.entries(ids))
+    await a.write('auth/apps/role/app/custom-secret-id', { secret_id, num_uses });
+  await a.write('auth/apps/role/gone/custom-secret-id', { secret_id: 'any' });
+  const login = async (site: Site, secret_id: string, role_id = 'app') =>
+    (await site.write('auth/apps/login', { role_id, secret_id })).text('auth.client_token');
+  const earlier = await login(a, 'leaked');
+  await clock.advance(1000);
+  await sites.part(a, b);
+  for (const secret_id of ['leaked', 'leaked-once'])
+    await a.write('auth/apps/role/app/secret-id/destroy', { secret_id });
+  await login(a, 'once');
+  await a.send('delete', 'auth/apps/role/gone');
+  await sites.settle(b.operate('promote'));
+  const tokens = [earlier, await login(b, 'any', 'gone')];
+  for (const secret_id of Object.keys(ids)) tokens.push(await login(b, secret_id));
+  await rejoin(sites, b, a);
+  assert.deepEqual(await Promise.all(tokens.map((token) => lives(b, token))), [
+    true,
+    false,
+    false,
+    false,
+    true,
+    true,
+  ]);
+});
+
+test('the revocation of a prefix that the former primary had not finished is finished here', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const tokens: string[] = [];
+  for (let n = 0; n < REVOCATION_LEASES_INLINE_MAX + 20; n++) tokens.push(await tokenOf(a, { ttl: '1h' }));
+  await sites.part(a, b);
+  await a.vault.core.store.transact((tx) =>
+    revokePrefix(tx, tokenDeps(a.vault.core), 'auth/token/create/', { force: false }),
+  );
+  await a.write(`${DR}/primary/demote`);
+  await clock.advance(1000);
+  await sites.settle(b.operate('promote'));
+  const later = await tokenOf(b, { ttl: '1h' });
+  await rejoin(sites, b, a);
+  assert.deepEqual(new Set(await Promise.all(tokens.map((token) => lives(b, token)))), new Set([false]));
+  assert.ok(await lives(b, later));
+});
+
+test('an entity that was disabled or deleted ends with its tokens, and can be enabled again', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  const logins = new Map<string, { readonly token: string; readonly entity: string }>();
+  for (const role_id of ['disabled', 'deleted', 'edited']) {
+    await a.write(`auth/apps/role/${role_id}`, { role_id });
+    const secret_id = (await a.write(`auth/apps/role/${role_id}/secret-id`)).at('data.secret_id');
+    const login = await a.write('auth/apps/login', { role_id, secret_id });
+    const entity = `identity/entity/id/${login.text('auth.entity_id')}`;
+    logins.set(role_id, { token: login.text('auth.client_token'), entity });
+  }
+  const [disabled = '', deleted = '', edited = ''] = [...logins.values()].map(({ entity }) => entity);
+  await a.write('sys/policies/acl/more', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+  await sites.part(a, b);
+  await a.write(disabled, { disabled: true });
+  await a.send('delete', deleted);
+  await a.write(edited, { policies: ['more'] });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  const alive = await Promise.all([...logins.values()].map(({ token }) => lives(b, token)));
+  assert.deepEqual(alive, [false, false, true]);
+  await b.write(disabled, { disabled: false });
+  assert.deepEqual(await waiting(b), [`ready ${edited}`]);
+  assert.equal((await b.read(disabled)).at('data.disabled'), false);
+});
+
+test('only what certainly grants nothing is applied, and the list marks the rest that restricts', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const reader = policy('kv/app/* "read"');
+  const changes: Readonly<Record<string, readonly [before: Json, after: Json | undefined]>> = {
+    'sys/policies/acl/wider': [reader, policy('kv/app/* "read", "update"', 'other "list"')],
+    'auth/token/roles/wider': [{ allowed_policies: 'a' }, { allowed_policies: 'a,b' }],
+    'auth/people/users/wider': [
+      { ...hashOf('a'), token_ttl: 60 },
+      { token_ttl: 90, token_policies: 'reads' },
+    ],
+    'sys/policies/acl/narrow-rule': [policy('a "read"', 'b "read"'), policy('a "read"')],
+    'sys/policies/acl/narrow-path': [reader, policy('kv/app/x/* "read"')],
+    'sys/policies/acl/narrow-deny': [reader, policy('kv/app/* "read"', 'kv/app/x "deny"')],
+    'sys/policies/acl/narrow-gone': [reader, undefined],
+    'auth/token/roles/narrow': [{ allowed_policies: 'a,b' }, { allowed_policies: 'a' }],
+    'auth/people/users/narrow': [{ ...hashOf('a'), token_policies: 'reads' }, { token_policies: '' }],
+    'auth/people/users/narrow-address': [hashOf('a'), { token_bound_cidrs: '10.0.0.0/8' }],
+    'sys/policies/acl/mixed-swap': [policy('a "read"', 'b "read"'), policy('a "read"', 'c "read"')],
+    'sys/policies/acl/mixed-path': [reader, policy('kv/app/x/* "read", "update"')],
+    'sys/policies/acl/mixed-gone': [policy('kv/* "deny"'), undefined],
+    'auth/people/users/mixed': [{ ...hashOf('a'), token_policies: 'forbids,reads' }, { token_policies: '' }],
+    'sys/policies/acl/mixed-later': [policy('a "read"', 'b "read"'), policy('a "read"')],
+  };
+  await a.write('sys/auth/people', { type: 'userpass' });
+  await a.write('sys/policies/acl/forbids', policy('kv/* "deny"'));
+  await a.write('sys/policies/acl/reads', reader);
+  for (const [path, [before]] of Object.entries(changes)) await a.write(path, before);
+  await sites.part(a, b);
+  for (const [path, [, after]] of Object.entries(changes))
+    await a.send(after ? 'update' : 'delete', path, after);
+  await b.operate('promote');
+  await b.write('sys/policies/acl/mixed-later', policy('a "read"', 'b "read"', 'c "read"'));
+  await rejoin(sites, b, a);
+  const writes = (await b.read(await firstSet(b))).at('data.writes') as readonly Json[];
+  assert.deepEqual(
+    writes.map(
+      ({ path, state, restricts }) =>
+        `${path} ${state === 'same' ? 'narrow' : restricts ? 'mixed' : 'wider'}`,
+    ),
+    Object.keys(changes).map((path) => `${path} ${/narrow|mixed|wider/.exec(path)}`),
+  );
+});
+
+test('a lost removal from a group is applied, unless it lifts a deny rule or comes with a new member', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const entity = async (name: string) => (await a.write('identity/entity', { name })).text('data.id');
+  const [stays, leaves, joins] = [await entity('stays'), await entity('leaves'), await entity('joins')];
+  await a.write('sys/policies/acl/forbids', policy('kv/* "deny"'));
+  const groups = { plain: [stays], forbids: [stays], swapped: [stays, joins] };
+  for (const name of Object.keys(groups))
+    await a.write('identity/group', { name, policies: [name], member_entity_ids: [stays, leaves] });
+  await sites.part(a, b);
+  for (const [name, member_entity_ids] of Object.entries(groups))
+    await a.write(`identity/group/name/${name}`, { member_entity_ids });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  const has = async (name: string) =>
+    (await b.read(`identity/group/name/${name}`)).text('data.member_entity_ids').includes(leaves);
+  assert.deepEqual(await Promise.all(Object.keys(groups).map(has)), [false, true, true]);
+});
+
+test('a lost mount is still ready after a lost tune of another was put back', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/mounts/old', { type: 'kv' });
+  await sites.part(a, b);
+  await a.write('sys/mounts/new', { type: 'kv' });
+  await a.write('sys/mounts/old/tune', { max_lease_ttl: '1h' });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  await b.write(await firstSet(b), { paths: ['sys/mounts/old/tune'] });
+  assert.deepEqual(await waiting(b), ['ready sys/mounts/new']);
+});
+
+test('a lost disable of an auth method waits for an operator, takes no user along before, and keeps its set', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/auth/people', { type: 'userpass' });
+  for (const user of ['left', 'stays']) await a.write(`auth/people/users/${user}`, hashOf('a'));
+  await sites.part(a, b);
+  await a.send('delete', 'auth/people/users/left');
+  await clock.advance(1);
+  await a.send('delete', 'sys/auth/people');
+  await clock.advance(2000);
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  assert.deepEqual((await b.send('list', 'auth/people/users')).at('data.keys'), ['stays']);
+  assert.match(
+    (await drop(sites, a)).text('errors.0'),
+    /a revocation that is not applied \(mount at sys\/auth\/people\)/,
+  );
+  const cas = { 'sys/auth/people': (await b.read(await firstSet(b))).at('data.writes.0.cas') };
+  await b.write(await firstSet(b), { paths: ['sys/auth/people'], cas });
+  assert.equal((await b.read('sys/auth/people')).status, 400);
+  assert.equal((await drop(sites, a)).status, 204);
+});
+
+test('a set with the only copy of a key is kept until the key is back, and then dropped by itself', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/mounts/transit', { type: 'transit' });
+  await a.write('transit/keys/rotated');
+  await sites.part(a, b);
+  for (const path of ['transit/keys/new', 'transit/keys/rotated/rotate']) await a.write(path);
+  await a.write('sys/mounts/pki', { type: 'pki' });
+  await a.write('pki/keys/generate/internal', { key_type: 'ec' });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  await clock.advance(30_000);
+  assert.match(
+    (await drop(sites, a)).text('errors.0'),
+    /only copy of a key \(pki\/key\/\S+, transit\/keys\/new, transit\/keys\/rotated\)/,
+  );
+  const set = await firstSet(b);
+  await b.write(set, { all: true });
+  await clock.advance(15_000);
+  assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets'), []);
+  assert.equal((await b.read(`${DR}/status`)).at('data.lost_writes'), null);
+  const late = await a.send('delete', set.replace('put-back', 'secondary/stranded'), {}, 'hvs.operator');
+  assert.equal(late.status, 204);
+});
+
+test('a set with a lost secret stays until an operator drops it, and force gives up a key', async () => {
+  for (const [path, force] of [
+    ['kv/data/db', false],
+    ['transit/keys/new', true],
+  ] as const) {
+    const { sites, a, b, clock } = await Sites.pair();
+    await a.write('sys/mounts/transit', { type: 'transit' });
+    await sites.part(a, b);
+    await a.write(path, force ? {} : { data: { v: 1 } });
+    await b.operate('promote');
+    await rejoin(sites, b, a);
+    await clock.advance(30_000);
+    assert.deepEqual(await waiting(b), [`ready ${path}`]);
+    assert.equal((await drop(sites, a, force)).status, 204);
+  }
+});
+
+test('the uses that either cluster spent of a secret id or a token count together, and once', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/approle', { type: 'approle' });
+  await a.write('auth/approle/role/app', { role_id: 'app' });
+  for (const [secret_id, num_uses] of [
+    ['five', 5],
+    ['three', 3],
+  ])
+    await a.write('auth/approle/role/app/custom-secret-id', { secret_id, num_uses });
+  const token = await tokenOf(a, { num_uses: 5 });
+  const use = async (site: Site) => {
+    for (const secret_id of ['five', 'three'])
+      await site.write('auth/approle/login', { role_id: 'app', secret_id });
+    await lives(site, token);
+  };
+  await sites.part(a, b);
+  await use(a);
+  await use(a);
+  await b.operate('promote');
+  await use(b);
+  await rejoin(sites, b, a);
+  await b.write(await firstSet(b), { all: true });
+  const usesOf = async (secret_id: string) =>
+    (await b.send('update', 'auth/approle/role/app/secret-id/lookup', { secret_id })).at(
+      'data.secret_id_num_uses',
+    );
+  assert.deepEqual([await usesOf('five'), await usesOf('three')], [2, undefined]);
+  assert.equal((await b.write('auth/token/lookup', { token })).at('data.num_uses'), 2);
+});
+
+test('a destroyed version waits for an operator, and is then destroyed beside the newer ones', async () => {
+  const { sites, a, b } = await Sites.pair();
+  for (const v of [1, 2]) await a.write('kv/data/db', { data: { v } });
+  await sites.part(a, b);
+  await a.write('kv/destroy/db', { versions: [1] });
+  await b.operate('promote');
+  await b.write('kv/data/db', { data: { v: 3 } });
+  await rejoin(sites, b, a);
+  assert.equal((await b.send('read', 'kv/data/db', { version: 1 })).status, 200);
+  const cas = { 'kv/data/db': (await b.read(await firstSet(b))).at('data.writes.0.cas') };
+  await b.write(await firstSet(b), { paths: ['kv/data/db'], cas });
+  const metadata = await b.read('kv/metadata/db');
+  assert.deepEqual(
+    [1, 2, 3].map((number) => metadata.at(`data.versions.${number}.destroyed`)),
+    [true, false, false],
+  );
+});
+
+test('a lost lockout locks again, and a lost unlock is put back', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  const accessor = (await a.read('sys/auth/apps')).text('data.accessor');
+  const fail = async (role_id: string) => {
+    for (let n = 0; n < 5; n++) await a.send('update', 'auth/apps/login', { role_id, secret_id: 'wrong' });
+  };
+  for (const role_id of ['freed', 'locked']) await a.write(`auth/apps/role/${role_id}`, { role_id });
+  await fail('freed');
+  await sites.part(a, b);
+  await fail('locked');
+  await a.write(`sys/locked-users/${accessor}/unlock/freed`);
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  const locked = async () =>
+    (await b.read('sys/locked-users')).at('data.by_namespace.0.mount_accessors.0.alias_identifiers');
+  assert.equal(((await locked()) as string[]).length, 2);
+  await b.write(await firstSet(b), { all: true });
+  assert.deepEqual(await locked(), ['locked']);
+});
+
+test('a raised min_decryption_version waits for its cas when it ends the version in use here', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/mounts/transit', { type: 'transit' });
+  await a.write('transit/keys/app');
+  await sites.part(a, b);
+  await a.write('transit/keys/app/rotate');
+  await a.write('transit/keys/app/config', { min_decryption_version: 2 });
+  await b.operate('promote');
+  const ciphertext = (await b.write('transit/encrypt/app', { plaintext: 'aGk=' })).at('data.ciphertext');
+  await rejoin(sites, b, a);
+  await b.write(await firstSet(b), { all: true });
+  await b.write('transit/decrypt/app', { ciphertext });
+  const listed = await b.read(await firstSet(b));
+  assert.deepEqual(listed.at('data.sole_keys'), []);
+  await b.write(await firstSet(b), {
+    all: true,
+    cas: { 'transit/keys/app': listed.at('data.writes.0.cas') },
+  });
+  assert.equal((await b.send('update', 'transit/decrypt/app', { ciphertext })).status, 400);
+});
+
+test('a user who left an external group at a lost login leaves it here', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const group = (await a.write('identity/group', { name: 'ops', type: 'external' })).text('data.id');
+  const entity = (await a.write('identity/entity', { name: 'anna' })).text('data.id');
+  await a.vault.core.store.transact(async (tx) => joinExternalGroup(tx, entity, group));
+  await sites.part(a, b);
+  await a.vault.core.store.transact(async (tx) => leaveExternalGroup(tx, entity, group));
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  assert.deepEqual((await b.read(`identity/entity/id/${entity}`)).at('data.group_ids'), []);
+});

@@ -1,0 +1,264 @@
+/**
+ * Reviews the stranded sets of a primary and its secondaries. The first review of a set applies what only narrows access
+ * (narrow.ts). Each review then records what is left, which decides whether the set may be dropped. A background job reviews new
+ * sets, so a rejoin needs no command.
+ */
+
+import { sameValue } from '../../../../base/bytes.ts';
+import type { Signal } from '../../../../base/env.ts';
+import { sameJson } from '../../../../base/json.ts';
+import type { Slot } from '../../../../base/memory.ts';
+import { Mutex } from '../../../../base/mutex.ts';
+import { paceOf } from '../../../../base/pace.ts';
+import { Refusal } from '../../../../base/refusal.ts';
+import { orAborted } from '../../../../base/scope.ts';
+import { familyOf } from '../../../../model/logical/key-table.ts';
+import { mountRequestPath } from '../../../../model/mounts/mount.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
+import { putReview, type Review, reviewOf } from '../../../../replication/skeleton/stranded/review.ts';
+import type { StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
+import { type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
+import { viewOf } from '../../../../storage/barrier/view.ts';
+import type { Core } from '../../../kernel/core.ts';
+import { lostWrites, type MountWrites, mountWrites } from '../put-back/lost-writes.ts';
+import { type LostWrite, planOf, type WritePlan } from '../put-back/plan.ts';
+import { KEYS } from '../put-back/prerequisites.ts';
+import { restrictionsIn } from '../put-back/restrictions.ts';
+import { lostChanges, viewOfOwner } from './lost-changes.ts';
+import { applyRestrictions, type Narrowed } from './narrow.ts';
+
+/** A set with its review, or with the reason why it has none. */
+export type Reviewed = { readonly review: Review | undefined; readonly failure?: string };
+
+type State = {
+  readonly mutex: Mutex;
+  /** The last `strandedNews` that the job has acted on. */
+  news: string;
+  dueMonotonic: number;
+  /** The number of revocations that are not in force, by the ID of their set. */
+  readonly unapplied: Map<string, number>;
+  isKnown: boolean;
+};
+
+const POLL_MS = 500;
+/** The pause before the job returns to a set that has a revocation left, and to one that it could not read. */
+const REPEAT_MS = 60_000;
+const RETRY_MS = 5000;
+/** The most keys, and the most revocations, that a review names. */
+const NAMED_MAX = 100;
+/** The secrets of a larger set are not compared, because they may not fit in memory. Such a set is dropped only on request. */
+const COMPARED_MAX = 10_000;
+/** Losing these is harmless: their holders log in or ask again. */
+const TRANSIENT_KINDS = ['token', 'lease', 'one-time-password'];
+const UNKNOWN = -1;
+
+const STATE: Slot<State> = {
+  create: () => ({
+    mutex: new Mutex(),
+    news: '',
+    dueMonotonic: Infinity,
+    unapplied: new Map(),
+    isKnown: true,
+  }),
+};
+
+/** One round of the background job. Returns the pause before the next, ms. */
+export async function reviewNewSets(core: Core, signal: Signal): Promise<number> {
+  const { env, replication } = core;
+  const state = core.memory.of(STATE);
+  const news = await replication.strandedNews();
+  if (news === state.news && env.clock.monotonic() < state.dueMonotonic) return POLL_MS;
+  const { sets, unreachable } = await orAborted(replication.surveyStranded(), signal);
+  let isRead = true;
+  for (const { rows, ...located } of sets) {
+    const stranded = {
+      ...located,
+      rows: (prefix: string, after: string) => orAborted(rows(prefix, after), signal),
+    };
+    const { failure } = await reviewed(core, stranded, ({ revocations }) => revocations.length > 0, signal);
+    isRead &&= failure === undefined;
+  }
+  // While a set cannot be read, its count remains, so that its alert does not end.
+  if (unreachable.length === 0)
+    for (const id of state.unapplied.keys())
+      if (!sets.some(({ set }) => set.id === id)) state.unapplied.delete(id);
+  const isDone = unappliedCount(state) === 0 && (unreachable.length === 0 || news === '');
+  state.news = news;
+  state.isKnown = isRead;
+  state.dueMonotonic = env.clock.monotonic() + (!isRead ? RETRY_MS : isDone ? Infinity : REPEAT_MS);
+  return POLL_MS;
+}
+
+/**
+ * Returns the review of a set. If this cluster may write what the set holds, it reviews the set unless that has a review which is
+ * not `isStale`.
+ */
+export function reviewed(
+  core: Core,
+  stranded: LocatedStrandedSet,
+  isStale: (review: Review) => boolean,
+  signal?: Signal,
+): Promise<Reviewed> {
+  const { set } = stranded;
+  const state = core.memory.of(STATE);
+  return state.mutex.run(async () => {
+    let review = await core.store.read((tx) => reviewOf(tx, set));
+    try {
+      if (isReviewer(core, set) && (review === undefined || isStale(review)))
+        review = await reviewSet(core, stranded, review, signal);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      core.env.log
+        .named('replication')
+        .write('warn', 'could not review a stranded set', { set: set.id, error: error.message });
+      return { review, failure: error.message };
+    }
+    state.unapplied.set(set.id, review?.revocations.length ?? 0);
+    return { review };
+  });
+}
+
+/** Publishes the number of lost revocations that are not in force, or -1 if that is unknown. */
+export function gaugeRevived(core: Core, isActivePrimary: boolean): void {
+  const state = isActivePrimary ? core.memory.of(STATE) : undefined;
+  const count = state === undefined ? UNKNOWN : unappliedCount(state) || (state.isKnown ? 0 : UNKNOWN);
+  core.env.metrics.gauge('vault.replication.dr.revived_credentials', count);
+}
+
+function unappliedCount({ unapplied }: State): number {
+  return unapplied.values().reduce((sum, count) => sum + count, 0);
+}
+
+function isReviewer(core: Core, { cause }: StrandedSet): boolean {
+  const { guard, performance } = core.replication;
+  return (
+    core.nodeState() === 'active' &&
+    guard.mayAct() &&
+    (cause !== 'performance' || performance.mode() !== 'secondary')
+  );
+}
+
+async function reviewSet(
+  core: Core,
+  stranded: LocatedStrandedSet,
+  last: Review | undefined,
+  signal: Signal | undefined,
+): Promise<Review> {
+  const { set } = stranded;
+  // A restore has decided for itself what stays revoked, and the entries that a repair replaced are no writes of clients.
+  const isOfRejoin = set.cause === undefined || set.cause === 'performance';
+  const narrows = isOfRejoin && (last === undefined || last.hasFailures);
+  const narrowed = narrows ? await applyRestrictions(core, stranded, undefined, signal) : undefined;
+  if (narrowed !== undefined) report(core, set, narrowed);
+  const mounts = await mountWrites(core, stranded);
+  const { noted } = await restrictionsIn(core, stranded, mounts);
+  const revocations = [
+    ...noted
+      .filter(
+        ({ isCredential, narrows, closedMount, action }) =>
+          isCredential ||
+          (narrows && narrowed?.failed.length) ||
+          (closedMount?.table === 'auth' && action === 'delete'),
+      )
+      .map(({ kind, path }) => `${kind} at ${path}`),
+    ...(await pluginsWithLostWrites(core, stranded)).map(
+      (path) => `any among the writes of the plugin at ${path}`,
+    ),
+  ];
+  const { keys, hasMore } = await remainder(core, stranded, mounts);
+  const review = {
+    keys: keys.slice(0, NAMED_MAX),
+    revocations: isOfRejoin ? revocations.slice(0, NAMED_MAX) : [],
+    hasFailures: (narrowed?.failed.length ?? 0) > 0,
+    isEmpty:
+      set.complete &&
+      !hasMore &&
+      noted.length + revocations.length === 0 &&
+      !(await underliesAnother(core, set)),
+  };
+  if (!sameJson(review, last)) await core.store.transact(async (tx) => putReview(tx, set, review));
+  return review;
+}
+
+function report({ env, replication }: Core, set: StrandedSet, { applied, failed, logins }: Narrowed): void {
+  const log = env.log.named('replication');
+  for (const { kind, path } of applied)
+    log.write('info', 'applied a lost restriction', { set: set.id, kind, path });
+  for (const { kind, path, reason } of failed)
+    log.write('warn', 'could not apply a lost restriction', { set: set.id, kind, path, error: reason });
+  if (applied.length + logins === 0) return;
+  const { history } = set.cause === 'performance' ? replication.performanceMonitor : replication;
+  const text = `Lost revocations and restrictions that were applied: ${applied.length}. Logins with revived credentials that were revoked: ${logins}.`;
+  history.record('revived-revoked', 'info', text);
+}
+
+/** Compares all writes of a set with this cluster. `keys` are the paths of those with key material that it lacks. */
+async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: MountWrites) {
+  let hasMore = false;
+  const keys: string[] = [];
+  const writes = await lostWrites(core, stranded, {
+    mounts,
+    carriesRows: false,
+    rule: ({ kind }) => kind !== 'secret' || stranded.set.operations <= COMPARED_MAX,
+    sees(_op, ruling) {
+      if (ruling.way === 'none')
+        hasMore ||= ruling.rule.reason !== '' && !TRANSIENT_KINDS.includes(ruling.rule.kind);
+      else if (ruling.way === 'rows')
+        hasMore ||= ruling.rule.kind === 'secret' && stranded.set.operations > COMPARED_MAX;
+    },
+  });
+  const pace = paceOf(core.env);
+  for (const write of writes) {
+    await pace();
+    const mayHoldKey = KEYS.includes(write.how.kind) || hasKeyMaterial(write);
+    if (hasMore && !mayHoldKey) continue;
+    await core.store.read(async (whole) => {
+      const tx = withoutWrites(whole);
+      const plan = await planOf(core, tx, write);
+      if (plan === undefined) hasMore ||= !TRANSIENT_KINDS.includes(write.how.kind);
+      if (plan === undefined || plan.state === 'same' || plan.state === 'done') return;
+      hasMore = true;
+      if (mayHoldKey && (await addsKey(tx, write, plan))) keys.push(write.path);
+    });
+  }
+  return { keys, hasMore };
+}
+
+function hasKeyMaterial({ owner, changes }: LostWrite): boolean {
+  return changes.some(
+    ({ key, value }) => value !== undefined && familyOf(owner.backend?.keys, key)?.material,
+  );
+}
+
+/** Whether a write that this cluster lacks would bring key material. In a collection, only a new item does. */
+async function addsKey(tx: Tx, write: LostWrite, { action, isKeyHere }: WritePlan): Promise<boolean> {
+  const { item, owner } = write;
+  if (item === undefined) return !isKeyHere && hasKeyMaterial(write);
+  return (
+    action === 'write' &&
+    (await item.rule.find({ tx, view: viewOf(tx, owner.prefix) }, item.id)) === undefined
+  );
+}
+
+/** Returns the paths of the plugins whose entries differ from the lost ones. Only a plugin can read them. */
+async function pluginsWithLostWrites(core: Core, stranded: LocatedStrandedSet): Promise<readonly string[]> {
+  if (!core.barrier.ledger.features().includes('plugins')) return [];
+  const pace = paceOf(core.env);
+  const paths = new Set<string>();
+  const changes = await lostChanges(core, stranded, { wants: (op) => op.owner?.mount.plugin !== undefined });
+  for (const { owner, key, value } of changes) {
+    const here = await core.store.read(async (tx) => (await viewOfOwner(withoutWrites(tx), owner)).get(key));
+    if (!sameValue(here, value)) paths.add(mountRequestPath(owner.mount));
+    await pace();
+  }
+  return [...paths];
+}
+
+/** Whether the put-back of another set may need this one: a restore can undo the writes that an earlier set builds on. */
+async function underliesAnother(core: Core, set: StrandedSet): Promise<boolean> {
+  if (set.cause !== 'restore') return false;
+  for (const { set: other } of (await core.replication.surveyStranded()).sets)
+    if (other.head.index < set.head.index && !(await core.store.read((tx) => reviewOf(tx, other)))?.isEmpty)
+      return true;
+  return false;
+}
