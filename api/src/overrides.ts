@@ -15,6 +15,10 @@ export const OVERRIDES = {
     'Overrides the refusal of data from another cluster, or from before a rekey. Risk: the current key shares stop working, and without those of the restore point nobody can unseal. Data from another cluster replaces everything here, and nothing is kept.',
   keepKeys:
     'Overrides the refusal of a point before a rekey of this cluster, and keeps the current key shares. It excludes force. Risk: none beyond the restore itself.',
+  reviveCredentials:
+    'Overrides the rule that a revocation only moves forward, in order to undo a mass revocation. Risk: every token, password, secret ID, certificate and group membership of the restore point works again, also those that have leaked.',
+  reviveLogins:
+    'Overrides the rule that deleted users, entities and certificate logins, and removed aliases and group members, stay so. Risk: people who have left get their access back.',
   acceptWindow:
     'Overrides the warning that the recovery window has shrunk, by accepting the present window. Risk: nothing is deleted, but nothing reminds you of the times that can no longer be restored.',
   afterExport:

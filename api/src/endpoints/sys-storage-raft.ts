@@ -215,6 +215,9 @@ unseal keys of the cluster that it was taken from.`;
 /** These operations take time in proportion to the data, and must not block other requests. */
 const LONG_RUNNING = { access: 'token', outsideTransaction: true } as const;
 const UPLOAD = { ...LONG_RUNNING, stream: 'upload' } as const;
+const REVIVE = {
+  revive_credentials: { type: 'bool', in: 'query', default: false, description: OVERRIDES.reviveCredentials },
+} as const;
 
 export const sysStorageRaftSnapshot = declare({
   backend: 'sys',
@@ -229,6 +232,7 @@ given as X-Vault-Token.`,
       default: false,
       description: OVERRIDES.keepKeys,
     },
+    ...REVIVE,
   },
   operations: {
     read: { summary: 'Save a snapshot.', stream: 'download', ...LONG_RUNNING, ...ON_DR_SECONDARY },
@@ -243,7 +247,7 @@ export const sysStorageRaftSnapshotForce = declare({
   description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
 It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.
 ${OVERRIDES.restore}`,
-  fields: {},
+  fields: REVIVE,
   operations: { update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 } },
 });
 

@@ -30,6 +30,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
       $ {program} operator raft snapshot restore backup.snap
 
+  Revocations, audit devices, backup settings and key versions stay as they are
+  now. To undo a mass revocation, add -revive-credentials.
+
   Restoring to a point before a rekey requires -keep-keys or -force, and the
   server stays unsealed. With -keep-keys the current unseal keys stay valid.
   With -force the OLD unseal keys become valid again and the current ones
@@ -65,6 +68,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       usage: OVERRIDES.restore,
     },
     'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
+    'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveCredentials },
     'dry-run': {
       kind: 'bool',
       usage: 'Report what a Vault or OpenBao snapshot would restore, and change nothing.',
@@ -93,6 +97,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     if (keepsClosed && !force && !isDryRun) throw new Failure(1, '-keep-closed requires -force or -dry-run');
     if (keepsKeys && (force || isDryRun || status || cancel))
       throw new Failure(1, '-keep-keys cannot be combined with -force, -dry-run, -status or -cancel');
+    const revives = call.flags['revive-credentials'];
+    if (revives && (isDryRun || status || cancel || keepsClosed || exclude.length > 0))
+      throw new Failure(1, '-revive-credentials is only for the restore of a snapshot of this cluster');
     if (status || cancel) {
       if ((status && cancel) || force || isDryRun || exclude.length + call.args.length > 0)
         throw new Failure(1, '-status and -cancel take no file and no other option of the restore');
@@ -116,7 +123,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       session,
       source,
       exclude.length > 0 || keepsClosed ? 'snapshot-convert' : `snapshot${force ? '-force' : ''}`,
-      { ...choices, keep_keys: keepsKeys ? ['true'] : [] },
+      { ...choices, keep_keys: keepsKeys ? ['true'] : [], revive_credentials: revives ? ['true'] : [] },
     );
     for (const warning of parseSecret(body)?.warnings ?? []) terminal.warn(warning);
     const converted = converts ? await followRestore(session) : undefined;

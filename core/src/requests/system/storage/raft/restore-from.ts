@@ -5,7 +5,7 @@
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
-import { mustChooseKeys } from '../../../../replication/dr/commands/restore.ts';
+import { mustChooseKeys, type RestoreOptions } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
 import type { ConversionControl } from '../../../kernel/conversions.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -19,8 +19,11 @@ const NOT_FOREIGN =
 export async function restoreFrom(
   core: Core,
   request: Request,
-  force: boolean,
-  keepsKeys: boolean,
+  {
+    force,
+    keepsKeys,
+    revivesCredentials,
+  }: Required<Pick<RestoreOptions, 'force' | 'keepsKeys' | 'revivesCredentials'>>,
 ): Promise<Response> {
   mustChooseKeys(force, keepsKeys);
   refuseParameter(request, /^(?:dry.?run|exclude|keep.?closed)/i);
@@ -36,6 +39,7 @@ export async function restoreFrom(
       },
       force,
       keepsKeys,
+      revivesCredentials,
       seal: (behind) => core.seal.seal(behind),
     });
     // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.

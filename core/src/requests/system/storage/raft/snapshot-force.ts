@@ -4,5 +4,10 @@ import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotForce, {
-  update: ({ core, request }) => restoreFrom(core, request, true, 'keep_keys' in request.query),
+  update: ({ core, request, fields }) =>
+    restoreFrom(core, request, {
+      force: true,
+      keepsKeys: 'keep_keys' in request.query,
+      revivesCredentials: fields.revive_credentials,
+    }),
 });

@@ -30,5 +30,10 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
-  update: ({ core, request, fields }) => restoreFrom(core, request, false, fields.keep_keys),
+  update: ({ core, request, fields }) =>
+    restoreFrom(core, request, {
+      force: false,
+      keepsKeys: fields.keep_keys,
+      revivesCredentials: fields.revive_credentials,
+    }),
 });
