@@ -4,6 +4,7 @@
  * records its put-back. Its `cas` is a check-and-set token for this cluster's current value, with which an operator overrides a
  * conflict. Its state is `ready`, `same`, `conflict`, or `done` if it was put back and has changed since.
  */
+
 import {
   sysReplicationPerformancePutBack,
   sysReplicationPerformancePutBackSet,
@@ -25,18 +26,24 @@ import { type Core, type SystemContext, systemRoutes } from '../../kernel/core.t
 import { type Choice, PutBackAdmission } from './put-back/admission.ts';
 import { lostWrites, mountWrites } from './put-back/lost-writes.ts';
 import { lostFilterIn, PATHS_FILTERS } from './put-back/of-filters.ts';
-import { casOf, type LostWrite, planOf, reasonOf, rowsOf, type WritePlan } from './put-back/plan.ts';
+import { casOf, type LostWrite, planOf, reasonOf, rowsOf } from './put-back/plan.ts';
 import { inWalOrder } from './put-back/prerequisites.ts';
 import { lostRestrictions } from './put-back/restrictions.ts';
 import type { LostRestriction } from './put-back/revived-access.ts';
 import { SkippedChanges } from './put-back/skipped.ts';
+import { whyUndone } from './put-back/undone.ts';
 import { type ApplyOutcome, applyEach, deniedTo, inBatches, mustChoose } from './stranded/apply.ts';
 import { type Reviewed, reviewed } from './stranded/review.ts';
 import { expandId, setJson } from './stranded.ts';
 
 type Call = Pick<SystemContext<typeof sysReplicationDrPutBackSet>, 'core' | 'fields' | 'caller'>;
 
-type Comparison = { readonly core: Core; readonly set: StrandedSet; readonly admission: PutBackAdmission };
+type Comparison = {
+  readonly core: Core;
+  readonly set: StrandedSet;
+  readonly admission: PutBackAdmission;
+  readonly hasPrefix: boolean;
+};
 
 const NOTHING = 'the set holds nothing for this path that can be put back';
 const ON_PRIMARY =
@@ -44,7 +51,6 @@ const ON_PRIMARY =
 const TARGET_DELETED_TEXT = 'What these writes changed no longer exists on this cluster.';
 const LOCAL_DATA =
   'Each cluster has retained the local mounts, leases and tokens of lost namespaces and mounts, and serves them again with what was put back. Read sys/replication/performance/retained on each cluster for what still waits';
-const UNDONE = 'a restore undid this deletion, perhaps on purpose: name its path to repeat it';
 
 async function findSet(core: Core, given: string): Promise<LocatedStrandedSet> {
   const { sets } = await core.replication.surveyStranded(given.trim().toLowerCase());
@@ -61,21 +67,6 @@ async function findSet(core: Core, given: string): Promise<LocatedStrandedSet> {
   return stranded;
 }
 
-/** Whether a write that is otherwise ready would delete what a restore brought back. */
-async function isUndoneDeletion(
-  { cause }: StrandedSet,
-  { how }: LostWrite,
-  plan: WritePlan,
-): Promise<boolean> {
-  if (cause !== 'restore' || plan.state !== 'ready' || plan.isPartial) return false;
-  if (plan.action === 'delete' || plan.action === 'destroy') return true;
-  if (how.kind !== 'secret' && how.kind !== 'key') return false;
-  // A write may include a deletion: a secret that was deleted and written again, or the soft deletion of a key.
-  return (await plan.restrictions()).some(
-    ({ kind = how.kind, narrow }) => kind === 'secret' || (kind === 'key' && narrow === undefined),
-  );
-}
-
 function completeness(set: StrandedSet): Json {
   return { complete: set.complete, reason: set.complete ? '' : incompleteText(set) };
 }
@@ -90,7 +81,7 @@ function reviewJson({ review }: Reviewed): Json {
  * restriction that the write needs.
  */
 async function describeWrite(
-  { core, set, admission }: Comparison,
+  { core, set, admission, hasPrefix }: Comparison,
   tx: Tx,
   write: LostWrite,
   isReady: (restriction: LostRestriction) => boolean,
@@ -102,7 +93,7 @@ async function describeWrite(
   const cas = await casOf(core, tx, write, plan);
   const isOpen = state === 'ready' || state === 'conflict';
   const waitsFor = isOpen ? await admission.reason(tx, write, plan, isReady) : undefined;
-  const obstacle = waitsFor ?? ((await isUndoneDeletion(set, write, plan)) ? UNDONE : undefined);
+  const obstacle = waitsFor ?? (await whyUndone(set, write, plan, hasPrefix));
   return {
     path,
     name,
@@ -155,7 +146,12 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
     },
   });
   const missing = await lostRestrictions(core, stranded, mounts);
-  const comparison = { core, set: stranded.set, admission: new PutBackAdmission(core, stranded, missing) };
+  const comparison = {
+    core,
+    set: stranded.set,
+    admission: new PutBackAdmission(core, stranded, missing),
+    hasPrefix: fields.prefix !== '',
+  };
   const ready = await readyAmong(comparison, missing.restrictions, writes);
   const all = await inBatches(core.env, writes, (write) =>
     core.store.read((tx) => describeWrite(comparison, withoutWrites(tx), write, (one) => ready.has(one))),
@@ -192,7 +188,7 @@ type Chosen = Choice & { readonly given: string | undefined; readonly isShared: 
  * it matches.
  */
 async function checkAndSet(
-  { core, set, admission }: Comparison,
+  { core, set, admission, hasPrefix }: Comparison,
   tx: Tx,
   write: LostWrite,
   chosen: Chosen,
@@ -211,8 +207,8 @@ async function checkAndSet(
       : await admission.refusal(tx, write, plan, { ...chosen, isNamed: isNamed || hasCas });
   if (refusal !== undefined) return refusal;
   if (!hasCas && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
-  if (!hasCas && !isNamed && (await isUndoneDeletion(set, write, plan)))
-    return { result: 'conflict', reason: UNDONE };
+  const undone = hasCas || isNamed ? undefined : await whyUndone(set, write, plan, hasPrefix);
+  if (undone !== undefined) return { result: 'conflict', reason: undone };
   if (hasCas && !casMatches)
     return { result: 'conflict', reason: 'this cluster has changed it since the list that this cas is from' };
   await plan.apply();
@@ -265,7 +261,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
     writes,
     async (tx, write, together) =>
       deniedTo(caller, write.path) ??
-      checkAndSet({ core, set: stranded.set, admission }, tx, write, {
+      checkAndSet({ core, set: stranded.set, admission, hasPrefix: fields.prefix !== '' }, tx, write, {
         caller,
         to,
         together,
