@@ -35,12 +35,6 @@ export function leftOutText({ left_out_counts: counts }: Recovery): string {
   return parts.length === 0 ? '' : ` Left out: ${parts.join(', ')}.`;
 }
 
-/** Whether a dry run would overwrite items of a folder, and its server offers `missing_only`. */
-export function suggestsMissingOnly(run: Recovery): boolean {
-  const isFolder = run.path.endsWith('/') || run.items.length > 1;
-  return run.dry_run && run.missing_only === false && run.counts.update > 0 && isFolder;
-}
-
 /** The paths in the snapshot of the namespaces that the recovery creates. */
 export function createdNamespaces({ items }: Recovery): readonly string[] {
   return items.flatMap(({ kind, result, path }) => (kind === 'namespace' && result === 'create' ? path : []));

@@ -1,5 +1,6 @@
 /** sys/recovery: comparing a loaded snapshot with the live data, and recovering items from it. */
 import { declare } from '../endpoint.ts';
+import { OVERRIDES } from '../overrides.ts';
 
 const SNAPSHOT_ID = {
   type: 'string',
@@ -42,9 +43,10 @@ path below sys/. Anything but one item needs a dry run first. While the state is
     dry_run: { type: 'bool', default: false, description: 'Show what would be done, and change nothing.' },
     missing_only: {
       type: 'bool',
-      default: false,
-      description: 'Recover only what is missing, and overwrite nothing.',
+      description:
+        'Recover only what is missing, and overwrite nothing. The default is true for a folder, and for a mount or namespace that exists.',
     },
+    revive_credentials: { type: 'bool', default: false, description: OVERRIDES.reviveLogins },
     plan_id: { type: 'string', default: '', uuid: true, description: 'The "id" of the dry run.' },
   },
   operations: { update: { summary: 'Start a recovery or its dry run.', ...LOCAL } },

@@ -2,7 +2,9 @@
  * `recover PATH`: Vault's command for one path of a loaded snapshot. With a time, it also loads a backup and recovers an item,
  * mount or namespace from it.
  */
+
 import { pointBefore } from '@holdfast/api/loaded-snapshot';
+import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Deletion } from '@holdfast/api/recovery';
 import { shellWord } from '@holdfast/api/shell-word';
 import { utcOf } from '@holdfast/api/time';
@@ -28,7 +30,8 @@ Usage: {program} recover [options] PATH
 
   Recovers a secret, key, issuer, role, policy, group, entity or setting while
   the cluster serves, and overwrites a newer value. A PATH that ends in a slash
-  is a folder, a mount or a namespace. Tokens and leases are never recovered.
+  is a folder, a mount or a namespace, of which only the missing items are
+  recovered. Tokens and leases are never recovered.
 
   At a terminal the command shows a dry run, with what regains access and what
   is left out, and asks first. A script needs -yes for more than one item.
@@ -46,7 +49,11 @@ Usage: {program} recover [options] PATH
 
   Recover the deleted secrets of a folder, and leave the others as they are:
 
-      $ {program} recover -time="10m ago" -missing-only secret/
+      $ {program} recover -time="10m ago" secret/
+
+  Also set back the secrets that were changed since:
+
+      $ {program} recover -time="10m ago" -overwrite secret/
 
   Recover a disabled mount or a deleted namespace as of just before its
   deletion:
@@ -63,27 +70,42 @@ Usage: {program} recover [options] PATH
     ...sourceFlags,
     from: { kind: 'string', nonEmpty: true, usage: 'Path in the snapshot, if it differs from PATH.' },
     list: { kind: 'bool', usage: 'List what can be recovered, and change nothing. Takes no PATH.' },
-    'missing-only': { kind: 'bool', usage: 'Recover only what is missing, and overwrite nothing.' },
+    'missing-only': { kind: 'bool', usage: 'Overwrite nothing, not even the item that PATH names.' },
+    overwrite: {
+      kind: 'bool',
+      usage: 'In a folder, a mount or a namespace, also set back the items that were changed.',
+    },
+    'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveLogins },
     'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },
     yes: { kind: 'bool', usage: 'Skip the confirmation after the dry run.' },
   }),
   output: ['field', 'format'],
   async run(call) {
-    const { from, yes, backup, 'dry-run': isDryRun, 'missing-only': isMissingOnly } = call.flags;
+    const { from, yes, backup, 'dry-run': isDryRun, overwrite, 'missing-only': isMissingOnly } = call.flags;
+    const revives = call.flags['revive-credentials'];
+    if (overwrite && isMissingOnly) throw new Failure(1, '-overwrite cannot be combined with -missing-only');
+    const hasChoice = overwrite || isMissingOnly || revives;
     if (call.flags.list) {
-      if (call.args.length > 0 || from !== '' || isMissingOnly)
+      if (call.args.length > 0 || from !== '' || hasChoice)
         throw new Failure(
           1,
-          '-list takes no PATH, -from or -missing-only. To preview a recovery, use -dry-run.',
+          '-list takes no PATH, -from or other option of a recovery. To preview one, use -dry-run.',
         );
       return listRecoverable(call, sourceOf(call));
     }
     if (call.args.length === 0) throw missingPath();
     const to = pathOf(exactly(1, call.args));
-    const request = { path: from === '' ? to : pathOf(from), to, isDryRun, isMissingOnly };
+    const request = {
+      path: from === '' ? to : pathOf(from),
+      to,
+      isDryRun,
+      isMissingOnly,
+      overwrite,
+      revives,
+    };
     const given = sourceOf(call);
     const client = await call.connect();
-    if (given && 'id' in given && !isDryRun && !isMissingOnly && !yes && !request.path.endsWith('/'))
+    if (given && 'id' in given && !isDryRun && !hasChoice && !yes && !request.path.endsWith('/'))
       return recoverApiPath(call, client, given.id, request);
     const source = given ?? { ...pointBefore(await lastDeletion(call, client, request)), backup };
     return withSnapshot(call, client, source, (id) => planAndRecover(call, client, id, request));

@@ -194,6 +194,10 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       () => core,
       (request) => handleUnlimited(request),
     ),
+    async prepareKeeping(restored, options) {
+      const { prepareKeeping } = await import('../requests/system/replication/restore/keep.ts');
+      return prepareKeeping(core, restored, options);
+    },
     backends: () => core.backends,
     changeRole: (reason, commit) => node.changeRole(reason, commit),
     drain: (stop, options) => node.drain(stop, options),

@@ -15,6 +15,9 @@ import { openStore } from './stores.ts';
 
 const RECOVER = 'sys/recovery/recover';
 
+/** The options of a recovery that undoes all that it can. */
+export const UNDO_ALL: Json = { missing_only: false, revive_credentials: true };
+
 const noFiles = () => assert.fail('these sites have no backup files');
 
 export class RecoveryWorld extends Regions {

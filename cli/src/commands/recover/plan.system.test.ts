@@ -57,10 +57,17 @@ test('-missing-only writes nothing unless the dry run has confirmed it', async (
   );
 });
 
-test('-missing-only is suggested only where the server has it', async () => {
-  assert.match((await recover(['-dry-run'], { missing_only: false })).out, /-missing-only/);
-  const { out, err } = await recover([], {});
-  assert.doesNotMatch(err, /missing-only/);
+test('a folder is overwritten, and its logins revived, only with the flags for that', async () => {
+  const sent = async (...flags: string[]) => {
+    const { missing_only, revive_credentials } = JSON.parse(
+      (await recover(flags, {})).asked.at(-1)?.body ?? '',
+    );
+    return [missing_only, revive_credentials];
+  };
+  assert.deepEqual(await sent(), [undefined, undefined]);
+  assert.deepEqual(await sent('-overwrite', '-revive-credentials'), [false, true]);
+  assert.equal((await recover(['-overwrite', '-missing-only'], {})).code, 1);
+  const { out } = await recover([], {});
   assert.match(out, /\nSuccess! Recovered team\/: 0 created, 1 updated\.\n$/);
 });
 

@@ -29,6 +29,8 @@ export type RecoveryRequest = {
   readonly to: string;
   readonly isDryRun: boolean;
   readonly isMissingOnly: boolean;
+  readonly overwrite: boolean;
+  readonly revives: boolean;
   /** The confirmation for a single item has already been asked for. */
   readonly isItemConfirmed?: true;
 };
@@ -50,7 +52,10 @@ export async function planAndRecover(
   if (request.isDryRun || writtenCount(plan) === 0) return report(call, { run: plan, earlier });
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
-  const question = { ...recoveryQuestion(request), preview: outcomeText(call.program, plan, earlier) };
+  const question = {
+    ...recoveryQuestion({ ...request, isMissingOnly: plan.missing_only === true }),
+    preview: outcomeText(call.program, plan, earlier),
+  };
   if (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1)
     await confirmAnywhere(call, client, question);
   else if (!request.isItemConfirmed) await confirmUnlessVault(call, client, question);
@@ -93,8 +98,17 @@ function warnOfRegains({ host }: BaseCall, plan: Recovery): void {
   if (text !== '') host.stderr.write(`${text}\n\n`);
 }
 
-function requestOf(snapshot_id: string, { path, to, isMissingOnly }: RecoveryRequest): Struct {
-  return { snapshot_id, path, ...(to !== path && { to }), ...(isMissingOnly && { missing_only: true }) };
+function requestOf(
+  snapshot_id: string,
+  { path, to, isMissingOnly, overwrite, revives }: RecoveryRequest,
+): Struct {
+  return {
+    snapshot_id,
+    path,
+    ...(to !== path && { to }),
+    ...((isMissingOnly || overwrite) && { missing_only: isMissingOnly }),
+    ...(revives && { revive_credentials: true }),
+  };
 }
 
 async function earlierDeletions(

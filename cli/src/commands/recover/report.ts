@@ -10,16 +10,12 @@ import {
   leftOutCount,
   leftOutText,
   skippedCount,
-  suggestsMissingOnly,
   writtenCount,
 } from '@holdfast/api/recovery-outcome';
 import { utcOf } from '@holdfast/api/time';
 import { table } from '../../output/table.ts';
 import { hangingIndent } from '../operator/dr/responses.ts';
 import { pathArguments } from './arguments.ts';
-
-const MISSING_ONLY =
-  'Items with the result "update" lose their later changes. To recover only what was deleted, add -missing-only.';
 
 /** Lists the items that regain access, except those that the dry run `shown` has named already. Empty if none remains. */
 export function regainsText(run: Recovery, shown?: Recovery): string {
@@ -38,11 +34,10 @@ export function regainsText(run: Recovery, shown?: Recovery): string {
  */
 export function outcomeText(program: string, run: Recovery, earlier: readonly Deletion[]): string {
   const left = leftOut(run).map(({ path, kind, cause, reason }) => [path, kind, cause, reason]);
-  const notes = suggestsMissingOnly(run) ? [...run.notes, MISSING_ONLY] : run.notes;
   return paragraphs(
     itemsText(run),
     listText(['Left Out', 'Kind', 'Cause', 'Reason'], left, leftOutCount(run) - left.length),
-    notes.map((note) => hangingIndent('Note: ', note)).join('\n'),
+    run.notes.map((note) => hangingIndent('Note: ', note)).join('\n'),
     earlierText(program, run, earlier),
     summaryOf(run, earlier),
   );

@@ -1,6 +1,7 @@
 /**
  * Rows of the key table, which says how each storage key of a backend is replicated, put back and recovered. These rows are
  * shared by all backends that manage accounts in an external system. `path` is the API path under which a lost write is reported.
+ * A restore keeps none of their passwords: the external system knows which one works, and the engine finds it as after a failover.
  */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
@@ -24,7 +25,7 @@ export function agendaRows(path: string): readonly KeyRow[] {
 
 /** The row of the seed, the mount's secret from which user names and passwords derive. */
 export function seedRow(path: string): KeyRow {
-  return { keys: SEED, class: 'key-material', keyPath: path, path, recover: recoverSeed };
+  return { keys: SEED, class: 'key-material', keyPath: path, path, recover: recoverSeed, restore: 'omit' };
 }
 
 /**
@@ -43,12 +44,25 @@ export function dynamicUserRows(path: string, kept: string): readonly KeyRow[] {
 /** The rows of static roles, which are stored under the prefix `roles`, and of their passwords. */
 export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] {
   return [
-    { keys: roles, class: 'grant', putBack: [rule], recover: asLastConfigured },
-    { keys: 'password/static/', class: 'credential', putBack: [rule], recover: recoverPassword },
+    { keys: roles, class: 'grant', putBack: [rule], recover: asLastConfigured, restore: 'omit' },
+    {
+      keys: 'password/static/',
+      class: 'credential',
+      putBack: [rule],
+      recover: recoverPassword,
+      restore: 'omit',
+    },
   ];
 }
 
 /** The access key with which a mount calls AWS. */
 export function rootKeyRow(path: string, rule: PutBack): KeyRow {
-  return { keys: ROOT_KEY, class: 'key-material', keyPath: path, describedAt: [path], putBack: [rule] };
+  return {
+    keys: ROOT_KEY,
+    class: 'key-material',
+    keyPath: path,
+    describedAt: [path],
+    putBack: [rule],
+    restore: 'omit',
+  };
 }

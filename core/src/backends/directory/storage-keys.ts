@@ -34,7 +34,7 @@ const recoverConnection = withLastAccount<Connection>(
 export function connectionRows(rotationPath: string): readonly KeyRow[] {
   const putBack = [connectionPutBack(rotationPath)];
   return [
-    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, recover: recoverConnection },
+    { keys: CONNECTIONS + DIRECTORY, class: 'setting', putBack, recover: recoverConnection, restore: 'omit' },
     {
       keys: `password/${ROOT}`,
       class: 'key-material',
@@ -42,6 +42,7 @@ export function connectionRows(rotationPath: string): readonly KeyRow[] {
       describedAt: ['config'],
       putBack,
       recover: recoverPassword,
+      restore: 'omit',
     },
     seedRow('config'),
     ...agendaRows('config'),

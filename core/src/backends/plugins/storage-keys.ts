@@ -19,6 +19,7 @@ const ENTRIES: KeyRow = {
   staysLost:
     'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the former primary, and repeat them.',
   recover: asLastWritten,
+  restore: 'omit',
 };
 /** Shared settings of the auxiliary keys, which are recovered together with the entries. */
 const AUXILIARY = { class: 'index', path: '', recover: asLastWritten } as const;

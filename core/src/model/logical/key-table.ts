@@ -29,6 +29,7 @@ import {
   ifKnown,
   type RecoverKey,
 } from './recovery.ts';
+import { asRecovered, endingWithDeletion, ifRestored, keepingKey, type RestoreKey } from './restore.ts';
 
 /** The kind of data in a family of keys. The class decides its default rules for put-back and recovery. */
 export type KeyClass =
@@ -97,6 +98,12 @@ export type KeyRow = Keys &
     readonly recover?: RecoverKey | 'omit';
     /** Some writes to it revoke or spend a credential, although its class is not `revocation`. */
     readonly revokes?: true;
+    /** What a restore in place keeps of the later writes, in place of the default of the class. With `omit` they are undone. */
+    readonly restore?: RestoreKey | 'omit';
+    /** Its restore rule keeps keys, and so runs even if credentials are revived. It is implied by the class `key-material`. */
+    readonly holdsKeys?: true;
+    /** Each entry is somebody who can log in. After its deletion it returns only if the operator asks for that. */
+    readonly isLogin?: true;
   };
 
 /** A row with the defaults of its class filled in. */
@@ -110,6 +117,10 @@ export type KeyFamily = Keys &
     readonly needsLaterWrites: boolean;
     /** The recovery rule also needs the writes that a failover or a restore has stranded. */
     readonly revokes: boolean;
+    /** The restore rule. Undefined if these keys go back with the other data. */
+    readonly restore: RestoreKey | undefined;
+    readonly holdsKeys: boolean;
+    readonly isLogin: boolean;
   };
 
 export type KeyTable = {
@@ -211,7 +222,19 @@ function withDefaults(row: KeyRow): KeyFamily {
     recover: recover === 'omit' ? undefined : recover,
     needsLaterWrites: recover !== 'omit' && recover !== asInSnapshot,
     revokes: row.revokes ?? row.class === 'revocation',
+    restore: row.restore === 'omit' ? undefined : (row.restore ?? derivedRestore(row, recover)),
+    holdsKeys: row.holdsKeys ?? row.class === 'key-material',
+    isLogin: row.isLogin ?? false,
   };
+}
+
+/** By default a restore keeps what a recovery takes from the later writes, except for data and indexes. */
+function derivedRestore(row: KeyRow, recover: RecoverKey | 'omit'): RestoreKey | undefined {
+  if (recover === 'omit' || recover === asInSnapshot || ['data', 'index'].includes(row.class))
+    return undefined;
+  if (row.isLogin) return endingWithDeletion(recover);
+  if (row.class === 'key-material') return keepingKey(recover);
+  return row.class === 'revocation' ? asRecovered(recover) : ifRestored(asRecovered(recover));
 }
 
 function derivedRule(row: KeyRow & DerivedRule): LostRule {

@@ -55,6 +55,8 @@ export type RecoveryContext = Pick<
   /** The mount in the snapshot, with a read-only view. */
   readonly past: Pick<Context, 'view' | 'mount'> & { readonly time: number };
   readonly later: WritesSinceSnapshot;
+  /** The operator wants back the access that was taken away since, as after a mass deletion. */
+  readonly revives: boolean;
   /** As in `Context`, for the recovery of the whole mount, or of the item at this path below it. */
   readonly isGrantedByRoot: (path?: string) => Promise<boolean>;
   /** Reports to the operator what is not recovered. */

@@ -56,7 +56,7 @@ export function eachPluginMount(store: Reads, pace: Pace, table: MountTable): As
  * Yields the identity mounts of the namespaces that have identity data. Their UUIDs share a prefix, so a listing of the storage
  * finds them.
  */
-async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
+export async function* identityMountsInUse(store: Reads): AsyncGenerator<MountEntry> {
   const first = builtinUuidPrefix('identity');
   for (let after = first; ;) {
     const page = { after, limit: 1 };

@@ -16,7 +16,10 @@ import type { Position, Reading } from '../../storage/ledger/ledger.ts';
 export type WalPoint = Pick<Position, 'index' | 'hash'>;
 
 /** A restore in place breaks the WAL's hash chain: it ends at `ended`, and resumes at `resumed` with the data of `restored`. */
-export type RestoreLink = Readonly<Record<'ended' | 'restored' | 'resumed', WalPoint>>;
+export type RestoreLink = Readonly<Record<'ended' | 'restored' | 'resumed', WalPoint>> & {
+  /** The entries after `resumed` up to this index repeat the revocations and keys that the restore kept. Absent before 0.6.0. */
+  readonly keptTo?: number | undefined;
+};
 
 /** `own/` entries survive the next restore, and `local/` entries reach the secondaries. */
 const OWN_NOTES = 'own/core/restores/';
@@ -33,9 +36,14 @@ export function restoreNote(ledger: Reading, now: number): Entry {
   return { key: `${OWN_NOTES}${TIME_MAX - Math.floor(now)}@${ledger.epochs().at(-1)?.id}`, value: EMPTY };
 }
 
-export function putRestoreLink(tx: Tx, { ended, restored, resumed }: RestoreLink): void {
+export function putRestoreLink(tx: Tx, { ended, restored, resumed, keptTo }: RestoreLink): void {
   const point = ({ index, hash }: WalPoint) => ({ index, hash });
-  const link: RestoreLink = { ended: point(ended), restored: point(restored), resumed: point(resumed) };
+  const link: RestoreLink = {
+    ended: point(ended),
+    restored: point(restored),
+    resumed: point(resumed),
+    keptTo,
+  };
   putJson(tx, LINKS + (Number.MAX_SAFE_INTEGER - resumed.index), link);
 }
 

@@ -8,7 +8,7 @@ import { call, type Json } from '../../api/call.ts';
 import { dataOf } from '../../api/use-typed-read.ts';
 import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { SelectField, TextField } from '../../components/field.tsx';
+import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Loading, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { bytesText, countedText, utcText } from '../../components/time.ts';
@@ -61,8 +61,9 @@ export default function Restore() {
           </ButtonLink>
         }
       >
-        A restore returns the whole cluster to a point in time: secrets, tokens, users and policies. You can
-        also <Link href="/secrets/recover">recover one secret, mount or namespace</Link>.
+        A restore returns the whole cluster to a point in time: secrets, roles and policies. Revocations,
+        auditing, backups and key versions stay as they are. You can also{' '}
+        <Link href="/secrets/recover">recover one secret, mount or namespace</Link>.
       </PageHeader>
       {loading && <Loading what="Loading the backups" />}
       {!loading && restored === undefined && (
@@ -96,6 +97,7 @@ function RestoreForm({ backups, onDone }: Done & { readonly backups: readonly Ba
   const isEmpty = text.trim() === '';
   const [chosen, setChosen] = useState('');
   const shares = SHARES.find(({ value }) => value === chosen) ?? SHARES[0];
+  const [revives, setRevives] = useState(false);
   const [planned, setPlanned] = useState<{ readonly asked: string; readonly plan: BackupRestored }>();
   const form = useEndpointForm({
     endpoint: sysBackupFiles,
@@ -107,6 +109,7 @@ function RestoreForm({ backups, onDone }: Done & { readonly backups: readonly Ba
   const fields = {
     ...source,
     ...shares.fields,
+    ...(revives && { revive_credentials: true }),
     ...(time !== undefined && { time: new Date(time).toISOString() }),
   };
   const requestKey = JSON.stringify([fields, isEmpty]);
@@ -148,6 +151,12 @@ function RestoreForm({ backups, onDone }: Done & { readonly backups: readonly Ba
             onChange={setChosen}
             options={SHARES}
             help={shares.help}
+          />
+          <CheckboxField
+            label="Revive revoked credentials"
+            checked={revives}
+            onChange={setRevives}
+            help="Only to undo a mass revocation. Leaked tokens and passwords work again too."
           />
         </Form>
       </Card>
@@ -202,8 +211,9 @@ function ConfirmRestore({
           act={restore}
         >
           <p>
-            All later writes are undone, also on DR secondaries. Tokens created later stop working, and tokens
-            revoked later are valid again.
+            All later writes are undone, also on DR secondaries. Tokens created later stop working.
+            Credentials that were revoked later {fields['revive_credentials'] ? 'work again' : 'stay revoked'}
+            .
           </p>
           {fields['force'] === true && <p>{SHARES_REPLACED}</p>}
           {running && (

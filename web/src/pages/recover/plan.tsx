@@ -9,7 +9,6 @@ import {
   createdNamespaces,
   deletedEarlier,
   isIncomplete,
-  suggestsMissingOnly,
   writtenCount,
 } from '@holdfast/api/recovery-outcome';
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
@@ -39,12 +38,14 @@ export function Plan({
 }) {
   const [path, setPath] = useState(chosen);
   const [to, setTo] = useState('');
-  const [isMissingOnly, setMissingOnly] = useState(false);
+  const [overwrites, setOverwrites] = useState(false);
+  const [revives, setRevives] = useState(false);
   const request = {
     snapshot_id: id,
     path: path.trim(),
     ...(to.trim() !== '' && { to: to.trim() }),
-    ...(isMissingOnly && { missing_only: true }),
+    ...(overwrites && { missing_only: false }),
+    ...(revives && { revive_credentials: true }),
   };
   const dry = useRun({ ...request, dry_run: true });
   const plan = dry.run?.state === 'done' ? dry.run : undefined;
@@ -103,29 +104,25 @@ export function Plan({
               />
             </div>
             <CheckboxField
-              label="Recover only what is missing"
-              checked={isMissingOnly}
-              onChange={(checked) => isRunning || setMissingOnly(checked)}
-              help="Items that exist now stay as they are."
+              label="Also set back changed items"
+              checked={overwrites}
+              onChange={(checked) => isRunning || setOverwrites(checked)}
+              help="Otherwise a folder gets back only what is missing."
+            />
+            <CheckboxField
+              label="Revive deleted users and removed members"
+              checked={revives}
+              onChange={(checked) => isRunning || setRevives(checked)}
+              help="Only to undo a mass deletion. People who have left get their access back too."
             />
           </Form>
         </div>
         <ErrorNotice error={dry.error} />
         {dry.run && !real.run && !dry.error && <Outcome run={dry.run} />}
-        {plan && !real.run && suggestsMissingOnly(plan) && (
-          <Notice>
-            <p>
-              Updated items lose their later changes. To keep those, select{' '}
-              <strong>Recover only what is missing</strong>.
-            </p>
-          </Notice>
-        )}
         <DeletedEarlier earlier={earlier} />
       </Step>
       <Step number={4} title="Recover" state={done ? 'done' : plan ? 'current' : 'later'}>
-        {plan && !real.run && (
-          <Confirmation plan={plan} why={disabledReason(plan, isMissingOnly)} act={real.start} />
-        )}
+        {plan && !real.run && <Confirmation plan={plan} why={disabledReason(plan)} act={real.start} />}
         {done && (
           <Notice
             live
@@ -168,10 +165,7 @@ function useRun(request: Json) {
   return { run, error, start };
 }
 
-function disabledReason(plan: Recovery, isMissingOnly: boolean): string | undefined {
-  // During an upgrade the active node may be older than this page, and would overwrite what the user wants to keep.
-  if (isMissingOnly && plan.missing_only !== true)
-    return 'The active node cannot recover only what is missing. Upgrade it first.';
+function disabledReason(plan: Recovery): string | undefined {
   if (writtenCount(plan) > 0) return undefined;
   return isIncomplete(plan) ? 'None of the differences can be recovered.' : 'There is nothing to recover.';
 }

@@ -4,6 +4,7 @@
  * part of the mount's own history, such as stranded writes. `here` is the role that exists now, if any.
  */
 
+import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import {
   lastStored,
@@ -12,10 +13,17 @@ import {
   recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, withReplacements } from '../../../model/logical/replaced-credentials.ts';
-import { getJson, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
+import {
+  isDeleted,
+  lastWritten,
+  type RestoreContext,
+  type RestoreKey,
+  wasDeleted,
+} from '../../../model/logical/restore.ts';
+import { getJson, jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { formatOf } from '../token-parameters.ts';
 import { rolePutBack, SECRET_ID } from './put-back.ts';
-import { keyedHash, newIdentity, ROLE_IDS, ROLES, type Role, SALT } from './role.ts';
+import { ensureSalt, keyedHash, newIdentity, putRole, ROLE_IDS, ROLES, type Role, SALT } from './role.ts';
 import { addSecretId, REMOVED_ROLES, type SecretId } from './secret-id.ts';
 
 const NO_SECRET_IDS = 'Its secret IDs are left out: generate new ones.';
@@ -64,6 +72,44 @@ export const recoverSecretId: RecoverKey = async ({ view, env, past, later, isCo
     lastStored(later, removal, await past.view.get(removal)) !== undefined;
   if (last === undefined || hasEnded || isCopy) return;
   await addSecretId(view, env, { uuid: role }, { hash, secretId: parseJsonEntry<SecretId>(last) });
+};
+
+/**
+ * A restore keeps the last role ID. A deleted role returns with a new UUID, and so without its secret IDs. It stays deleted if its
+ * role ID was all that a login needed.
+ */
+export const restoreRole: RestoreKey = async (at, key, value) => {
+  if (value === undefined) return;
+  const role = parseJsonEntry<Role>(value);
+  const last = parseJsonEntry<Role>(lastStored(at.later, key, value) ?? value);
+  const hasEnded = wasDeleted(at, key) || last.uuid !== role.uuid;
+  if (hasEnded && !role.bindSecretId) return at.putBack(key, lastWritten(at, key, value));
+  const roleId = last.roleId === role.roleId ? role.roleId : await claimRoleId(at, key, last.roleId);
+  const kept: Role = { ...role, roleId, ...(hasEnded && newIdentity(at.env)) };
+  if (hasEnded || kept.roleId !== role.roleId) await at.putBack(key, jsonEntry(kept, formatOf(role.token)));
+};
+
+/** A role ID that has passed from one role to another stays with the later one. The other role gets a new one. */
+async function claimRoleId(at: RestoreContext, key: string, roleId: string): Promise<string> {
+  const { view, env } = at;
+  const holder = await getJson<string>(view, ROLE_IDS + keyedHash(env, await ensureSalt(view, env), roleId));
+  const other = holder === undefined ? undefined : await getJson<Role>(view, ROLES + holder);
+  if (other === undefined) return roleId;
+  if (isDeleted(at, key)) return uuid(env.entropy);
+  await putRole(view, env, { ...other, roleId: uuid(env.entropy) }, other);
+  return roleId;
+}
+
+/**
+ * A restore keeps a secret ID as the live mount has it. The history would not do: a secret ID that an earlier restore took away
+ * may have been destroyed without a write to it.
+ */
+export const restoreSecretId: RestoreKey = async (at, key, value) => {
+  if (value === undefined) return;
+  const last = at.live ? await at.live.view.get(key) : lastWritten(at, key, value);
+  const accessorOf = (stored: Bytes) => parseJsonEntry<SecretId>(stored).accessor;
+  if (last === undefined || accessorOf(last) !== accessorOf(value)) await at.putBack(key, undefined);
+  else if (!sameValue(last, value)) at.view.put(key, last);
 };
 
 export const approleRecovery: Recovery = {

@@ -116,7 +116,7 @@ export function putSalt(view: Tx, salt: string): void {
   putJson(view, SALT, salt);
 }
 
-async function ensureSalt(view: Tx, env: Env): Promise<string> {
+export async function ensureSalt(view: Tx, env: Env): Promise<string> {
   const stored = await getJson<string>(view, SALT);
   if (stored !== undefined) return stored;
   const salt = toBase64(env.entropy.bytes(SALT_BYTES));

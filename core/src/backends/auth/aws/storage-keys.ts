@@ -17,7 +17,13 @@ import { ACCESS_TIDY, DENY_TIDY } from './tidy.ts';
 
 export const awsAuthKeys: KeyTable = keyTable([
   { keys: ROLES, class: 'grant', path: ROLES, recover: recoverRole },
-  { keys: CLIENT_CONFIG, class: 'setting', putBack: [clientPutBack], recover: recoverClient },
+  {
+    keys: CLIENT_CONFIG,
+    class: 'setting',
+    putBack: [clientPutBack],
+    recover: recoverClient,
+    restore: 'omit',
+  },
   rootKeyRow(CLIENT_CONFIG, clientPutBack),
   { keys: IDENTITY_CONFIG, class: 'setting', path: IDENTITY_CONFIG, restrictions: 'none' },
   { keys: ACCESS_TIDY.settings, class: 'setting', path: ACCESS_TIDY.settings, restrictions: 'none' },

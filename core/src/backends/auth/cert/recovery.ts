@@ -4,6 +4,7 @@
  * writes are known.
  */
 
+import type { Bytes } from '../../../base/bytes.ts';
 import {
   asLastStored,
   hasAllWrites,
@@ -13,8 +14,9 @@ import {
   recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
+import { lastValue, type RestoreKey } from '../../../model/logical/restore.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
-import { LISTS, type Origin } from './lists.ts';
+import { LISTS, type Origin, serialsKey } from './lists.ts';
 import { ROLES, type Role } from './role.ts';
 
 const DENIALS = /^(?:crl|serials)\//;
@@ -36,6 +38,23 @@ export const recoverGroup: RecoverKey = async (at, key, value) => {
   if (origin && parseJsonEntry<Origin>(origin).groups.includes(group)) await asLastStored(at, key, value);
 };
 
+/** A restore keeps the last version of a CRL, with its groups. */
+export const restoreList: RestoreKey = async (at, key, value) => {
+  const last = lastStored(at.later, key, undefined);
+  if (last === undefined) return;
+  const keysOf = (origin: Bytes | undefined) =>
+    (origin ? parseJsonEntry<Origin>(origin).groups : []).map((group) =>
+      serialsKey(group, key.slice(LISTS.length)),
+    );
+  const kept = new Map([[key, last]]);
+  for (const group of keysOf(last)) {
+    const serials = await lastValue(at, group);
+    if (serials !== undefined) kept.set(group, serials);
+  }
+  for (const group of keysOf(value)) at.view.delete(group);
+  for (const [stored, bytes] of kept) at.view.put(stored, bytes);
+};
+
 /** Recovers a role with its latest certificate, or leaves it out if later CRL writes may be missing. */
 export const recoverRole: RecoverKey = (at, key, value) =>
   hasAllWrites(at.later, DENIALS) ? keepingReplaced(TRUSTED)(at, key, value) : undefined;
@@ -45,5 +64,5 @@ export const certRecovery: Recovery = {
   caveat: ({ later }) =>
     hasAllWrites(later, DENIALS)
       ? undefined
-      : 'Its roles are left out: write the current CRLs, then recover certs/.',
+      : 'Its roles are left out: write the current CRLs, then recover certs/ with -revive-credentials.',
 };

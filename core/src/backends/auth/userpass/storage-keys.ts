@@ -6,5 +6,5 @@ import { recoverUser } from './recovery.ts';
 import { USERS } from './user.ts';
 
 export const userpassKeys: KeyTable = keyTable([
-  { keys: USERS, class: 'credential', putBack: [userpassPutBack], recover: recoverUser },
+  { keys: USERS, class: 'credential', putBack: [userpassPutBack], recover: recoverUser, isLogin: true },
 ]);

@@ -23,12 +23,24 @@ const recoverSettings = withLastAccount<Settings>(
 );
 
 export const awsKeys: KeyTable = keyTable([
-  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], recover: recoverSettings },
+  { keys: SETTINGS, class: 'setting', putBack: [rootPutBack], recover: recoverSettings, restore: 'omit' },
   rootKeyRow(SETTINGS, rootPutBack),
   { keys: LEASE_TIMES, class: 'setting', path: 'config/lease', restrictions: alwaysRestricts },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },
-  { keys: STATIC_ROLES, class: 'grant', putBack: [staticRolePutBack], recover: asLastConfigured },
-  { keys: STATIC_KEYS, class: 'credential', putBack: [staticRolePutBack], recover: asLastWritten },
+  {
+    keys: STATIC_ROLES,
+    class: 'grant',
+    putBack: [staticRolePutBack],
+    recover: asLastConfigured,
+    restore: 'omit',
+  },
+  {
+    keys: STATIC_KEYS,
+    class: 'credential',
+    putBack: [staticRolePutBack],
+    recover: asLastWritten,
+    restore: 'omit',
+  },
   { keys: RETIRED, class: 'index', path: 'roles', recover: asLastWritten },
   { keys: SEARCH, class: 'index', path: 'roles' },
   seedRow('roles'),

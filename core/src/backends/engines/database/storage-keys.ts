@@ -11,7 +11,13 @@ import { ROLES, STATIC_ROLES } from './role.ts';
 
 export const databaseKeys: KeyTable = keyTable([
   // Its URL and its TLS settings may hold credentials too.
-  { keys: CONNECTIONS, class: 'credential', putBack: [connectionPutBack], recover: asLastConfigured },
+  {
+    keys: CONNECTIONS,
+    class: 'credential',
+    putBack: [connectionPutBack],
+    recover: asLastConfigured,
+    restore: 'omit',
+  },
   {
     keys: 'password/root/',
     class: 'key-material',
@@ -19,6 +25,7 @@ export const databaseKeys: KeyTable = keyTable([
     describedAt: ['config/{name}'],
     putBack: [connectionPutBack],
     recover: recoverPassword,
+    restore: 'omit',
   },
   { keys: RETIRED, class: 'index', path: 'config' },
   { keys: ROLES, class: 'grant', putBack: [rolePutBack] },

@@ -26,6 +26,7 @@ import { METHODS } from '../../../model/identity/mfa/methods.ts';
 import { SECRETS } from '../../../model/identity/mfa/secrets.ts';
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { asInSnapshot } from '../../../model/logical/recovery.ts';
+import { asRecovered, unlessSpent } from '../../../model/logical/restore.ts';
 import { USES } from './mfa/passcode.ts';
 import { PENDING } from './mfa/pending.ts';
 import { CONFIG_KEY } from './oidc/config.ts';
@@ -37,20 +38,34 @@ import { oidcPutBack } from './oidc/put-back.ts';
 import { recoverClient } from './oidc/recovery.ts';
 import { ROLES } from './oidc/role-entry.ts';
 import { recoverEntity, recoverMerge, recoverMfaSecret } from './recovery.ts';
+import {
+  restoreEntity,
+  restoreExternalMember,
+  restoreGroup,
+  restoreLocalAliases,
+  restoreNamedKey,
+} from './restore.ts';
 
 export const identityKeys: KeyTable = keyTable([
-  { keys: ENTITIES, class: 'grant', putBack: 'kernel', recover: recoverEntity },
+  {
+    keys: ENTITIES,
+    class: 'grant',
+    putBack: 'kernel',
+    recover: recoverEntity,
+    restore: restoreEntity,
+    isLogin: true,
+  },
   { keys: `${ROOT}entity-name/`, class: 'index', path: 'entity' },
   { keys: ALIASES, class: 'index', path: 'entity' },
   { keys: `${ROOT}factor/`, class: 'index', path: 'entity' },
   { keys: `${ROOT}merged/`, class: 'index', path: 'entity', recover: recoverMerge },
-  { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel' },
+  { keys: LOCAL_ENTITIES, class: 'grant', putBack: 'kernel', restore: restoreLocalAliases },
   { keys: localKey(ALIASES), class: 'index', path: 'entity' },
   { keys: `${LOCAL_ROOT}factor/`, class: 'index', path: 'entity' },
   { keys: `${LOCAL_ROOT}reserved/`, class: 'ephemeral', path: 'entity' },
 
-  { keys: GROUPS, class: 'grant', putBack: 'kernel' },
-  { keys: GROUP_MEMBERS, class: 'grant', putBack: 'kernel' },
+  { keys: GROUPS, class: 'grant', putBack: 'kernel', restore: restoreGroup },
+  { keys: GROUP_MEMBERS, class: 'grant', putBack: 'kernel', restore: restoreExternalMember },
   { keys: GROUP_SHARDS, class: 'grant', putBack: 'kernel' },
   { keys: SHARDED_GROUPS, class: 'index', path: 'group' },
   { keys: `${ROOT}group-name/`, class: 'index', path: 'group' },
@@ -65,7 +80,15 @@ export const identityKeys: KeyTable = keyTable([
   { keys: METHODS, class: 'setting', putBack: 'kernel' },
   { keys: ENFORCEMENTS, class: 'setting', putBack: 'kernel' },
   { keys: `${ROOT}mfa/enforced`, class: 'index', path: 'mfa/login-enforcement' },
-  { keys: SECRETS, class: 'credential', putBack: 'kernel', recover: recoverMfaSecret, revokes: true },
+  {
+    keys: SECRETS,
+    class: 'credential',
+    putBack: 'kernel',
+    recover: recoverMfaSecret,
+    // A later enrollment stays too: without it, whoever has the password may enroll.
+    restore: asRecovered(recoverMfaSecret),
+    revokes: true,
+  },
   { keys: USES, class: 'revocation', putBack: 'kernel' },
   {
     keys: PENDING,
@@ -73,6 +96,7 @@ export const identityKeys: KeyTable = keyTable([
     kind: 'login',
     path: '/sys/mfa/validate',
     staysLost: 'A login was waiting for its second factor. Its user logs in again.',
+    restore: unlessSpent,
   },
 
   { keys: CONFIG_KEY, class: 'setting', path: 'oidc/config', restrictions: 'none' },
@@ -85,14 +109,21 @@ export const identityKeys: KeyTable = keyTable([
     putBack: oidcPutBack,
     // A recovery gives it new key pairs.
     recover: asInSnapshot,
+    restore: restoreNamedKey,
   },
   { keys: ROLES, class: 'grant', putBack: oidcPutBack },
   { keys: `${ROOT}oidc/key-role/`, class: 'index', path: 'oidc/role' },
   { keys: providers.prefix, class: 'grant', putBack: providerPutBack },
   { keys: assignments.prefix, class: 'grant', putBack: providerPutBack },
   { keys: scopes.prefix, class: 'grant', putBack: providerPutBack },
-  { keys: clients.prefix, class: 'credential', putBack: providerPutBack, recover: recoverClient },
+  {
+    keys: clients.prefix,
+    class: 'credential',
+    putBack: providerPutBack,
+    recover: recoverClient,
+    isLogin: true,
+  },
   { keys: CLIENT_IDS, class: 'index', path: 'oidc/client', recover: 'omit' },
   { keys: `${ROOT}oidc/key-client/`, class: 'index', path: 'oidc/client' },
-  { keys: CODES, class: 'ephemeral', path: 'oidc/provider' },
+  { keys: CODES, class: 'ephemeral', path: 'oidc/provider', restore: unlessSpent },
 ]);

@@ -21,6 +21,7 @@ export const ldapKeys: KeyTable = keyTable([
   {
     keys: ACCOUNTS,
     class: 'credential',
+    restore: 'omit',
     kind: 'check-out',
     path: 'library',
     staysLost:

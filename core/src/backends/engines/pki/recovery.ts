@@ -22,6 +22,7 @@ import {
   requireSameName,
   type WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
+import type { RestoreKey } from '../../../model/logical/restore.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import {
@@ -123,6 +124,30 @@ export const recoverListed: RecoverKey = async (at, key, value) => {
   if ((kind === 'key' ? findKey : findIssuer)(await mergedCatalog(at), id))
     await asLastStored(at, key, value);
 };
+
+/**
+ * A restore adds the later issuers and keys to the catalog. An issuer that was revoked or replaced stays so, unless the operator
+ * wants such revocations undone.
+ */
+export const restoreCatalog: RestoreKey = async (at, key) => {
+  if (lastStored(at.later, key, undefined) === undefined) return;
+  const [past, merged] = [await getCatalog(at.view), await mergedCatalog(at)];
+  const issuers = merged.issuers.map((issuer) =>
+    !at.revives
+      ? withSafeUsages(at.later, issuer, false)
+      : (findIssuer(past, issuer.id) ?? (findIssuer(past, issuer.name) ? { ...issuer, name: '' } : issuer)),
+  );
+  const defaults = at.revives && past.defaultIssuer !== '' && past;
+  const { defaultIssuer, defaultKey } = defaults || merged;
+  const kept = { ...past, keys: merged.keys, issuers, defaultIssuer, defaultKey };
+  if (sameJson(kept, past)) return;
+  await changeCatalog(at, kept);
+  outdateListsEverywhere(at);
+};
+
+/** Adds the certificate or key pair of what `restoreCatalog` adds. */
+export const restoreListed: RestoreKey = (at, key, value) =>
+  value ? undefined : recoverListed(at, key, value);
 
 /**
  * Recovers a revocation. One that was recorded `elsewhere`, in a copy of the mount or in stranded writes, counts if an issuer of

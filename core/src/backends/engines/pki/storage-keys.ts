@@ -12,7 +12,14 @@ import { CATALOG } from './catalog.ts';
 import { RECOVERED } from './crl-number.ts';
 import { accountPutBack, certificatePutBack, crlConfigPutBack, revocationPutBack } from './put-back.ts';
 import { CATALOG_RULES } from './put-back-catalog.ts';
-import { recoverAcme, recoverCatalog, recoverListed, recoverRevocation } from './recovery.ts';
+import {
+  recoverAcme,
+  recoverCatalog,
+  recoverListed,
+  recoverRevocation,
+  restoreCatalog,
+  restoreListed,
+} from './recovery.ts';
 import { ROLE_PREFIX } from './role.ts';
 import { CERTIFICATE_PREFIX, METADATA_PREFIX, REVOKED_PREFIX } from './stored.ts';
 import { ENABLED_TIME } from './tidy-job.ts';
@@ -29,8 +36,25 @@ const CERTIFICATE = { class: 'data', isLocal: true, recover: ifKnown(asLastStore
 
 export const pkiKeys: KeyTable = keyTable([
   // The certificate of an issuer and the pair of a key are put back with their item of the catalog.
-  { keys: CATALOG, class: 'credential', putBack: CATALOG_RULES, recover: recoverCatalog, revokes: true },
-  { keys: 'issuer/', class: 'data', kind: 'issuer', path: 'issuer/', staysLost: '', recover: recoverListed },
+  {
+    keys: CATALOG,
+    class: 'credential',
+    putBack: CATALOG_RULES,
+    recover: recoverCatalog,
+    revokes: true,
+    restore: restoreCatalog,
+    holdsKeys: true,
+  },
+  {
+    keys: 'issuer/',
+    class: 'data',
+    kind: 'issuer',
+    path: 'issuer/',
+    staysLost: '',
+    recover: recoverListed,
+    restore: restoreListed,
+    holdsKeys: true,
+  },
   {
     keys: 'key/',
     class: 'key-material',
@@ -39,6 +63,7 @@ export const pkiKeys: KeyTable = keyTable([
     kind: 'key',
     path: 'key/',
     recover: recoverListed,
+    restore: restoreListed,
   },
   { keys: ROLE_PREFIX, class: 'grant', path: 'roles/', withMount: true },
 
@@ -64,6 +89,7 @@ export const pkiKeys: KeyTable = keyTable([
     path: 'crl',
     staysLost: '',
     recover: recoverRevocation,
+    restore: 'omit',
   },
 
   // The signed parts of a CRL are not recovered, because they can be rebuilt. Its metadata (next row) is recovered, so that CRL

@@ -16,6 +16,7 @@ import {
   recoverableDocuments,
   requireSameName,
 } from '../../../model/logical/recovery.ts';
+import type { RestoreKey } from '../../../model/logical/restore.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import {
   DEFAULT_REF,
@@ -87,6 +88,19 @@ export const recoverIssuers: RecoverKey = async (at, key) => {
     };
   });
   putIssuers(at.view, { ...kept, all });
+};
+
+/** A restore keeps the issuers of both times. Those that take precedence give the names and the default. */
+export const restoreIssuers: RestoreKey = async (at, key, value) => {
+  if (lastStored(at.later, key, undefined) === undefined) return;
+  const past = await getIssuers(at.view);
+  await recoverIssuers(at, key, value);
+  const later = await getIssuers(at.view);
+  const [first, second] = !at.revives || past.all.length === 0 ? [later, past] : [past, later];
+  const others = second.all
+    .filter(({ publicKey }) => !findByKey(first, publicKey))
+    .map((issuer) => (issuer.name && findIssuer(first, issuer.name) ? { ...issuer, name: '' } : issuer));
+  putIssuers(at.view, { ...first, all: [...others, ...first.all] });
 };
 
 export const sshRecovery: Recovery = {

@@ -17,6 +17,7 @@ import type {
   WritesSinceSnapshot,
 } from '../../../model/logical/recovery.ts';
 import { keptRemarks } from '../../../model/logical/recovery.ts';
+import type { RestoreKey } from '../../../model/logical/restore.ts';
 import { jsonEntry, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import {
@@ -63,6 +64,32 @@ export const recoverKey: RecoverKey = async (at, row) => {
   if (last !== undefined) await (await planOf(at.view, name, last)).apply();
   if (continued !== undefined && continued.key.latestVersion >= (last?.key.minAvailableVersion ?? 0))
     await (await planOf(at.view, name, continued)).apply();
+};
+
+/**
+ * A restore adds every later version to the key, and leaves its settings as they were. A raised minimum version stays, unless the
+ * versions below it were trimmed: the restore is then the only way to get them back.
+ */
+export const restoreKey: RestoreKey = async (at, row) => {
+  const { view } = at;
+  const name = row.slice(KEYS.length);
+  const { last, continued } = await statesOf(at, name, undefined);
+  for (const { key, versions } of [continued, last].filter((state) => state !== undefined)) {
+    const here = await getKey(view, name);
+    const missing = await missingMaterial(view, key, versions);
+    if (here === undefined) await (await planOf(view, name, { key, versions })).apply();
+    else if (missing.size > 0) await (await planAddition(view, here, key, missing)).apply();
+  }
+  const key = await getKey(view, name);
+  if (at.revives || !key || continued?.key.minAvailableVersion !== key.minAvailableVersion) return;
+  const minDecryptionVersion = Math.max(key.minDecryptionVersion, continued.key.minDecryptionVersion);
+  const minEncryption = Math.max(key.minEncryptionVersion, continued.key.minEncryptionVersion);
+  const raised = {
+    ...key,
+    minDecryptionVersion,
+    minEncryptionVersion: minEncryption && Math.max(minEncryption, minDecryptionVersion),
+  };
+  if (!sameJson(raised, key)) putKey(view, raised);
 };
 
 export const transitRecovery: Recovery = {

@@ -4,11 +4,18 @@ import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { readByOthers } from '../../../model/logical/recovery.ts';
 import { KEYS } from './key.ts';
 import { transitPutBack } from './put-back.ts';
-import { recoverKey } from './recovery.ts';
+import { recoverKey, restoreKey } from './recovery.ts';
 
 export const transitKeys: KeyTable = keyTable([
   // The settings of a key. They count as a credential, because their minimum versions revoke the older versions.
-  { keys: KEYS, class: 'credential', putBack: [transitPutBack], recover: recoverKey },
+  {
+    keys: KEYS,
+    class: 'credential',
+    putBack: [transitPutBack],
+    recover: recoverKey,
+    restore: restoreKey,
+    holdsKeys: true,
+  },
   {
     keys: 'version/',
     class: 'key-material',
@@ -16,6 +23,7 @@ export const transitKeys: KeyTable = keyTable([
     describedAt: ['keys/{name}'],
     putBack: [transitPutBack],
     recover: readByOthers,
+    restore: 'omit',
   },
   {
     keys: 'wrapping-key',

@@ -354,7 +354,7 @@ async function restoreInPlace(
       // These writes follow the link, so that a later restore or recovery finds them in the history.
       notes = (await options.keep?.()) ?? [];
       await stagedBarrier.transact((tx) => {
-        putRestoreLink(tx, link);
+        putRestoreLink(tx, { ...link, keptTo: staged.ledger.head().index });
         return storeLosses(tx, missing.losses);
       });
       if (stagedBarrier.rootKeyInfo().id !== barrier.rootKeyInfo().id) throw new Refusal(503, ROTATED);

@@ -11,8 +11,9 @@ import { type Bytes, tryText, utf8 } from '../../../base/bytes.ts';
 import type { BuiltinType } from '../../../base/namespace.ts';
 import { BUILTIN_TYPES, namespacePath } from '../../../base/namespace.ts';
 import { type MfaSecret, SECRETS } from '../../../model/identity/mfa/secrets.ts';
-import { familyToRecover } from '../../../model/logical/key-table.ts';
+import { familyOf, familyToRecover } from '../../../model/logical/key-table.ts';
 import type { MountRecoveryContext, Remark, WritesSinceSnapshot } from '../../../model/logical/recovery.ts';
+import { restoreContext } from '../../../model/logical/restore.ts';
 import { builtinMount } from '../../../model/mounts/builtin.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { NamespaceEntry } from '../../../model/namespaces/registry.ts';
@@ -21,8 +22,9 @@ import { areasOf, inNamespace } from '../../../storage/barrier/namespace-view.ts
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
+import { PutBackRules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
-import { mountsOfNamespace } from './comparison.ts';
+import { mountsOfNamespace, ownerFor } from './comparison.ts';
 import { recoveryContextFor } from './item.ts';
 import { laterChanges } from './later-changes.ts';
 import { copyKeys, pagesOf, type StagedWrite } from './staged.ts';
@@ -67,6 +69,7 @@ export async function builtinData(run: RecoveryRun, pair: Pair<NamespaceEntry>):
           }
         }
         await copyEntries(run, source, [...added], renamed, write);
+        if (write && source.type === 'identity' && !run.revives) await repeatRemovals(run, source, write);
       }
     },
   };
@@ -122,6 +125,23 @@ async function copyEntries(
       if (secret && use) putUse(view, secret.id, use);
       await run.pace();
     };
+  });
+}
+
+/**
+ * Removes the entities, aliases, members and clients that were removed after the snapshot, as a restore does. They have index
+ * entries, so they cannot be left out of the copy.
+ */
+async function repeatRemovals(run: RecoveryRun, source: Source, write: StagedWrite): Promise<void> {
+  const table = keyTableOf(run.core.backends, source.mounts.past);
+  const rules = new PutBackRules(run.core).of(ownerFor(run.core, source.mounts.now));
+  const keys = [...source.later.writes.keys()].filter((key) => {
+    const family = familyOf(table, key);
+    return family?.restore && (family.isLogin || family.class === 'grant');
+  });
+  await copyKeys(run, write, keys, async (tx) => {
+    const at = restoreContext(await recovering(run, tx, source), rules, undefined);
+    return async (key) => familyOf(table, key)?.restore?.(at, key, await at.view.get(key));
   });
 }
 

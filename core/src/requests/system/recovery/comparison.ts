@@ -103,7 +103,8 @@ export function viewFor(core: Core, tx: Tx, mount: MountEntry, isLocal = false):
   return viewOfOwner(inNamespace(tx, mount.namespace), ownerFor(core, mount, isLocal));
 }
 
-function readsOf(store: Pick<Store, 'read'>): Tx {
+/** Returns a view of `store` in which each read is a transaction of its own. */
+export function readsOf(store: Pick<Store, 'read'>): Tx {
   return withoutWrites({
     get: (key) => store.read((tx) => tx.get(key)),
     parsed: (key, parse) => store.read((tx) => tx.parsed(key, parse)),

@@ -43,6 +43,8 @@ import { namespaceTasks } from './whole-namespace.ts';
 export type Difference = Omit<RecoveryChange, 'recoverable'> & {
   /** The permission that is needed to see it. */
   readonly permit: Permit;
+  /** As in `KeyFamily`. */
+  readonly isLogin?: boolean | undefined;
   /** For a deletion: finds when it happened. */
   readonly trace?: () => Promise<DeletionTrace | undefined>;
 } & (
@@ -263,7 +265,7 @@ async function differenceOf(
     };
   return change === 'created'
     ? { ...found, ...CREATED }
-    : { ...found, change, tasks: () => [itemTask(recovery, true)] };
+    : { ...found, change, isLogin: entry.family?.isLogin, tasks: () => [itemTask(recovery, true)] };
 }
 
 async function traceOf(

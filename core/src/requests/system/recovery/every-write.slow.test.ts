@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Recovery } from '@holdfast/api/recovery';
-import { RecoveryWorld } from '../../../testing/recovery.ts';
+import { RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 import { stepRunner } from '../../../testing/step-runner.ts';
 import { BEFORE, LOST, type Request, type Step } from '../replication/testing/every-write.ts';
 
@@ -106,7 +106,7 @@ test('in existing mounts every difference is recovered or named, and nothing reg
   const { past, before, lasting, probeAll, pathOf, below, checkRestrictions, checkSpentCodes } =
     await afterEveryWrite();
   const runs = [];
-  for (const mount of lasting) runs.push(await past.recover(mount));
+  for (const mount of lasting) runs.push(await past.recover(mount, '', UNDO_ALL));
   const steps = below(lasting);
   await checkRestrictions(
     steps,
@@ -141,11 +141,11 @@ test('in existing mounts every difference is recovered or named, and nothing reg
   );
 });
 
-test('recovering only what is missing overwrites nothing', async () => {
+test('by default the recovery of an existing mount overwrites nothing', async () => {
   const { past, after, lasting, probeAll, below } = await afterEveryWrite();
   let created = 0;
   for (const mount of lasting)
-    created += (await past.recover(mount, '', { missing_only: true })).counts.create;
+    created += (await past.recover(mount, '', { revive_credentials: true })).counts.create;
   assert.ok(created > 40, `${created}`);
   const now = await probeAll();
   // These responses also list other items, which have returned.
@@ -186,7 +186,7 @@ test('a caller recovers and copies nothing that its own writes could not', async
       await world.token(a, { '*': ALL, ...Object.fromEntries(guarded.map((path) => [path, rule])) }),
     );
     const { root } = a.vault.core.barrier.ledger.head();
-    for (const mount of lasting) await caller.recover(mount);
+    for (const mount of lasting) await caller.recover(mount, '', UNDO_ALL);
     for (const path of paths) {
       await assert.rejects(caller.send({ path }), /Error: 40[034] /, `${rule} ${path}`);
       await assert.rejects(caller.atPath(path), /Error: 40[034] /, `${rule} ${path}`);

@@ -37,10 +37,18 @@ test('a credential that was replaced after restores of the snapshot stays replac
   assert.deepEqual(await recover(past), ['new', []]);
 });
 
-test('a credential whose replacement a restore undid is named', async () => {
-  const { world, a, rewind, replace } = await approle();
+test('a credential whose replacement a restore kept stays replaced', async () => {
+  const { world, a, rewind, replace, recover } = await approle();
   const past = await world.snapshot(a);
   await replace('new');
+  await rewind();
+  assert.deepEqual(await recover(past), ['new', []]);
+});
+
+test('a role whose change a restore undid is named', async () => {
+  const { world, a, rewind } = await approle();
+  const past = await world.snapshot(a);
+  await a.write(ROLE, { token_ttl: 60 });
   await rewind();
   await world.remove(a, 'sys/auth/approle');
   const { dry } = await (await past.on(a)).recover('auth/approle/');

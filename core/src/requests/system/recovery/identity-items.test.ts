@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { getSecret } from '../../../model/identity/mfa/secrets.ts';
 import { childNamespace } from '../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
-import { RecoveryWorld } from '../../../testing/recovery.ts';
+import { RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 
 const TOTP = 'identity/mfa/method/totp';
 
@@ -11,6 +11,8 @@ const TOTP = 'identity/mfa/method/totp';
 async function people(home = '') {
   const { world, a } = await RecoveryWorld.with({});
   if (home) await a.write(`sys/namespaces/${home.slice(0, -1)}`);
+  await a.write(`${home}sys/auth/userpass`, { type: 'userpass' });
+  await a.write(`${home}auth/userpass/users/ann`, { password: 'p' });
   await a.write(`${home}sys/auth/approle`, { type: 'approle' });
   await a.write(`${home}auth/approle/role/ann`, { role_id: 'ann' });
   const secret_id = (await a.write(`${home}auth/approle/role/ann/secret-id`)).at('data.secret_id');
@@ -67,7 +69,7 @@ test('groups return by name, and a folder brings back members and groups that we
   assert.deepEqual((await login()).at('auth.identity_policies'), ['all', 'ops']);
   await a.write('identity/group/name/ops', { policies: 'other' });
   await world.remove(a, entity, 'identity/group/name/all');
-  const { counts, dry } = await past.recover('identity/');
+  const { counts, dry } = await past.recover('identity/', '', UNDO_ALL);
   assert.deepEqual(
     [counts, dry.left_out_counts.unrecoverable],
     [{ create: 2, update: 1, same: 0, conflict: 0, refused: 0 }, 0],
@@ -94,7 +96,7 @@ for (const whole of ['items', 'namespace']) {
     const client = 'team/identity/oidc/client/app';
     const loseAndRecover = async () => {
       await world.remove(a, entity, client, ...(whole === 'items' ? [] : ['sys/namespaces/team']));
-      await past.recover('team/');
+      await past.recover('team/', '', UNDO_ALL);
     };
     await mfa('destroy');
     await mfa('generate');
@@ -122,3 +124,36 @@ test('recovering a merged entity is not a success, and restores no MFA secret th
   await past.recover('team/');
   assert.deepEqual([(await a.read(entity)).status, await secret()], [200, undefined]);
 });
+
+for (const path of ['team/identity/group/name/ops', 'team/identity/', 'team/']) {
+  test(`a removed member stays removed when its deleted group returns with ${path}`, async () => {
+    const { world, a, ann, past } = await people('team/');
+    const ops = 'team/identity/group/name/ops';
+    const members = async () => (await a.read(ops)).at('data.member_entity_ids') ?? [];
+    await a.write(ops, { member_entity_ids: [] });
+    await world.remove(a, path === 'team/' ? 'sys/namespaces/team' : ops);
+    await past.recover(path);
+    assert.deepEqual([(await a.read(ops)).status, await members()], [200, []]);
+    await past.recover(ops);
+    assert.deepEqual(await members(), []);
+    await past.recover(ops, '', { revive_credentials: true });
+    assert.deepEqual(await members(), [ann]);
+  });
+}
+
+for (const whole of ['items', 'namespace']) {
+  test(`a deleted entity, user or client returns only by its own path, or if it is revived: ${whole}`, async () => {
+    const { world, a, entity, past } = await people('team/');
+    const paths = [entity, 'team/identity/oidc/client/app', 'team/auth/userpass/users/ann'];
+    const statuses = () => Promise.all(paths.map(async (path) => (await a.read(path)).status));
+    await world.remove(a, ...paths, ...(whole === 'items' ? [] : ['sys/namespaces/team']));
+    const { dry } = await past.recover('team/');
+    assert.deepEqual(await statuses(), [404, 404, 404]);
+    const kept = dry.left_out.filter(({ reason }) => reason.includes('deletion revoked it'));
+    assert.deepEqual(kept.map(({ path }) => path).sort(), paths.toSorted());
+    await past.recover(entity);
+    assert.deepEqual(await statuses(), [200, 404, 404]);
+    await past.recover('team/', '', { revive_credentials: true });
+    assert.deepEqual(await statuses(), [200, 200, 200]);
+  });
+}

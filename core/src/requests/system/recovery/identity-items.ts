@@ -6,6 +6,7 @@
  */
 
 import { lastMfaSecret, wasDisabledLater } from '../../../backends/engines/identity/recovery.ts';
+import { lastMembers } from '../../../backends/engines/identity/restore.ts';
 import { sameJson } from '../../../base/json.ts';
 import { type Pace, paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -18,6 +19,7 @@ import {
   entityOfToken,
   getEntity,
 } from '../../../model/identity/entity.ts';
+import { memberFolder } from '../../../model/identity/foreign-members.ts';
 import {
   directGroupIds,
   type Group,
@@ -42,6 +44,7 @@ import {
   type Remark,
   requireSameName,
 } from '../../../model/logical/recovery.ts';
+import { wasDeleted } from '../../../model/logical/restore.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { mountByAccessorInCluster } from '../../../model/mounts/table.ts';
 import { inAncestors } from '../../../model/namespaces/lineage.ts';
@@ -54,6 +57,7 @@ type Lookup<T> = (tx: ReadTx, name: string, pace: Pace) => Promise<T | undefined
 type MemberList = 'memberEntityIds' | 'memberGroupIds';
 
 const ALIAS_IS_TAKEN = 'The alias was replaced, or belongs to somebody else now.';
+const STAYS_REMOVED = 'To undo that, add -revive-credentials.';
 const ALIAS_IS_DENIED = 'This token may not write the alias.';
 
 /** Returns the recovery rules for entities and groups, by ID and by name. */
@@ -182,6 +186,8 @@ async function aliasesOf(at: RecoveryContext, past: Entity, here: Entity | undef
       (!present && (await entityByAliasId(at.tx, alias.id)) !== undefined) ||
       (otherOwner !== undefined && !(await isSuccessor(at, otherOwner)));
     if (isTaken) remark(alias, 'kept', ALIAS_IS_TAKEN);
+    else if (here && present?.name !== alias.name && !at.revives)
+      remark(alias, 'kept', `The alias was removed or renamed later. ${STAYS_REMOVED}`);
     else if (await isAliasForbidden(at, 'entity-alias', alias.id, here))
       remark(alias, 'unrecoverable', ALIAS_IS_DENIED);
     else {
@@ -295,6 +301,8 @@ async function planGroup(
     ...(alias && { alias }),
     memberEntityIds: await presentMembers(at, 'entity', past, here, remarks),
     memberGroupIds: await presentMembers(at, 'group', past, here, remarks),
+    ...(!at.revives &&
+      past.ancestorMembers && { ancestorMembers: await ancestorMembersLeft(at, past, here) }),
     lastUpdateTime: env.clock.now(),
   };
   const isSame = here !== undefined && sameJson(await contentOf(group, pace), await contentOf(here, pace));
@@ -378,8 +386,20 @@ async function groupAliasOf(
   return alias;
 }
 
+/** Whether a member has left its groups only because it was deleted, and has been recovered since. */
+function leftByDeletion(at: RecoveryContext, kind: 'entity' | 'group', id: string): boolean {
+  return at.later.isKnown
+    ? wasDeleted(at, (kind === 'entity' ? entityKey : groupKey)(id))
+    : at.isPlanned(`${kind}/id/${id}`);
+}
+
+async function ancestorMembersLeft(at: RecoveryContext, past: Group, here: Group | undefined) {
+  const last = here ? new Set(here.ancestorMembers?.map(memberFolder)) : await lastMembers(at, past.id);
+  return past.ancestorMembers?.filter((member) => last.has(memberFolder(member)));
+}
+
 /**
- * Returns the group's members in the snapshot that still exist. A merged entity is replaced by the entity that it was merged
+ * Returns the group's members in the snapshot that still exist, and were not removed from it. A merged entity is replaced by the entity that it was merged
  * into.
  */
 async function presentMembers(
@@ -391,6 +411,7 @@ async function presentMembers(
 ): Promise<readonly string[]> {
   const list = kind === 'entity' ? 'memberEntityIds' : 'memberGroupIds';
   const [pace, present, ids] = [paceOf(at.env), new Set(here?.[list]), new Set<string>()];
+  const last = here ? present : await lastMembers(at, past.id);
   for (const id of past[list]) {
     await pace();
     const member = await (kind === 'entity' ? entityOfToken : groupHead)(at.tx, id);
@@ -398,6 +419,8 @@ async function presentMembers(
       remarks.push({ path: `${kind}/id/${member?.id ?? id}`, kind, effect, reason });
     if (member === undefined)
       remark('kept', `This member of ${quoted(past.name)} was deleted: recover it too.`);
+    else if (!at.revives && !last.has(member.id) && !last.has(id) && !leftByDeletion(at, kind, id))
+      remark('kept', `It was removed from ${quoted(past.name)} later. ${STAYS_REMOVED}`);
     else {
       ids.add(member.id);
       if (present.has(member.id)) continue;

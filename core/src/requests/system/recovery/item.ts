@@ -46,7 +46,8 @@ export type ItemRecovery = {
 };
 
 /** The reason reported for an item that `missing_only` skips. */
-export const EXISTS = 'It exists, and only missing items are recovered.';
+export const EXISTS =
+  'It exists, and keeps its later changes. To set it back, name its path, or add -overwrite.';
 
 /** Returns the recovery rules of a mount's backend, or undefined if it has none. */
 export function recoveryOf(core: Core, mount: MountEntry): Recovery | undefined {
@@ -108,7 +109,8 @@ export async function recoveryContextFor(
     note,
     caller,
     planned,
-  }: Comparison & Pick<RecoveryRun, 'note' | 'caller'> & Partial<Pick<RecoveryRun, 'planned'>>,
+    revives = false,
+  }: Comparison & Pick<RecoveryRun, 'note' | 'caller'> & Partial<Pick<RecoveryRun, 'planned' | 'revives'>>,
   tx: Tx,
   mounts: Pair<MountEntry>,
   later: WritesSinceSnapshot,
@@ -128,6 +130,7 @@ export async function recoveryContextFor(
     isGrantedByRoot: (item) => permits.areGrantedBy(undefined, { namespace: mount.namespace, mount, item }),
     past: { view: await viewFor(core, past, mounts.past, isLocal), mount: mounts.past, time: snapshot.time },
     later,
+    revives,
     isPlanned: (path) => planned?.has(mountRequestPath(mount) + path) === true,
     rights: {
       mayWrite: (path) => permits.mayWrite(at(path)),
@@ -251,6 +254,7 @@ export function itemTask(recovery: ItemRecovery, isDifferent = false): Task {
           };
         if (
           run.isMissingOnly &&
+          dryRunDigest !== '' &&
           here &&
           (await rule.exists?.({ ...at, time: core.env.clock.now() }, to)) !== false
         )

@@ -53,6 +53,7 @@ export class RecoveryJob {
   readonly #scope = createScope();
   readonly #progress = { done: 0, total: 0 };
   #report: Report;
+  #isMissingOnly: boolean;
 
   constructor(
     core: Core,
@@ -66,6 +67,7 @@ export class RecoveryJob {
     this.order = recoveryRequest;
     this.caller = caller;
     this.namespace = namespace;
+    this.#isMissingOnly = recoveryRequest.missing_only ?? false;
     this.#core = core;
     this.#origin = origin;
     this.#report = new Report(namespace);
@@ -77,9 +79,11 @@ export class RecoveryJob {
   }
 
   status(): Recovery {
+    const { revive_credentials: _, ...order } = this.order;
     return {
       id: this.id,
-      ...this.order,
+      ...order,
+      missing_only: this.#isMissingOnly,
       state: this.state,
       error: this.failure?.message ?? '',
       progress: { ...this.#progress },
@@ -94,6 +98,7 @@ export class RecoveryJob {
       await core.backups.loaded.use(this.order.snapshot_id, async (snapshot) => {
         const comparison = comparisonOf(core, snapshot, this.#scope.signal);
         const plan = given ?? (await planRecovery(comparison, this));
+        this.#isMissingOnly = this.order.missing_only ?? !plan.isWhole;
         this.#report = new Report(this.namespace, plan.leftOut);
         this.#progress.total = plan.total;
         const perform = () => this.#perform(comparison, plan);
@@ -127,7 +132,8 @@ export class RecoveryJob {
     const run: RecoveryRun = {
       ...comparison,
       isDry: this.order.dry_run,
-      isMissingOnly: this.order.missing_only,
+      isMissingOnly: this.#isMissingOnly,
+      revives: this.order.revive_credentials,
       caller: this.caller,
       request: this.#origin.request,
       planned: new Set(tasks.filter(({ kind }) => kind !== 'secret').map(({ to }) => to)),

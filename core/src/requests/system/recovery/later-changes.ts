@@ -12,8 +12,9 @@ import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import { getEntity } from '../../../model/identity/entity.ts';
 import { factorKey } from '../../../model/identity/keys.ts';
-import { familyOf, type KeyClass } from '../../../model/logical/key-table.ts';
+import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
 import { type MountRecoveryContext, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
+import { isDeleted } from '../../../model/logical/restore.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { childNamespace } from '../../../model/namespaces/registry.ts';
@@ -37,6 +38,8 @@ export const RESTRICTING_KINDS: readonly string[] = ['quota', 'mfa-enforcement',
 
 export const RETURNS = 'It was deleted after the snapshot, and applies again.';
 export const STAYS_REVOKED = 'It was revoked, used or replaced later, and stays so.';
+export const STAYS_DELETED =
+  'Its deletion revoked it. To bring it back, name its path, or add -revive-credentials.';
 export const IS_SET_BACK = 'It was changed after the snapshot, and allows again what it allowed then.';
 
 const ENDS = 'It was created after the snapshot and does not return, so what it restricted is allowed again.';
@@ -108,6 +111,11 @@ export async function laterChanges(
   return remarks;
 }
 
+/** Whether a whole mount returns without this entry, because a later deletion has revoked it. */
+export function staysDeleted(at: MountRecoveryContext, family: KeyFamily, key: string): boolean {
+  return family.isLogin && !at.revives && isDeleted(at, key);
+}
+
 /** Reports later changes to the mount's settings, grants, credentials and keys, and whether the recovery keeps or undoes each. */
 async function* accessChanges(run: RecoveryRun, at: MountRecoveryContext): Remarks {
   const { mount, later } = at;
@@ -124,6 +132,11 @@ async function* accessChanges(run: RecoveryRun, at: MountRecoveryContext): Remar
     const [past, last] = [await at.past.view.get(key), writes.at(-1)?.value];
     // `readByOthers` marks keys that another family's rule stores. They are reported with that family.
     if (sameEntry(past, last) || family.recover === readByOthers) continue;
+    if (staysDeleted(at, family, key)) {
+      for (const one of await changesOf(key, past, undefined))
+        yield { ...one, effect: 'kept', reason: STAYS_DELETED };
+      continue;
+    }
     const recovered = await recoveredValue(at, family, key);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
       // A quota returns with its last limits.

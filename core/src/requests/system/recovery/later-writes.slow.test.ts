@@ -13,7 +13,7 @@ import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { awsWorld } from '../../../testing/backends/aws.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { ENFORCEMENT, hasToken, TOTP } from '../../../testing/backends/mfa.ts';
-import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 
 async function approle() {
   const { world, a } = await RecoveryWorld.with({ 'auth/approle': 'approle' });
@@ -262,7 +262,7 @@ test('a cert auth method returns with the CRL that it got later, or else without
   await dropWal(a);
   await past.recover('auth/cert/');
   assert.equal((await a.read('auth/cert/certs/r')).status, 404);
-  assert.equal((await past.recover('auth/cert/certs/')).counts.create, 1);
+  assert.equal((await past.recover('auth/cert/certs/', '', UNDO_ALL)).counts.create, 1);
 });
 
 test('an LDAP mount returns with its last passwords, and without its check-outs', async () => {

@@ -40,7 +40,7 @@ import {
 import { restoreLinksAfter } from '../../../replication/dr/restores.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { logicalKey } from '../../../storage/barrier/namespace-view.ts';
-import type { LogRecord } from '../../../storage/ledger/ledger.ts';
+import type { LogRecord, Position } from '../../../storage/ledger/ledger.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { ReturningData } from '../../kernel/provenance.ts';
 import { ReusedPolicies } from '../replication/put-back/reused-policies.ts';
@@ -50,6 +50,11 @@ import { ACCESS_CLASSES } from './later-changes.ts';
 import { readStranded, undoneKeys, type WriteConsumer } from './stranded-writes.ts';
 import { findLostRestriction } from './undone-snapshot.ts';
 import { UsedPasscodes } from './used-passcodes.ts';
+
+/** The data that the writes follow: a loaded snapshot, or the staged data of a restore. */
+type Origin = Pick<Comparison, 'core' | 'past' | 'pace'> & {
+  readonly snapshot: Position & { readonly time: number };
+};
 
 /** A write after the snapshot. `isStaged` means that a recovery wrote it, before the mount served requests. */
 type Write = LaterWrite & {
@@ -155,7 +160,7 @@ export class LaterWrites {
   readonly locks: Map<string, NamespaceEntry['lock']> = new Map();
   readonly reusedPolicies: ReusedPolicies;
   readonly #locations = new LocationHistory();
-  readonly #comparison: Comparison;
+  readonly #comparison: Origin;
   /**
    * The tracked mounts, by UUID stem. A built-in mount is keyed by its type and namespace ID, once for each ID that the namespace
    * has had.
@@ -173,12 +178,13 @@ export class LaterWrites {
   #forked: Set<TrackedMount> | undefined;
   /** The WAL index when this recovery started. Later entries may be its own writes. */
   readonly #startIndex: number;
+  #links: ReturnType<typeof restoreLinksAfter> | undefined;
   #readingUndone: Promise<void> | undefined;
   #lacks: Promise<string | undefined> | undefined;
   #isKnown = true;
   #bytes = 0;
 
-  constructor(comparison: Comparison, mounts: Iterable<MountEntry>) {
+  constructor(comparison: Origin, mounts: Iterable<MountEntry>) {
     const { core, snapshot } = comparison;
     this.passcodes = new UsedPasscodes(core.env);
     this.reusedPolicies = new ReusedPolicies(core, { position: async () => snapshot, time: snapshot.time });
@@ -223,7 +229,7 @@ export class LaterWrites {
     assert(tracked !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
       !tracked.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
-    const isKnown = (await this.#readWal()) && !this.#forked?.has(tracked);
+    const isKnown = (await this.readWal()) && !this.#forked?.has(tracked);
     if (tracked.moved.size > 0) throw badRequest(MOVED_AWAY);
     const { writes, elsewhere: ofCopies } = isKnown ? writesFor(tracked, mount, target) : noWrites();
     const elsewhere = new Map(ofCopies);
@@ -236,9 +242,15 @@ export class LaterWrites {
     return { isKnown, writes, elsewhere, notes };
   }
 
+  /** Returns the writes to `mount` that `readWal` has read, also those that a restore has undone. */
+  writesTo(mount: MountEntry): WritesSinceSnapshot['writes'] | undefined {
+    const tracked = this.#tracked.get(trackingKeyOf(mount));
+    return tracked && writesFor(tracked, mount, mount).writes;
+  }
+
   /** Describes a restriction that protected the snapshot's data and that a failover or restore has lost, if there is one. */
-  lacks(): Promise<string | undefined> {
-    this.#lacks ??= findLostRestriction(this.#comparison);
+  lacks(comparison: Comparison): Promise<string | undefined> {
+    this.#lacks ??= findLostRestriction(comparison);
     return this.#lacks;
   }
 
@@ -342,10 +354,11 @@ export class LaterWrites {
   /** Reads all writes up to the present. Returns false if some are unknown. */
   async readAll(): Promise<boolean> {
     const hasAllStranded = await this.#readStranded();
-    return (await this.#readWal()) && hasAllStranded;
+    return (await this.readWal()) && hasAllStranded;
   }
 
-  #readWal(): Promise<boolean> {
+  /** Reads the WAL up to the present. Returns false if a part of it is gone. */
+  readWal(): Promise<boolean> {
     return this.#reading.run(async () => {
       this.#isKnown &&= await this.#comparison.core.backups.walSince(this.#reader).catch((error: unknown) => {
         if (error instanceof LostKey) return false;
@@ -412,7 +425,8 @@ export class LaterWrites {
       if (isOwnData && value !== undefined) addName(tracked, below);
       if (family === undefined || !(family.needsLaterWrites || ACCESS_CLASSES.includes(family.class)))
         continue;
-      if (index <= this.#startIndex) this.#forked?.add(tracked);
+      if (this.#forked && index <= this.#startIndex && !(await this.#isKeptByRestore(index)))
+        this.#forked.add(tracked);
       const known = writes.get(below) ?? [];
       // A storage layout migration deletes an entry under one prefix and stores it under another, in one WAL entry.
       const last = known.at(-1);
@@ -443,24 +457,22 @@ export class LaterWrites {
     }
   }
 
+  /** Such a WAL entry only repeats what the undone history has too. */
+  async #isKeptByRestore(index: number): Promise<boolean> {
+    const { core, snapshot } = this.#comparison;
+    this.#links ??= core.barrier.read((tx) => restoreLinksAfter(tx, snapshot.index));
+    return (await this.#links).some(({ resumed, keptTo = 0 }) => resumed.index < index && index <= keptTo);
+  }
+
   /** Returns the tracked mount that owns a storage key, and the key relative to that mount. */
   #locate(key: string): {
     readonly followed: TrackedMount | undefined;
     readonly uuid: string;
     readonly below: string;
   } {
-    const [, uuid = '', below] = IN_MOUNT.exec(key) ?? [];
-    if (below === undefined) {
-      // No item of the root namespace's other built-in mounts reads later writes.
-      const tracked = /^\w+\/identity\//.test(key)
-        ? this.#tracked.get(`identity ${namespaceId(undefined)}`)
-        : undefined;
-      return { followed: tracked, uuid: tracked?.homes.keys().next().value ?? '', below: key };
-    }
-    const builtin = parseBuiltinUuid(uuid) && logicalKey(key);
-    if (builtin)
-      return { followed: this.#tracked.get(`${builtin.mount} ${builtin.id}`), uuid, below: builtin.key };
-    return { followed: this.#tracked.get(uuidStem(uuid)), uuid, below };
+    const { owner, uuid, below } = locateKey(key);
+    const followed = this.#tracked.get(owner);
+    return { followed, uuid: uuid ?? followed?.homes.keys().next().value ?? '', below };
   }
 
   /**
@@ -544,7 +556,24 @@ function recordPresence({ absences }: TrackedMount, index: number, isPresent: bo
   if (!isPresent && !open) absences.push({ from: index, until: Number.POSITIVE_INFINITY });
 }
 
-function trackingKeyOf({ type, uuid, namespace }: MountEntry): string {
+/** Returns the `trackingKeyOf` the mount that owns a storage key, its UUID if the key has one, and the key relative to it. */
+export function locateKey(key: string): {
+  readonly owner: string;
+  readonly uuid?: string;
+  readonly below: string;
+} {
+  const [, uuid, below] = IN_MOUNT.exec(key) ?? [];
+  // No item of the root namespace's other built-in mounts reads later writes.
+  if (uuid === undefined || below === undefined)
+    return { owner: /^\w+\/identity\//.test(key) ? `identity ${namespaceId(undefined)}` : '', below: key };
+  const builtin = parseBuiltinUuid(uuid) && logicalKey(key);
+  return builtin
+    ? { owner: `${builtin.mount} ${builtin.id}`, uuid, below: builtin.key }
+    : { owner: uuidStem(uuid), uuid, below };
+}
+
+/** Names a mount in a way that its recovery does not change. */
+export function trackingKeyOf({ type, uuid, namespace }: MountEntry): string {
   return SINGLETON_TYPES.has(type) ? `${type} ${namespaceId(namespace)}` : uuidStem(uuid);
 }
 

@@ -13,14 +13,17 @@ import { tenantOf } from '../../kernel/snapshots/counterparts.ts';
 import type { Comparison } from './comparison.ts';
 import type { Differences } from './differences.ts';
 import { EXISTS, notInSnapshot } from './item.ts';
+import { STAYS_DELETED } from './later-changes.ts';
 import { mountPermit, namespacePermit, Permits } from './permits.ts';
 import { Report } from './report.ts';
 import { selectRecovery } from './selection.ts';
 import type { Task } from './task.ts';
 
-export type RecoveryRequest = Required<
-  Pick<Recovery, 'snapshot_id' | 'path' | 'to' | 'dry_run' | 'missing_only'>
->;
+export type RecoveryRequest = Pick<Recovery, 'snapshot_id' | 'path' | 'to' | 'dry_run'> & {
+  /** Undefined leaves it to the plan: only an item that the request names is overwritten. */
+  readonly missing_only: boolean | undefined;
+  readonly revive_credentials: boolean;
+};
 
 export type TaskPlan = {
   readonly tasks: readonly Task[];
@@ -79,8 +82,10 @@ async function planFolder(
     if (difference === undefined) continue;
     const { path, kind, change, permit } = difference;
     const isShown = await permits.maySee(permit);
-    const isExcluded = recoveryRequest.missing_only && change !== 'deleted' && change !== 'created';
-    const stays = isExcluded ? ({ effect: 'kept', reason: EXISTS } as const) : difference.stays;
+    const isExcluded = recoveryRequest.missing_only !== false && change !== 'deleted' && change !== 'created';
+    const isRevoked = difference.isLogin && change === 'deleted' && !recoveryRequest.revive_credentials;
+    const reason = isExcluded ? EXISTS : isRevoked ? STAYS_DELETED : undefined;
+    const stays = reason === undefined ? difference.stays : ({ effect: 'kept', reason } as const);
     if (stays === undefined) {
       for await (const task of difference.tasks?.(comparison) ?? []) {
         if (isShown || (await permits.maySee(task.permits[0]))) add(tasks, task);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { snapshotOf } from '../../../replication/testing/snapshot.ts';
 import { restore } from '../../../testing/performance/steps.ts';
 import { overwrite } from '../../../testing/put-back.ts';
-import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
 
 const ON_CALL = { '*': 'recover sudo' };
@@ -257,8 +257,9 @@ test('a recovered member does not get a policy that was created under a name of 
       await (path === team ? a.write(team, { member_entity_ids: [] }) : world.remove(a, path));
       await a.write(`sys/policies/acl/${name}`, { policy: 'path "payroll/*" { capabilities = ["read"] }' });
       await a.write(team, { policies: ['app', 'added'] });
-      if (name === 'app') await assert.rejects(past.as(onCall).recover(path), /403.*app.* created/s, path);
-      const { counts } = await (name === 'app' ? past : past.as(onCall)).recover(path);
+      if (name === 'app')
+        await assert.rejects(past.as(onCall).recover(path, '', UNDO_ALL), /403.*app.* created/s, path);
+      const { counts } = await (name === 'app' ? past : past.as(onCall)).recover(path, '', UNDO_ALL);
       assert.equal(counts.create + counts.update, 1);
     }
   }

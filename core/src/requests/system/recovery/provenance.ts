@@ -73,7 +73,7 @@ export async function admitSnapshot(run: HistoryContext, now: MountEntry, below?
   const data = { origins: [now], destination: now, below };
   await admitRecovery(
     run,
-    { ...data, lacks: await run.history.lacks() },
+    { ...data, lacks: await run.history.lacks(run) },
     { remedy: REMEDY_LOST_RESTRICTIONS },
   );
   await admitRecovery(

@@ -80,6 +80,23 @@ test('a folder needs a dry run, which writes nothing, and a write after that is 
   assert.equal(await value(a, 'kv/data/g/20'), 'old');
 });
 
+test('a folder keeps its later writes, unless the request says otherwise', async () => {
+  const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2' });
+  const paths = ['kv/data/f/deleted', 'kv/data/f/changed'];
+  const values = () => Promise.all(paths.map((path) => value(a, path)));
+  for (const path of paths) await put(a, path, 'old');
+  const past = await world.snapshot(a);
+  await world.remove(a, 'kv/metadata/f/deleted');
+  await put(a, 'kv/data/f/changed', 'new');
+  const { left_out, missing_only } = await past.recover('kv/f/');
+  assert.deepEqual(
+    [await values(), left_out.map(({ path }) => path), missing_only],
+    [['old', 'new'], [paths[1]], true],
+  );
+  await past.recover('kv/f/', '', { missing_only: false });
+  assert.deepEqual(await values(), ['old', 'old']);
+});
+
 const ROLES = [
   ['pki', 'roles', { allow_any_name: true }],
   ['ssh', 'roles', { key_type: 'otp', default_user: 'u' }],

@@ -15,12 +15,12 @@ type Call = SystemContext<typeof sysRecoveryRecover>;
 const WAIT_MS = 5000;
 
 async function prepare(call: Call) {
-  const { snapshot_id, dry_run, missing_only, plan_id } = call.fields;
+  const { snapshot_id, dry_run, missing_only, revive_credentials, plan_id } = call.fields;
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
   return {
     asker: jobOwnerOf(call),
-    order: { snapshot_id, path, to, dry_run, missing_only },
+    order: { snapshot_id, path, to, dry_run, missing_only, revive_credentials },
     planId: plan_id,
     origin: { request: call.request, mount: call.mount },
   };

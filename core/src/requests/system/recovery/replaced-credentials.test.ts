@@ -10,7 +10,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
-import { dropWal, type Loaded, RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, type Loaded, RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 import { DR, PERFORMANCE } from '../../../testing/sites.ts';
 
 /** What happens after the replacement, and so what is recovered. */
@@ -42,7 +42,7 @@ async function mounted(mount: string, world = new RecoveryWorld()) {
     ) {
       if (mishap.includes('deleted')) await remove(item);
       if (mishap.includes('disabled')) await world.remove(a, entry);
-      return past.recover(mishap.includes('disabled') ? entry : `${mount}/${item}`);
+      return past.recover(mishap.includes('disabled') ? entry : `${mount}/${item}`, '', UNDO_ALL);
     },
   };
 }

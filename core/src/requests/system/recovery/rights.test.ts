@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { dropWal, RecoveryWorld } from '../../../testing/recovery.ts';
+import { dropWal, RecoveryWorld, UNDO_ALL } from '../../../testing/recovery.ts';
 
 const ROLE = 'auth/approle/role/';
 const WRITING = 'create read update recover';
@@ -30,7 +30,7 @@ test('parameter constraints judge what a recovery stores, in place and as a copy
       await assert.rejects(past.recover(ROLE + from, ROLE + to), /403.*parameter constraints/s, from);
     }
     assert.equal((await a.read(`${ROLE}team-b`)).status, 404);
-    const { counts } = await past.recover(ROLE);
+    const { counts } = await past.recover(ROLE, '', UNDO_ALL);
     assert.deepEqual([counts.create, counts.refused], [1, 1]);
     await past.atPath(`${ROLE}team-b`, `${ROLE}team-a`);
     for (const name of ['team-a', 'team-b', 'team-narrowed'])

@@ -18,6 +18,8 @@ import { type Permit, Permits } from './permits.ts';
 export type RecoveryRun = Comparison & {
   readonly isDry: boolean;
   readonly isMissingOnly: boolean;
+  /** See `RecoveryContext.revives`. */
+  readonly revives: boolean;
   readonly caller: Caller;
   /** The request that started the recovery. */
   readonly request: Request;

@@ -66,7 +66,7 @@ import { keyTableOf } from '../storage-keys.ts';
 import { mountsOfNamespace, viewFor } from './comparison.ts';
 import { refuseMountEscape } from './copy-rights.ts';
 import { enableSnapshotFeatures, recoveryContextFor, recoveryOf } from './item.ts';
-import { laterChanges } from './later-changes.ts';
+import { laterChanges, staysDeleted } from './later-changes.ts';
 import { MOVED_AWAY } from './later-writes.ts';
 import { mountPermit, refuseLocked } from './permits.ts';
 import { admitLaterWrites } from './provenance.ts';
@@ -376,7 +376,8 @@ async function recoverMount(
       await copyKeys(run, write, recoverable, async (tx) => {
         const at = await contextIn(tx, isLocal);
         return async (key) => {
-          await familyToRecover(table, key).recover?.(at, key, await at.past.view.get(key));
+          const family = familyToRecover(table, key);
+          if (!staysDeleted(at, family, key)) await family.recover?.(at, key, await at.past.view.get(key));
           await run.pace();
         };
       });

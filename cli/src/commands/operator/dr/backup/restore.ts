@@ -31,6 +31,9 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       $ {program} operator dr backup restore -dry-run -time=2026-03-01T03:12:08Z
       $ {program} operator dr backup restore -time=2026-03-01T03:12:08Z
 
+  Revocations, audit devices, backup settings and key versions stay as they are
+  now. To undo a mass revocation, add -revive-credentials.
+
   With -time and without NAME, it uses a backup that covers the time.
 
   If a file is missing or corrupt, the restore fails and reports the gap. Use
@@ -58,6 +61,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     },
     force: { kind: 'bool', usage: OVERRIDES.restore },
     'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
+    'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveCredentials },
     'dry-run': { kind: 'bool', usage: 'Show what would be restored, and change nothing.' },
     ...yesFlag,
   }),
@@ -74,6 +78,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       force,
       dry_run,
       ...keepKeysField,
+      ...(call.flags['revive-credentials'] && { revive_credentials: true }),
       ...(await sourceIn(call, client, from, at)),
     };
     const point = file
@@ -128,9 +133,8 @@ function doneText({ program }: BaseCall, restored: BackupRestored, force: boolea
     ...(force && !isReplaced
       ? ['The unseal keys of the restore point are valid again, even if a later rekey replaced them.']
       : []),
-    'Tokens and other credentials that were revoked after the restore point are valid again.',
-    ...(isReplaced
-      ? []
-      : [`"${program} operator dr put-back" lists the later writes, and puts back those that you select.`]),
+    isReplaced
+      ? 'Tokens and other credentials that were revoked after the restore point are valid again.'
+      : `"${program} operator dr put-back" lists the later writes, and puts back those that you select.`,
   ].join('\n');
 }
