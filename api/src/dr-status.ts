@@ -96,6 +96,8 @@ export type SecondaryStatus = CommonStatus &
     readonly primary_merkle_root: string | null;
     /** The primary was demoted and has sent its last WAL entry. */
     readonly primary_sealed: boolean;
+    /** Absent until the primary has reported it, which 0.5.0 and earlier do not. */
+    readonly durability_mode?: DurabilityModeStatus;
     /** Why the primary refused the last connection. `replaced`: it is fenced. Absent up to 0.4.0. */
     readonly link_refusal: 'busy' | 'rejected' | 'revoked' | 'replaced' | null;
     readonly lag_records: number | null;
@@ -155,8 +157,19 @@ export type SyncStatus = {
   readonly sync_seconds_left?: number | null;
 };
 
-/** The status of the write lease and of synchronous mode. An option that is off has no field. */
+/** How a primary acknowledges the writes to mounts that have no durability of their own. */
+export type DurabilityModeStatus = {
+  readonly mode: 'async' | 'semi-sync' | 'sync';
+  readonly since: string;
+  /** On a secondary: when the primary last reported this. It may have continued asynchronously afterwards. */
+  readonly as_of?: string;
+  readonly summary: string;
+};
+
+/** The status of durability and of the write lease. An option that is off has no field. */
 export type SafetyStatus = {
+  /** Absent on a fenced primary, which acknowledges nothing. */
+  readonly durability_mode?: DurabilityModeStatus;
   readonly write_lease?: WriteLeaseStatus;
   readonly durability?: DurabilityStatus;
   readonly safety_suspended?: SuspensionStatus;
@@ -223,6 +236,8 @@ export type PromotionStatus = {
   readonly stranded_records: number | null;
   /** How many of the stranded WAL entries the former primary still keeps. */
   readonly stranded_records_kept: number | null;
+  /** After an unplanned promotion: the mode that the former primary last reported. */
+  readonly durability_mode?: DurabilityModeStatus;
   /** This cluster was a warm standby. */
   readonly source?: SourcePromotion;
 };

@@ -1,6 +1,7 @@
 /** The responses of the readiness check and of the four DR workflows. Times are RFC 3339; null is unknown. */
 import type { AutomaticFailover } from './auto-failover.ts';
 import type { Code } from './conditions/table.ts';
+import type { DurabilityModeStatus } from './dr-status.ts';
 import type { HookDelivery, PublicAddressCheck } from './hooks.ts';
 import type { SourcePromotion } from './warm-standby.ts';
 
@@ -145,6 +146,8 @@ export type Report = {
   readonly gap_ms: number | null;
   readonly skipped: readonly string[];
   readonly missing: MissingWrites | null;
+  /** After an unplanned promotion: the mode that the former primary last reported, and what it means for the loss. */
+  readonly durability_mode?: DurabilityModeStatus;
   /** This cluster was a warm standby. */
   readonly source?: SourcePromotion;
   readonly steps: readonly Step[];

@@ -21,6 +21,7 @@ const COUNTERS = [
   'vault.core.requests_shed',
   'vault.ha.rpc.client.forward.errors',
   'vault.replication.dr.key_uses_refused',
+  'vault.replication.dr.semi_sync_timeouts',
   'vault.replication.dr.writes_refused',
   'vault.replication.dr.writes_unconfirmed',
   'vault.storage.repaired_entries',

@@ -127,6 +127,8 @@ type DrFacts = {
   /** Since when the primary has not responded (RFC 3339); undefined while it responds. */
   readonly lagUnknownSince: string | undefined;
   readonly lagSeconds: number | undefined;
+  /** How the primary acknowledges writes, and since when. Empty if it is unknown. */
+  readonly durabilityMode: string;
   readonly lastContact: string | undefined;
   /** The seconds since the last contact, as the server counts them. Older releases report only `lastContact`. */
   readonly secondsSinceContact: number | undefined;
@@ -279,6 +281,7 @@ export function parseDr(json: Unchecked<StatusFields>): DrStatus {
     lagRecords: number(json.lag_records),
     lagUnknownSince: text(json.lag_unknown_since) || undefined,
     lagSeconds: number(json.lag_seconds),
+    durabilityMode: text(object(json.durability_mode)?.['summary']),
     lastContact: text(json.last_contact) || undefined,
     secondsSinceContact: number(json.seconds_since_contact),
     primarySealed: json.primary_sealed === true,

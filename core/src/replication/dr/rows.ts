@@ -10,6 +10,7 @@ import type { Certificates } from '../link/enroll/certificates.ts';
 import type { StoredCertificate, StoredKeyPair } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
+import type { DurabilityMode } from './safety/semi-sync.ts';
 import type { Source, SourceEnd } from './source/rows.ts';
 import type { FailoverSettings } from './witness/settings.ts';
 
@@ -215,6 +216,9 @@ export function isOtherPrimary(before: Link | undefined, next: Link | undefined)
 
 export const DISABLED: RoleRow = { mode: 'disabled' };
 
+/** The mode that a primary reported for this secondary at `asOf`. Both times are by the primary's clock. */
+export type ReportedMode = DurabilityMode & { readonly asOf: number };
+
 /** A secondary's last known state of its primary, stored so that it survives a restart. */
 export type Contact = {
   /** Wall clock of the last frame from the primary, ms since 1970. */
@@ -234,6 +238,7 @@ export type Contact = {
   readonly software?: string | undefined;
   /** The `host:port` of the last contact. */
   readonly address?: string | undefined;
+  readonly durability?: ReportedMode | undefined;
 };
 
 /** The record of this cluster's last promotion (R13). */
@@ -250,6 +255,8 @@ export type Promotion = {
   readonly planned: boolean;
   /** WAL entries that the old primary had announced and that this cluster lacks. */
   readonly knownLost: number;
+  /** Only after an unplanned promotion. */
+  readonly durability?: ReportedMode | undefined;
   readonly forced: boolean;
   /** This cluster had no WAL entry of its primary's epoch, so its WAL index may belong to a diverged history. */
   readonly lackedEpoch?: true;

@@ -96,6 +96,18 @@ test('a DR failover of a secondary that has only followed its primary strands no
   assert.deepEqual(await b.vault.core.replication.strandedSets(), []);
 });
 
+test('by default a forwarded write waits for DR, and no secondary gets it before its writer stops waiting', async () => {
+  const { regions, a, b, c, clock } = await guarded({});
+  const forward = (value: string) => b.write('kv/data/app', { data: { value } });
+  assert.match(String((await regions.settle(forward('first'))).durability), /^remote:1; mode=semi-sync/);
+  regions.network.hold(a.address, c.address);
+  const written = forward('unconfirmed');
+  await clock.advance(500);
+  assert.deepEqual([await get(a, 'app'), await get(b, 'app')], ['unconfirmed', 'first']);
+  assert.match(String((await regions.settle(written)).durability), /^local; mode=async/);
+  assert.equal(await get(b, 'app'), 'unconfirmed');
+});
+
 test('in synchronous mode a secondary gets a write after its outcome, and a key only after DR has it', async () => {
   const { regions, a, b, c, clock } = await guarded({ durability: 1, durabilityTimeoutMs: 3000 });
   const version = async () => (await b.read('transit/keys/k')).at('data.latest_version');

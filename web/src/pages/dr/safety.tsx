@@ -101,7 +101,7 @@ function durabilityFinding({
   required_secondaries,
   following,
 }: DurabilityStatus): Finding {
-  const reason = `${level === 'local' ? 'Writes to synchronous mounts' : 'Writes'} wait until ${secondaries(required_secondaries)} stored them on disk. In sync: ${listText(following) || 'none'}.`;
+  const reason = `${level.startsWith('remote') ? 'Writes' : 'Writes to synchronous mounts'} wait until ${secondaries(required_secondaries)} stored them on disk. In sync: ${listText(following) || 'none'}.`;
   return { state: STATES[state], title: 'Synchronous mode', reason };
 }
 

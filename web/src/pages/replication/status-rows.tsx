@@ -25,6 +25,15 @@ export function StatusRows({
           value: <code>{dr.setId}</code>,
           help: 'The same on all clusters of the set.',
         },
+        ...(dr.durabilityMode === ''
+          ? []
+          : [
+              {
+                term: 'Replication',
+                value: dr.durabilityMode,
+                help: 'While it is semi-synchronous, a write is acknowledged once the DR secondary has it on disk.',
+              },
+            ]),
         ...more,
         ...(isCompared
           ? []

@@ -27,7 +27,8 @@ export const drSafety = command({
 Usage: {program} operator dr safety [options] [MOUNT...]
 
   With a write lease or synchronous replication, a primary refuses writes
-  while its secondaries are unreachable. Show the state of both:
+  while its secondaries are unreachable. By default it continues without
+  them. Show the mode of replication, and the state of both options:
 
       $ {program} operator dr safety
 
@@ -68,10 +69,11 @@ Usage: {program} operator dr safety [options] [MOUNT...]
   },
 });
 
-/** Returns table rows for the write lease, synchronous replication and their suspension, as far as `status` reports them. */
+/** Returns table rows for the mode of replication, the write lease and a suspension, as far as `status` reports them. */
 export function safetyRows(status: ReportedStatus): [string, string][] {
   const { write_lease, durability, safety_suspended, promotion_wait_ms: waitMs = 0 } = status;
   const rows: [string, string][] = [];
+  if (status.durability_mode) rows.push(['Replication', textOf(status.durability_mode.summary)]);
   if (write_lease) rows.push(['Write Lease', leaseText(write_lease)]);
   if (durability) rows.push(['Synchronous Mode', durabilityText(durability)]);
   if (safety_suspended) rows.push(['Suspended', suspensionText(safety_suspended)]);

@@ -270,6 +270,7 @@ function describePromotion(
     planned: isPlanned(head, contact),
     knownLost: announced === undefined ? 0 : Math.max(0, announced - head.index),
     forced,
+    durability: forced || isPlanned(head, contact) ? undefined : contact?.durability,
     ...(lackedEpoch && { lackedEpoch }),
     ...(versionOf(contact?.software ?? '') === '0.1.0' && { formerIgnoresRekeys: true }),
   };

@@ -1,7 +1,7 @@
 /** Tests semi-synchronous replication, with complete servers. A request that is not settled gets no time to wait. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Answer, type Site, Sites } from '../../../testing/sites.ts';
+import { type Answer, DR, OPERATION_TOKEN, type Site, Sites } from '../../../testing/sites.ts';
 import { SEMI_SYNC_TIMEOUT_MS } from './semi-sync.ts';
 
 const CONFIRMED = /^remote:1; mode=semi-sync; since=\d{4}-.*Z$/;
@@ -145,4 +145,60 @@ test('a write waits for every secondary that is caught up, and the loss of one l
   assert.match(String((await sites.settle(put(a))).durability), CONFIRMED);
   assert.match(String((await put(a)).durability), CONFIRMED);
   assert.equal(head(b), head(a));
+});
+
+test('the status of both sites and the gauges show the mode, and since when', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const gauge = (name: string) => sites.env.metrics.value(`vault.replication.dr.${name}`);
+  const since = await a.status('durability_mode.since');
+  for (const site of [a, b]) {
+    assert.equal(await site.status('durability_mode.mode'), 'semi-sync');
+    assert.equal(await site.status('durability_mode.since'), since);
+  }
+  assert.ok((await put(a)).durability?.endsWith(`since=${since}`));
+
+  await sites.part(a, b);
+  const heard = await b.status('durability_mode.as_of');
+  // The sites share their metrics.
+  await b.vault.close();
+  await clock.advance(10_000);
+  assert.match(String(await a.status('durability_mode.summary')), /^asynchronous since /);
+  assert.ok(Date.parse(String(await a.status('durability_mode.since'))) >= Date.parse(String(heard)));
+  assert.equal(gauge('semi_synchronous'), 0);
+  assert.ok(Number(gauge('durability_mode_seconds')) >= 5);
+});
+
+test('the other settings report their own modes', async () => {
+  const local = await Sites.pair({ durability: 0 });
+  const { a, b } = await Sites.pair({ durability: 1 });
+  const modes = (...all: Site[]) => Promise.all(all.map((site) => site.status('durability_mode.mode')));
+  assert.deepEqual(await modes(local.a, local.b, a, b), ['async', 'async', 'sync', 'sync']);
+  await a.write(`${DR}/safety/suspend`);
+  assert.deepEqual(await modes(a), ['async']);
+});
+
+test('the report of a failover names the last known mode, and does not vouch for the time after it', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await put(a, 'kept');
+  await sites.inSync(a, b);
+  const silentFrom = clock.now();
+  sites.network.hold(a.address, b.address);
+  await sites.settle(put(a, 'lost'));
+  sites.network.cut(a.address, b.address);
+  await clock.advance(5000);
+  await b.vault.core.replication.storeOperationToken(OPERATION_TOKEN);
+  const report = await sites.settle(b.write(`${DR}/failover`, { force: true }, OPERATION_TOKEN));
+  assert.deepEqual(
+    [(await b.read('kv/data/kept')).status, (await b.read('kv/data/lost')).status],
+    [200, 404],
+  );
+  assert.equal(report.at('data.durability_mode.mode'), 'semi-sync');
+  assert.ok(Date.parse(report.text('data.durability_mode.as_of')) <= silentFrom);
+  assert.match(
+    report.text('data.text'),
+    /Replication +semi-synchronous since .* unless it had stopped waiting/,
+  );
+  assert.match(report.text('data.missing.summary'), /may be missing/);
+  assert.equal(await b.status('last_promotion.durability_mode.mode'), 'semi-sync');
+  assert.equal(await b.status('durability_mode.mode'), 'async');
 });

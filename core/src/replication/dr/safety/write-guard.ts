@@ -134,6 +134,11 @@ export class WriteGuard {
     return this.settings.durability === 'semi-sync' && this.#isPrimary();
   }
 
+  /** Whether this is a primary that is not fenced. */
+  get hasMode(): boolean {
+    return this.#deps.store.role() === 'primary';
+  }
+
   /** On a primary: the mode of the mounts that have no durability of their own, for the secondary `id` or for the cluster. */
   mode(id?: string): DurabilityMode {
     // This also lets an idle secondary return, for key material too.

@@ -129,6 +129,7 @@ export function isSaveDue(
   if (contact === undefined || contact === saved) return false;
   if (state !== 'stream-wals' || saved?.complete === undefined || contact.head.hash !== saved.head.hash)
     return true;
+  if (contact.durability?.since !== saved.durability?.since) return true;
   return contact.time < saved.time || contact.time - saved.complete >= idleMs;
 }
 

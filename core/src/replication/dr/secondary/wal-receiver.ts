@@ -23,6 +23,7 @@ import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { GrantResult, Pong } from '../protocol/heartbeat.ts';
 import type { Records, Rotation } from '../protocol/stream.ts';
+import type { ReportedMode } from '../rows.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
 import { adoptKeysOver } from './adopt-keys.ts';
 import { catchUp } from './catch-up.ts';
@@ -52,6 +53,7 @@ export class WalReceiver implements Receiver, FrameHandler {
   #onSameLog = false;
   /** The primary has announced its demotion. If it is promoted again, that is learned on another connection. */
   #primaryDemoted = false;
+  #durability: ReportedMode | undefined;
 
   /** `helloMonotonic` is a time before the hello was sent. */
   constructor(context: FollowerContext, dialled: Dialled, helloMonotonic: number, parent: Signal) {
@@ -178,6 +180,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       primaryTime: pong.time,
       monotonic: env.clock.monotonic() - roundTripMs,
     });
+    this.#durability = pong.durability && { ...pong.durability, asOf: pong.time };
     this.#noteContact(pong.head);
     this.#ledger.inbox?.throwDivergence();
     this.#checkRoot(pong.head);
@@ -272,6 +275,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       address: this.#dialled.address,
       equal: matches ? { time: now, index: head.index } : previous?.equal,
       software: this.#software,
+      durability: this.#primaryDemoted ? undefined : this.#durability,
     };
     tracker.recordContact(contact, fresh);
   }

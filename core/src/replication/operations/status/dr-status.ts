@@ -65,6 +65,7 @@ import { versionOf } from '../../link/program.ts';
 import { timeOrNull } from '../../skeleton/words.ts';
 import { rateOf } from '../../sync/progress.ts';
 import { shownRoot } from '../../sync/shown-root.ts';
+import { reportedModeStatus } from '../facts/durability-mode.ts';
 import { isCountPending, strandedKept } from '../facts/former-primary.ts';
 import { canaryAgeMs, lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
@@ -163,6 +164,7 @@ function promotionView(promotion: Promotion | undefined): PromotionStatus | null
     known_lost_records: knownLost(promotion) ?? null,
     stranded_records: promotion.strandedRecords ?? null,
     stranded_records_kept: strandedKept(promotion) ?? null,
+    ...(promotion.durability && { durability_mode: reportedModeStatus(promotion.durability) }),
     ...(promotion.source && { source: sourcePromotion(promotion.source) }),
   };
 }
@@ -263,6 +265,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     primary_announced_index: announced?.index ?? null,
     primary_merkle_root: announced === undefined ? null : shownRoot(announced.root),
     primary_sealed: view.contact?.sealed ?? false,
+    ...(view.contact?.durability && { durability_mode: reportedModeStatus(view.contact.durability) }),
     link_refusal: view.refused ?? null,
     lag_records: lagRecords(facts) ?? null,
     lag_unknown_since: timeOrNull(lagUnknownSince(facts)),

@@ -71,6 +71,8 @@ export class Gauges {
     await this.#jobs.stop();
     this.#publish({ ...NOT_A_SECONDARY, ...primaryGauges(undefined), ...promotionGauges(undefined) });
     this.#publish({
+      semi_synchronous: undefined,
+      durability_mode_seconds: undefined,
       write_lease_held: undefined,
       durability_required: undefined,
       durability_following: undefined,
@@ -91,7 +93,7 @@ export class Gauges {
     const { mode } = snapshot.row;
     const isSecondary = mode === 'secondary' || mode === 'bootstrapping';
     publishVaultGauges(deps.env.metrics, snapshot);
-    this.#publish(await safetyGauges(guard, mode === 'primary'));
+    this.#publish(await safetyGauges(guard, mode === 'primary', snapshot.now));
     this.#publish(isSecondary ? secondaryGauges(snapshot, this.#readiness.host.results()) : NOT_A_SECONDARY);
     this.#publish(primaryGauges(mode === 'primary' ? await this.#protection() : undefined));
     const promotion = mode === 'bootstrapping' ? undefined : await deps.barrier.read(lastPromotion);
@@ -160,10 +162,13 @@ function publishVaultGauges(metrics: Metrics, { row, ledger }: DrSnapshot): void
   if (row.mode === 'secondary') metrics.gauge('vault.replication.fsm.last_remote_wal', index);
 }
 
-async function safetyGauges(guard: WriteGuard, isPrimary: boolean): Promise<GaugeValues> {
+async function safetyGauges(guard: WriteGuard, isPrimary: boolean, now: number): Promise<GaugeValues> {
   const required = isPrimary ? await guard.mostWanted() : 0;
   const lease = guard.lease();
+  const current = guard.hasMode ? guard.mode() : undefined;
   return {
+    semi_synchronous: current && guard.isSemiSynchronous ? Number(current.mode === 'semi-sync') : undefined,
+    durability_mode_seconds: current && Math.max(0, Math.round((now - current.since) / 1000)),
     write_lease_held: lease && Number(lease.grants.length >= lease.required),
     durability_required: required === 0 ? undefined : required,
     durability_following: required === 0 ? undefined : guard.following().length,

@@ -7,12 +7,14 @@ import type { DurabilityStatus, SafetyStatus, WriteLeaseStatus } from '@holdfast
 import { rfc3339 } from '../../../base/time.ts';
 import { durabilityText } from '../../../model/mounts/durability.ts';
 import type { WriteGuard, WriteLease } from '../../dr/safety/write-guard.ts';
+import { modeStatus } from '../facts/durability-mode.ts';
 
 export async function safetyStatus(guard: WriteGuard): Promise<SafetyStatus> {
   const required = await guard.mostWanted();
   const lease = guard.lease();
   const suspension = guard.suspension();
   return {
+    ...(guard.hasMode && { durability_mode: modeStatus(guard.mode()) }),
     ...(lease && { write_lease: leaseStatus(lease) }),
     ...(required > 0 && { durability: await durabilityStatus(guard, required) }),
     ...(suspension && {

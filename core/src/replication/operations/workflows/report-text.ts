@@ -9,6 +9,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import type { Peer, Promotion } from '../../dr/rows.ts';
 import { stepsAfterStandby } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
+import { modeAtFailover } from '../facts/durability-mode.ts';
 import { clusterView } from '../facts/peers.ts';
 import { sourcePromotion } from '../facts/source.ts';
 import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
@@ -107,6 +108,9 @@ export function reportOf(run: WorkflowRun, present: CurrentState): Report {
         : Math.max(0, Math.round(finished - servedUntil)),
     skipped: run.skipped,
     missing,
+    ...(run.promotion?.durability && {
+      durability_mode: modeAtFailover(run.promotion.durability, clusterNameOf(run.other)),
+    }),
     ...(run.promotion?.source && { source: sourcePromotion(run.promotion.source) }),
     steps: stepViews(run, CURRENT_STEP[state]),
     ...(hooks.length > 0 && { hooks }),
@@ -343,6 +347,7 @@ function textOf(run: WorkflowRun, report: Omit<Report, 'text'>): string {
     ['Started by', run.orderedBy],
     ...(run.claim ? automaticRows(run, run.claim) : []),
     ['Downtime', report.gap_ms === null ? undefined : downtimeText(run, took(report.gap_ms))],
+    ['Replication', report.durability_mode?.summary],
     ['Missing', report.missing?.summary],
     ['Public name', report.public_address?.summary],
     ['Error', report.error],
