@@ -578,11 +578,13 @@ for (const closed of ['shop/sys/mounts/secret', 'sys/namespaces/shop']) {
   test(`a grant waits for the lost deletion of a secret, also if ${closed} was deleted afterwards`, async () => {
     const { list } = await failover({
       before: (a) => a.write('shop/secret/gone', { v: 1 }),
-      async lost(a) {
+      async lost(a, world) {
         await policy(a, 'first', 'shop/*');
         await a.send('delete', 'shop/secret/gone');
         await policy(a, 'second', 'shop/*');
-        await a.send('delete', closed);
+        // The purge is then the last change of the secret, and hides its deletion.
+        await a.write('shop/secret/gone', { v: 2 });
+        await world.remove(a, closed);
       },
     });
     assert.deepEqual(policyStates(await list('state')), ['first ready', 'second conflict']);

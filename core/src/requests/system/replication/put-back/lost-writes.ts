@@ -129,8 +129,8 @@ export async function lostWrites(
       return collectionsOf(ruling).length > 0 || rules.isRelated(owner, key);
     },
     each: (change, record) => collected.add(collectionsOf(rulingOf(change)), change, record),
-    sees({ ops, time }) {
-      for (const uuid of removedBy(ops)) disabled.set(uuid, time);
+    sees({ ops, index }) {
+      for (const uuid of removedBy(ops)) disabled.set(uuid, index);
       // A recovery schedules the deletion of its mount at its start, and cancels that at its end.
       for (const uuid of deletionsEndedBy(ops))
         if (lostUuids.has(uuid) && !disabled.delete(uuid)) halfRecovered.add(uuid);
@@ -198,7 +198,9 @@ export async function lostWrites(
         (last, one) => Math.max(last, one.index ?? 0),
         stranded.set.from,
       ),
-      isCollateral: time >= (disabled.get(uuid) ?? Number.POSITIVE_INFINITY),
+      isCollateral: walPoints.some(
+        ({ index = 0 }) => index >= (disabled.get(uuid) ?? Number.POSITIVE_INFINITY),
+      ),
     };
   })) {
     const placed = await locationOf(core, origins, write);

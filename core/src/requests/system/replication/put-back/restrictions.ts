@@ -102,7 +102,7 @@ async function findCredentials(
   { recovered }: MountWrites,
 ): Promise<void> {
   const endings = new Endings(tokenDeps(core));
-  /** When the set disabled a mount, by its uuid. */
+  /** The WAL index at which the set disabled a mount, by its uuid. */
   const disabled = new Map<string, number>();
   const changes = await lostChanges(core, stranded, {
     recovered,
@@ -110,16 +110,16 @@ async function findCredentials(
       owner?.mount === SYSTEM_MOUNT ? endings.concern(key) : Boolean(owner?.backend?.revived),
     sees(record) {
       endings.see(record);
-      for (const uuid of removedBy(record.ops)) disabled.set(uuid, record.time);
+      for (const uuid of removedBy(record.ops)) disabled.set(uuid, record.index);
     },
   });
   for (const { here } of recovered) disabled.delete(here.uuid);
   const pace = paceOf(core.env);
   for (const change of changes) {
     await pace();
-    const { owner, key, time } = change;
+    const { owner, key, index = 0 } = change;
     // A restore is often used to undo a mistaken disable, which must not empty that mount again.
-    if ((time ?? 0) >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
+    if (index >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = owner.backend?.revived;
     const mark = markKey(core, stranded.set.id, keyOfOwner(owner, key));
     await recordFinding(core, findings, change, async (tx) => {

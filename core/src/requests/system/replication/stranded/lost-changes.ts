@@ -13,7 +13,7 @@ import { ROOT as IDENTITY, LOCAL_ROOT as LOCAL_IDENTITY } from '../../../../mode
 import type { Backend } from '../../../../model/logical/backend.ts';
 import type { PutBackContext } from '../../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../../model/logical/lost-writes.ts';
-import { isPurgeStep } from '../../../../model/mounts/deletions.ts';
+import { isPurgeStep, removedBy } from '../../../../model/mounts/deletions.ts';
 import { MIGRATION_KEY } from '../../../../model/mounts/layout.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
@@ -217,6 +217,7 @@ async function folded(
   const changes = new Map<string, LostChange>();
   let bytes = 0;
   let isPurge = false;
+  const disabled = new Set<string>();
   let isByLogin = false;
   // The former primary may have made a write after the promotion, and its clock may be ahead.
   const promotion =
@@ -245,6 +246,8 @@ async function folded(
       throw new Fault('the keys of this cluster do not open it');
     const before = changes.get(keyHere);
     if (before !== undefined && record === undefined) return;
+    // The disable of an auth method waits for an operator, so its purge must not hide an earlier revocation.
+    if (disabled.has(uuid) && before?.was && owner.mount.table === 'auth' && value === undefined) return;
     const was = before?.was ?? replaced;
     const small = (value?.length ?? 0) <= FIRST_BYTES_MAX ? value : undefined;
     const { first, firstIndex } = before ?? { first: small, firstIndex: record?.index };
@@ -275,6 +278,7 @@ async function folded(
   for await (const record of walEntriesIn(rows, set)) {
     sees?.(record);
     isPurge = isPurgeStep(record.ops);
+    for (const uuid of removedBy(record.ops)) disabled.add(uuid);
     isByLogin = record.ops.some(({ key, value, was }) => key.startsWith(TOKEN_PREFIX) && value && !was);
     for (const op of writesIn(record))
       await foldOperation(op, op.was === undefined ? '' : toHex(op.was), record);

@@ -323,6 +323,25 @@ test('a lost disable of an auth method waits for an operator, takes no user alon
   assert.equal((await drop(sites, a)).status, 204);
 });
 
+test('a revocation is applied although its auth method was disabled in the same millisecond, and then purged', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const login = async (password: string) =>
+    (await sites.settle(b.send('update', 'auth/people/login/ann', { password }))).status;
+  await a.write('sys/auth/people', { type: 'userpass' });
+  await sites.settle(a.write('auth/people/users/ann', { password: 'leaked' }));
+  await a.write('auth/people/users/left', hashOf('a'));
+  await sites.part(a, b);
+  await sites.settle(a.write('auth/people/users/ann/password', hashOf('b')));
+  await a.send('delete', 'auth/people/users/left');
+  await a.send('delete', 'sys/auth/people');
+  await clock.advance(2000);
+  await b.operate('promote');
+  assert.equal(await login('leaked'), 200);
+  await rejoin(sites, b, a);
+  assert.equal(await login('leaked'), 400);
+  assert.deepEqual((await b.send('list', 'auth/people/users')).at('data.keys'), ['ann']);
+});
+
 test('a set with the only copy of a key is kept until the key is back, and then dropped by itself', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   await a.write('sys/mounts/transit', { type: 'transit' });
