@@ -80,7 +80,7 @@ const SOURCE = {
   lineage: {
     type: 'string',
     pasted: true,
-    description: 'Chooses among unrelated clusters that share the destination.',
+    description: 'Chooses among clusters that share the destination, and are unrelated or have parted.',
   },
 } as const satisfies Record<string, Field>;
 

@@ -3,7 +3,7 @@ import { declare } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { DR_OPERATION } from './sys-states.ts';
 
-/** A cluster keeps its drill records when it is promoted. */
+/** Drill records are replicated. */
 const IN_BOTH_ROLES = {
   access: 'token',
   onDrSecondary: 'dr-operation',
@@ -85,7 +85,8 @@ export const sysDrillRecord = declare({
   backend: 'sys',
   path: 'replication/dr/drill/record/{id}',
   synopsis: 'Returns the signed record of a drill.',
-  description: 'The cluster that ran the drill keeps its record.',
+  description:
+    'Every cluster of the DR replication set has it. The ID of any other report gives the record of that one.',
   fields: { id: { type: 'string', in: 'path', description: 'ID of the drill.' } },
   operations: { read: { summary: 'Read the record.', ...IN_BOTH_ROLES } },
 });

@@ -124,9 +124,9 @@ stranded set. A fenced primary also accepts its own tokens. ${REPEATABLE}`,
 export const sysReplicationDrReports = declare({
   backend: 'sys',
   path: 'replication/dr/reports',
-  synopsis: 'Lists the reports of failover, switchover, failback and follow.',
-  description:
-    'Returns the last 64 runs on this cluster in "reports", newest first. The report of a running operation shows its progress.',
+  synopsis: 'Lists the reports of role changes, restores, rebuilds and drills.',
+  description: `Returns every report of the replication set in "all", newest first, each with its "report_id". "reports" has the last 64 role
+changes of this cluster in full. The report of a running operation shows its progress.`,
   fields: {},
   operations: { read: { summary: 'List the reports.', ...STATUS } },
 });
@@ -137,7 +137,15 @@ export const sysReplicationDrReport = declare({
   synopsis: 'Shows one report.',
   description: `Returns the "state" ("running", "waiting", "interrupted", "abandoned" or "done"), a "summary", any "error", the times
 "started" and "finished", the "steps", and the write downtime "gap_ms". "missing" describes the writes that this cluster lacks,
-"next" lists what to do, and "text" is the whole report as plain text.`,
-  fields: { id: { type: 'string', in: 'path', description: 'Number of the report, or "latest".' } },
+"next" lists what to do, and "text" is the whole report as plain text. A report of another cluster, a restore or a drill has
+only the fields of the list, and "text". With a token, "record", "signature" and "public_key" are the signed form.`,
+  fields: {
+    id: {
+      type: 'string',
+      in: 'path',
+      description:
+        'ID of the report, or the number of a role change of this cluster, or "latest" for its last one.',
+    },
+  },
   operations: { read: { summary: 'Show a report.', ...STATUS } },
 });

@@ -15,8 +15,9 @@ export function archiveOf(
   cluster: Pick<BackupDeps, 'env' | 'barrier' | 'config' | 'replication' | 'identity'>,
   write: (info: StateWriteOptions) => AsyncIterable<Bytes>,
   hooks: Partial<Pick<StateWriteOptions, 'paged' | 'ended'>>,
+  kind: 'full' | 'incremental' = 'full',
 ): Archive {
-  const { barrier, config } = cluster;
+  const { barrier, config, replication } = cluster;
   let summary: ArchiveSummary | undefined;
   return {
     state: write({
@@ -24,7 +25,10 @@ export function archiveOf(
       env: cluster.env,
       software: config.version,
       rootKeyId: () => rotatedKeyIdOf(barrier.ledger),
-      own: () => cluster.replication.ownEntries(),
+      own: async () => [
+        ...(await replication.ownEntries()),
+        ...(await replication.reports.archived(kind === 'incremental')),
+      ],
       seal: () => archiveSealOf(barrier.ledger),
       ended(head) {
         const nodeId = config.raftNodeId || (cluster.identity()?.clusterId ?? '');

@@ -226,6 +226,7 @@ export class Archiver {
               return pace();
             },
           },
+          'incremental',
         );
         try {
           this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));

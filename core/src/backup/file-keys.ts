@@ -18,9 +18,12 @@ export class FileKeys {
    */
   readonly #byRootKey = new Map<string | undefined, Keys>();
   #last: Keys = { own: [], wrappedRootKeys: [] };
+  /** The signed reports, which only the full backup has. */
+  #reports: Keys['own'] = [];
 
   /** Adds a file. Call it in the order of the restore. */
   add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
+    if (this.#byRootKey.size === 0) this.#reports = own.filter(({ key }) => key.startsWith(REPORTS_PREFIX));
     this.#last = { own, wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys) };
     this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);
   }
@@ -34,10 +37,7 @@ export class FileKeys {
     const info = stored && rootKeyInfoIn(stored);
     const newest = [info?.id, ...(info?.retired ?? [])].find((id) => this.#byRootKey.has(id));
     const keys = this.#byRootKey.get(newest) ?? this.#last;
-    const full = this.#byRootKey.get(undefined);
-    // Only a full backup has the reports.
-    const reports =
-      keys === full ? [] : (full?.own.filter(({ key }) => key.startsWith(REPORTS_PREFIX)) ?? []);
-    return { ...keys, own: [...keys.own, ...reports] };
+    const own = new Map([...this.#reports, ...keys.own].map((entry) => [entry.key, entry]));
+    return { ...keys, own: [...own.values()] };
   }
 }

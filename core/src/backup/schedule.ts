@@ -27,6 +27,7 @@ import type { ReadListener } from './fill.ts';
 import { formatGap } from './gap.ts';
 import { UNLOADED } from './loaded/rows.ts';
 import { formatMoment } from './moment.ts';
+import { ReportFiles } from './report-files.ts';
 import {
   FULL_REQUESTED_PREFIX,
   RESTORE_TESTS_PREFIX,
@@ -80,6 +81,7 @@ export class Schedule {
   readonly #begun: number;
   readonly #scope = createScope();
   readonly #jobs: Jobs;
+  readonly #reportFiles: ReportFiles;
   readonly #longWork = new Mutex();
   readonly #running = new Set<Running>();
   readonly #last: Partial<Record<BackupTask, Attempt>> = {};
@@ -105,6 +107,7 @@ export class Schedule {
     this.settings = settings;
     this.archiver = new Archiver(deps, settings, this.#scope.signal, (time) => this.#isLost(time));
     this.window = new WindowMonitor(deps, backup, this.archiver, this.#scope.signal);
+    this.#reportFiles = new ReportFiles(deps, settings.file_prefix, () => this.archiver.destination());
     this.#deps = deps;
     this.#name = name;
     this.#begun = deps.env.clock.now();
@@ -280,6 +283,15 @@ export class Schedule {
       this.#inScope(() => this.#refreshCatalog());
     }
     this.#noteShortfall();
+    if (this.#reportFiles.isDue()) {
+      this.#jobs.ifDue({
+        name: 'back up the reports',
+        failure: ['warn', 'could not back up the reports; retrying'],
+        retryMs: [RETRY_MS_MIN, RETRY_MS_MAX],
+        pauseMs: 0,
+        run: () => this.#reportFiles.sync(),
+      });
+    }
     const secondaries = this.#streamingSecondaries();
     this.#hasNewSecondary ||= secondaries.some((id) => !this.#secondaries.includes(id));
     this.#secondaries = secondaries;
@@ -533,11 +545,13 @@ export class Schedule {
   #begin(task: BackupTask, work: (progress: Progress) => Promise<void>): void {
     const running: Running = { task, started: this.#deps.env.clock.now(), progress: 0 };
     const run = () =>
-      this.#jobs.track(`backup ${task}`, () =>
-        work((fraction) => {
+      this.#jobs.track(`backup ${task}`, async () => {
+        await work((fraction) => {
           running.progress = fraction;
-        }),
-      );
+        });
+        // A lifecycle rule may have expired the files of reports, so each full backup checks them.
+        if (task !== 'verify') await this.#reportFiles.sync(task === 'full');
+      });
     this.#running.add(running);
     this.#inScope(async () => {
       while (isInitializing(this.#deps.barrier.ledger))

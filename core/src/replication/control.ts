@@ -34,6 +34,7 @@ import type { Membership, NodeFindings } from './operations/doctor/node.ts';
 import type { ClusterHistory } from './operations/history/history.ts';
 import type { Hooks } from './operations/hooks/hooks.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
+import type { Reports } from './operations/reports/reports.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
 import type { Performance } from './performance/performance.ts';
@@ -102,6 +103,8 @@ export interface ReplicationControl {
   /** Returns the health of the node at `address`, which must belong to the replication set. */
   nodeHealth(address: string): Promise<NodeHealth>;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
+  /** The signed reports of the replication set. */
+  readonly reports: Pick<Reports, 'store' | 'all' | 'archived' | 'collect' | 'digest' | 'find' | 'list'>;
   /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 

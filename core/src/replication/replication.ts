@@ -158,6 +158,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     topology: () => locator.topology(),
     nodeHealth: (address) => locator.nodes.health(address),
     workflows: operations.workflows,
+    reports: operations.reports,
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),
     async demote(cluster = '') {
       if (cluster !== '') checkCluster(selfOf(dr), cluster);

@@ -1,12 +1,12 @@
 /** Runs the drills of this DR secondary, one at a time. A real promotion or a seal cancels a drill and never waits for it. */
-import { DRILL_INTERRUPTED, type DrillCheck, type DrillStatus } from '@holdfast/api/drill';
-import { toBase64 } from '../../base/bytes.ts';
+import { DRILL_INTERRUPTED, type DrillCheck, type DrillStatus, type DrillSummary } from '@holdfast/api/drill';
 import { badRequest } from '../../base/refusal.ts';
 import { goDuration } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
+import { LAST_DRILL_KEY, type LastDrill } from '../../replication/operations/facts/last-drill.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
 import { type BackupDeps, type CopyRequest, type CopyResponse, requireBackupIo } from '../deps.ts';
 import { Drill, type DrillOptions } from './drill.ts';
-import { listRecords, publicKeyOf, storeRecord } from './records.ts';
 
 /**
  * The longest hold: the period in which the operator's programs may send requests to a drill's copy. It is limited because the
@@ -64,11 +64,14 @@ export class Drills {
       step: drill.step,
       percent: Math.floor(100 * drill.progress),
     };
-    return {
-      running: running ?? null,
-      public_key: toBase64(publicKeyOf(this.#deps)),
-      drills: await this.#deps.barrier.read(listRecords),
-    };
+    const { reports } = this.#deps.replication;
+    const own = this.#deps.identity()?.clusterId;
+    const drills = (await reports.all()).flatMap(({ record }): DrillSummary[] => {
+      if ('command' in record || record.cluster_id !== own) return [];
+      const { id, finished, passed, time_to_serve_ms, error } = record;
+      return [{ id, finished, passed, time_to_serve_ms, error }];
+    });
+    return { running: running ?? null, public_key: reports.store.publicKey(), drills };
   }
 
   /** Reopens the audit files of a running drill (SIGHUP). */
@@ -85,12 +88,16 @@ export class Drills {
   }
 
   async #runAndRecord(drill: Drill): Promise<void> {
-    const { env, replication } = this.#deps;
+    const { env, barrier, replication } = this.#deps;
     const log = env.log.named('backup');
     try {
       const record = await drill.run();
-      await storeRecord(this.#deps, record, drill.cancelledFor === undefined);
-      const { id, passed, error, time_to_serve_ms } = record;
+      const { id, finished, passed, error, time_to_serve_ms } = record;
+      const last: LastDrill = { time: Date.parse(finished), passed, timeToServeMs: time_to_serve_ms };
+      // A cancelled drill says nothing about the DR secondary.
+      if (drill.cancelledFor === undefined)
+        await barrier.transact(async (tx) => putJson(tx, LAST_DRILL_KEY, last));
+      await replication.reports.store.add(record);
       const level = passed ? 'info' : 'warn';
       log.write(level, 'drill finished', { id, passed, error, time_to_serve_ms });
       const failure = drill.cancelledFor === undefined ? 'failed' : 'was cancelled';

@@ -1,7 +1,10 @@
-/** The reports that this cluster keeps of its promotions, failovers, switchovers, failbacks and rejoins. */
+/** The reports of the replication set: of its role changes, restores, rebuilds and drills. */
 
+import { sysReplicationDrReport } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Report, ReportStep } from '@holdfast/api/failover';
+import type { ReportEntry, StoredReport } from '@holdfast/api/report';
 import { Link, useSearchParams } from 'wouter';
+import { useTypedRead } from '../../api/use-typed-read.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -15,49 +18,69 @@ import { PURPOSES } from './purposes.ts';
 import { HooksCard, TimelineCard } from './report-cards.tsx';
 import { useReports } from './use-reports.ts';
 
-const TONES: Readonly<Record<Report['state'], Tone>> = {
+const TONES: Readonly<Record<ReportEntry['state'], Tone>> = {
   running: 'info',
   waiting: 'info',
   interrupted: 'danger',
   abandoned: 'neutral',
   done: 'success',
+  failed: 'danger',
 };
 
 export default function Reports() {
   const [search] = useSearchParams();
   const { data, error, loading } = useReports(2_000);
-  const reports = data?.reports ?? [];
+  const { reports = [], all = [] } = data ?? {};
   const requestedId = search.get('id');
   const shown = reports.find(({ id }) => requestedId === null || String(id) === requestedId);
+  const stored = all.find(({ report_id }) => report_id === requestedId);
+  const isCurrent = ({ id }: ReportEntry) => reports.find((own) => own.id === id)?.current ?? true;
   return (
     <ReplicationFrame>
       <ErrorNotice error={error} title="The reports cannot be read" />
       {loading && <Loading what="Loading the reports" />}
-      {data !== undefined && shown === undefined && (
+      {data !== undefined && all.length === 0 && (
         <Empty title="There are no reports">
-          Each report is stored on the cluster that was promoted or rejoined.
+          Each failover, rejoin, restore, rebuild and drill leaves a signed report on both sites.
         </Empty>
       )}
       {shown !== undefined && <OneReport report={shown} />}
-      {reports.some((report) => report !== shown) && (
-        <Table label="All reports" columns={['Report', 'Started', 'State']}>
-          {reports.map(({ id, command, started, state, current, automatic }) => (
-            <tr key={id}>
+      {stored !== undefined && <StoredText key={stored.report_id} id={stored.report_id} />}
+      {all.some(({ id }) => shown === undefined || id !== shown.id) && (
+        <Table label="All reports" columns={['Report', 'Cluster', 'Started', 'State']}>
+          {all.map((entry) => (
+            <tr key={entry.report_id}>
               <td>
-                <Link href={`/dr/reports?id=${id}`}>
-                  {id}: {automatic && 'automatic '}
-                  {command}
+                <Link href={`/dr/reports?id=${entry.id ?? entry.report_id}`}>
+                  {entry.id !== undefined && `${entry.id}: `}
+                  {entry.automatic && 'automatic '}
+                  {entry.command}
                 </Link>
               </td>
-              <td>{utcText(started)}</td>
+              <td>{entry.cluster_name}</td>
+              <td>{utcText(entry.started)}</td>
               <td>
-                <Tag tone={current ? TONES[state] : 'neutral'}>{state}</Tag>
+                <Tag tone={isCurrent(entry) ? TONES[entry.state] : 'neutral'}>{entry.state}</Tag>
               </td>
             </tr>
           ))}
         </Table>
       )}
     </ReplicationFrame>
+  );
+}
+
+/** Shows the report of another cluster, or of a restore or a drill. */
+function StoredText({ id }: { readonly id: string }) {
+  const { data, error } = useTypedRead<StoredReport>(sysReplicationDrReport, { id }, { token: null });
+  if (data === undefined) return <ErrorNotice error={error} title="The report cannot be read" />;
+  return (
+    <Card
+      title={`Report ${id}`}
+      actions={<CopyButton text={data.text} label="Copy report" copied="Report copied!" />}
+    >
+      <pre className="summary-block">{data.text}</pre>
+    </Card>
   );
 }
 

@@ -1,5 +1,6 @@
-/** `operator dr report`: what a promotion, failover, switchover, failback or follow has done. */
+/** `operator dr report`: what a role change, a restore, a rebuild or a drill has done. */
 import type { Report } from '@holdfast/api/failover';
+import type { ReportEntry, ReportList } from '@holdfast/api/report';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
@@ -14,52 +15,70 @@ const HOOKS_WAIT_MS_MAX = 3000;
 
 export const drReport = command({
   name: 'operator dr report',
-  synopsis: 'Shows the report of a failover, switchover, failback or rejoin',
+  synopsis: 'Shows the reports of failovers, restores, rebuilds and drills',
   help: `
-Usage: {program} operator dr report [options] [NUMBER]
+Usage: {program} operator dr report [options] [ID]
 
-  Shows the latest report of this cluster, or the one with the given number:
-  when the role changed, the former primary, any data loss, and the next
-  steps. Only a hardened listener requires a token.
+  Shows the latest role change of this cluster: when it happened, the former
+  primary, any data loss, and the next steps. -list has every report of both
+  sites, also those of restores, rebuilds and drills. Only a hardened listener
+  requires a token. With one, the JSON form has the signed record, which
+  "{program} operator dr drill verify" checks.
 
       $ {program} operator dr report
       $ {program} operator dr report -list
 `,
-  flags: flags({ list: { kind: 'bool', usage: 'List all reports of this cluster.' } }),
+  flags: flags({ list: { kind: 'bool', usage: 'List all reports of the replication set.' } }),
   output: ['format'],
   async run(call) {
     if (call.flags.list) exactly(0, call.args);
     else if (call.args.length > 1) exactly(1, call.args);
     const [id = 'latest'] = call.args;
-    if (!/^(\d+|latest)$/.test(id))
-      throw new Failure(1, 'The argument must be a report number. Use -list to show all reports.');
+    if (!/^(\d[\w-]*|latest)$/.test(id))
+      throw new Failure(
+        1,
+        'The argument must be the ID or number of a report. Use -list to show all reports.',
+      );
     const client = await call.connect();
     if (!call.flags.list)
       return printReport(
         call,
         await orFail('Error reading the report', requestDr<Report>(client, `reports/${id}`)),
       );
-    const { reports } = await orFail(
+    const { reports, all } = await orFail(
       'Error listing the reports',
-      requestDr<{ reports: Report[] }>(client, 'reports'),
+      requestDr<Pick<ReportList, 'reports'> & Partial<ReportList>>(client, 'reports'),
     );
-    if (call.terminal.format !== 'table') return printData(call.terminal, reports);
-    const rows = reports.map((report) => [
-      String(report.id),
-      `${report.command ?? report.verb}${report.automatic ? ' (automatic)' : ''}`,
+    // A server of 0.5.0 or earlier has only its own role changes.
+    const entries: readonly ReportEntry[] =
+      all ??
+      reports.map((one) => ({
+        ...one,
+        report_id: String(one.id),
+        command: one.command ?? one.verb,
+        cluster_name: one.cluster.cluster_name,
+      }));
+    if (call.terminal.format !== 'table')
+      return printData(
+        call.terminal,
+        entries.map((entry) => ({ ...entry, ...reports.find(({ id }) => id === entry.id) })),
+      );
+    const rows = entries.map((report) => [
+      report.report_id,
+      `${report.command}${report.automatic ? ' (automatic)' : ''}`,
       report.state,
       report.summary,
     ]);
     call.terminal.output(
       rows.length === 0
         ? 'This cluster has no reports.'
-        : table([['Number', 'Operation', 'State', 'Summary'], ...rows]),
+        : table([['ID', 'Operation', 'State', 'Summary'], ...rows]),
     );
     return 0;
   },
 });
 
-export function printReport({ terminal }: BaseCall, report: Report): ExitCode {
+export function printReport({ terminal }: BaseCall, report: Pick<Report, 'text'>): ExitCode {
   if (terminal.format !== 'table') return printData(terminal, report);
   terminal.output(report.text);
   return 0;

@@ -30,6 +30,7 @@ export type PrimaryDeps = {
   readonly keys: Pick<KeyGuard, 'wake'>;
   readonly keyProofs?: QuorumSubmissions | undefined;
   readonly sealReport: () => SealReport | undefined;
+  readonly reportsDigest: () => string;
   /** Recovery keys cannot open the data of this replication set. */
   readonly isStrict: () => boolean;
   readonly clusterId: string;

@@ -228,6 +228,7 @@ export class DrPrimaryRole {
       keys,
       keyProofs,
       sealReport: () => sealReportOf(deps.seal),
+      reportsDigest: observer.reportsDigest,
       isStrict: () => isStrict(deps.seal),
       clusterId,
       clusterName,

@@ -144,6 +144,7 @@ export class DrServer {
       leaseAsked: this.sessions.view(id)?.leaseAsked,
       keyProofs,
       sealReport,
+      reportsDigest: this.#deps.reportsDigest,
       isStrict,
       connected: this.#deps.connected,
       confirmed() {

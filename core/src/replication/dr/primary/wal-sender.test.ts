@@ -54,6 +54,7 @@ async function keepsLog(first: Frame): Promise<void> {
     leaseAsked: undefined,
     isStrict: () => false,
     sealReport: () => undefined,
+    reportsDigest: () => '',
     confirmed: () => undefined,
     connected: () => undefined,
     session: new Session(a.env, channelOver(connection, a.env), 'secondary', createScope().signal),

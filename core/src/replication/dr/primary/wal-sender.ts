@@ -77,6 +77,7 @@ export type WalSenderDeps = {
   readonly keyProofs?: QuorumSubmissions | undefined;
   readonly isStrict: () => boolean;
   readonly sealReport: () => SealReport | undefined;
+  readonly reportsDigest: () => string;
   readonly connected: () => void;
   /** The secondary has acknowledged WAL entries or granted the lease. */
   readonly confirmed: () => void;
@@ -338,6 +339,7 @@ export class WalSender implements Sender<SessionView> {
       durability: this.#deps.mode(),
       keyProof: keyProofs?.latest(),
       seal: sealReport(),
+      reports: this.#deps.reportsDigest(),
       verified: this.#verification.answer(ping.verifyRequest),
     });
   }

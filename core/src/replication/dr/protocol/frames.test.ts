@@ -146,6 +146,7 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
       ...WHO,
       successorsAt: ['c:8201'],
       keyProof: { nonce: 'n', time: 3 },
+      reports: '0f3a',
       seal: { type: 'awskms', condition: 'denied' },
     },
   ],

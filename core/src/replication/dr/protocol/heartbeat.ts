@@ -93,6 +93,8 @@ const PONG = frame(12, 'pong', {
   failover: appended(optional(FAILOVER_TERMS), undefined),
   load: appended(optional(LINK_LOAD), undefined),
   durability: appended(optional(DURABILITY_MODE), undefined),
+  /** The digest of the sender's signed reports. */
+  reports: appended(text, ''),
 });
 export type Pong = Of<typeof PONG>;
 

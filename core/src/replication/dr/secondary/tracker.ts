@@ -144,11 +144,15 @@ export class SecondaryTracker {
   }
 
   /** Records the round trip, the link load and the clock skew from a heartbeat reply (a pong). */
-  measured(roundTripMs: number, { time: primaryTime, load }: Pick<Pong, 'time' | 'load'>): void {
+  measured(
+    roundTripMs: number,
+    { time: primaryTime, load, reports }: Pick<Pong, 'time' | 'load' | 'reports'>,
+  ): void {
     // The primary read its clock about half a round trip ago.
     this.#observe({
       roundTripMs,
       load,
+      primaryReports: reports,
       clockSkewMs: Math.round(primaryTime + roundTripMs / 2 - this.#clock.now()),
     });
   }

@@ -1,6 +1,7 @@
-/** `operator dr drill verify`: checks the signature of the record of a drill. */
+/** `operator dr drill verify`: checks the signature of a drill record or another report. */
 
-import { type SignedDrill, signedText } from '@holdfast/api/drill';
+import { signedText } from '@holdfast/api/drill';
+import type { SignedReport } from '@holdfast/api/report';
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
@@ -12,11 +13,13 @@ import { recordText } from './print.ts';
 
 export const drillVerify = command({
   name: 'operator dr drill verify',
-  synopsis: 'Checks the signature of a drill record',
+  synopsis: 'Checks the signature of a drill record or another report',
   help: `
 Usage: {program} operator dr drill verify [options] FILE
 
-  Checks the signature of a drill record. It runs no drill and no restore test.
+  Checks the signature of a drill record, or of a report that was saved with
+  "{program} operator dr report -format=json". It runs no drill and no restore
+  test.
 
   Fetches the public key from a cluster of the replication set. With
   -public-key no server is needed. The exit code is 2 if the signature is
@@ -33,15 +36,19 @@ Usage: {program} operator dr drill verify [options] FILE
   async run(call) {
     const path = exactly(1, call.args);
     const document = await readJsonFile(call.host, path, JSON.parse);
-    const { record, signature }: Partial<SignedDrill> = document?.data ?? document ?? {};
-    if (!record || typeof signature !== 'string') throw new Failure(1, `${path} is not a drill record`);
+    const { record, signature }: Partial<SignedReport> = document?.data ?? document ?? {};
+    if (!record || typeof signature !== 'string')
+      throw new Failure(1, `${path} is not a drill record or a signed report`);
     // The key in the file proves nothing: a forger would put in their own.
     const key =
       call.flags['public-key'] ||
       (await drillStatus(await withOperationToken(await call.connect(), call))).public_key;
     const valid = await isSigned(key, signedText(record), signature);
     if (call.terminal.format !== 'table') printTree(call.terminal, { valid, ...(valid && { record }) });
-    else if (valid) call.terminal.output(`The signature is valid.\n\n${recordText(record)}`);
+    else if (valid)
+      call.terminal.output(
+        `The signature is valid.\n\n${'command' in record ? record.text : recordText(record)}`,
+      );
     if (!valid)
       throw new Failure(
         2,

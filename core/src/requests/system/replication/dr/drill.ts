@@ -8,9 +8,8 @@ import {
   sysDrillVerify,
 } from '@holdfast/api/endpoints/sys-drill';
 import { parseChecks, parseResults } from '../../../../backup/drill/checks.ts';
-import { isSigned, readRecord } from '../../../../backup/drill/records.ts';
 import { fromBase64, toBase64 } from '../../../../base/bytes.ts';
-import { badRequest } from '../../../../base/refusal.ts';
+import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 
@@ -22,7 +21,11 @@ export const drillRoutes = [
     },
   }),
   systemRoute(sysDrillRecord, {
-    read: async ({ core, fields }) => ({ data: await core.store.read((tx) => readRecord(tx, fields.id)) }),
+    read: async ({ core, fields }) => {
+      const data = await core.replication.reports.find(fields.id);
+      if (data === undefined) throw new Refusal(404, 'this cluster has no record of a drill with this id');
+      return { data };
+    },
   }),
   systemRoute(sysDrillRequest, {
     update: async ({ core, fields, request }) => {
@@ -49,7 +52,7 @@ export const drillRoutes = [
   }),
   systemRoute(sysDrillVerify, {
     update: async ({ core, fields }) => ({
-      data: { valid: await isSigned(core, fields.record, fields.signature) },
+      data: { valid: await core.replication.reports.store.isSigned(fields.record, fields.signature) },
     }),
   }),
 ];
