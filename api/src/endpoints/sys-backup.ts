@@ -184,7 +184,7 @@ export const sysBackupRestore = declare({
   path: 'replication/dr/backup/restore',
   synopsis: 'Restores this cluster to a point in time.',
   description: `The server stages the restored data and verifies its Merkle root before it changes anything. Later
-writes are kept as stranded writes. A gap in the files is refused, unless time or file is before it. On a new server,
+writes are kept as stranded writes. Revocations, audit devices, backup settings and key versions stay as they are. A gap in the files is refused, unless time or file is before it. On a new server,
 specify the destination by its fields and set force.`,
   fields: {
     ...SOURCE,
@@ -200,6 +200,7 @@ specify the destination by its fields and set force.`,
       default: false,
       description: OVERRIDES.keepKeys,
     },
+    revive_credentials: { type: 'bool', default: false, description: OVERRIDES.reviveCredentials },
     root_token: {
       type: 'string',
       sensitive: true,

@@ -333,7 +333,7 @@ export class Backups {
     caller: Caller | undefined,
     seal: RestoreOptions['seal'],
   ): Promise<BackupRestored> {
-    const { force, dry_run, keep_keys: keepsKeys } = request;
+    const { force, dry_run, keep_keys: keepsKeys, revive_credentials: revivesCredentials } = request;
     mustChooseKeys(force, keepsKeys);
     const deps = this.#deps;
     const givenKeys = givenKeysOf(deps, request);
@@ -383,7 +383,14 @@ export class Backups {
       await this.#catchUp(archiver, true);
       return read;
     };
-    const restored = await deps.replication.restore({ file, force, keepsKeys, givenKeys, seal });
+    const restored = await deps.replication.restore({
+      file,
+      force,
+      keepsKeys,
+      revivesCredentials,
+      givenKeys,
+      seal,
+    });
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
     const notices = replaced ? [...ofChoice, ...restored.risks] : [];
