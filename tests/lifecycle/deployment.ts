@@ -146,7 +146,8 @@ export class Deployment {
 
   restored({ checkpoint, keys, movingPath, pluginMounts }: Saved): void {
     this.pluginMounts = pluginMounts;
-    this.clients.model.rollBack(checkpoint);
+    if (this.primary.software.isReleased) this.clients.model.rollBack(checkpoint);
+    else this.clients.model.restore(checkpoint);
     this.clients.movingPath = movingPath;
     this.hasRestoredKeys ||= `${keys}` !== `${this.primary.keys}`;
     this.primary.use(keys);

@@ -18,7 +18,7 @@ test('the first read decides a write without a response', () => {
   assert.throws(() => model.saw(SECRET, 'one', 'a-1'), /is one, not absent/);
 });
 
-test('a restore undoes later writes and revocations, and a put-back must repeat them even if it reports an incomplete set', () => {
+test('a failover undoes later writes and revocations, and a put-back must repeat them even if it reports an incomplete set', () => {
   const model = new Model();
   const states = () => [model.statesOf(SECRET), model.statesOf(TOKEN)];
   model.wrote(TOKEN, VALID);
@@ -29,6 +29,19 @@ test('a restore undoes later writes and revocations, and a put-back must repeat 
   assert.deepEqual(states(), [[ABSENT], [VALID]]);
   model.putBack(false);
   assert.deepEqual(states(), [['later'], [ABSENT]]);
+});
+
+test('a restore keeps a later revocation, and a put-back of everything need not repeat a change', () => {
+  const model = new Model();
+  model.wrote(TOKEN, VALID);
+  model.wrote(SECRET, 'earlier');
+  const checkpoint = model.checkpoint();
+  model.wrote(SECRET, 'later');
+  model.wrote(TOKEN, ABSENT);
+  model.restore(checkpoint);
+  assert.deepEqual([model.statesOf(SECRET), model.statesOf(TOKEN)], [['earlier'], [ABSENT]]);
+  model.putBack(true);
+  assert.deepEqual([model.statesOf(SECRET), model.statesOf(TOKEN)], [['earlier', 'later'], [ABSENT]]);
 });
 
 test('a snapshot may have a write of its own step, and none of the next', () => {

@@ -105,6 +105,27 @@ export class Model {
     }
   }
 
+  /** A restore in place, which keeps revocations and key versions. A put-back of everything then adds only the new secrets. */
+  restore(checkpoint: Checkpoint): void {
+    const before = new Map(this.#states);
+    this.rollBack(checkpoint);
+    for (const [holding, present] of before) {
+      const earlier = this.statesOf(holding);
+      const kept = earlier.flatMap((then) => present.flatMap((now) => this.#kept(holding, then, now)));
+      if (`${kept}` !== `${earlier}`) this.#allow(holding, [...new Set(kept)]);
+      if (holding.kind === 'secret' && `${earlier}` !== ABSENT) this.#owed.delete(holding);
+    }
+  }
+
+  /** The states after a restore. If an earlier loss took the holding away, the history may still have its key or revocation. */
+  #kept(holding: Holding, then: string, now: string): readonly string[] {
+    if (holding.kind === 'token') return [now === ABSENT ? ABSENT : then];
+    if (holding.kind === 'ciphertext') return now === ABSENT ? [then, holding.name] : [now];
+    if (holding.kind === 'secret' || then !== VALID) return [then];
+    if (now === REVOKED) return [REVOKED];
+    return this.#past.get(holding)?.includes(REVOKED) ? [VALID, REVOKED] : [VALID];
+  }
+
   /**
    * All stranded sets were put back, and revived credentials revoked. An incomplete set excuses a missing write only if the last
    * loss went back beyond an earlier one.

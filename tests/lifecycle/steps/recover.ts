@@ -60,7 +60,7 @@ export const recover: Step = {
       `${mount}/`,
     );
     await server.command('recover', time, `secret/${name}`);
-    await server.command('recover', time, '-yes', '-missing-only', `secret/${folder}/`);
+    await server.command('recover', time, '-yes', `secret/${folder}/`);
     await server.command('recover', time, group);
 
     assert.partialDeepStrictEqual((await server.must('GET', group)).data, { id, policies: ['payments'] });
