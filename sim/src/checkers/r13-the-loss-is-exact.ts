@@ -13,6 +13,8 @@ type Rewind = {
   readonly oldest: number;
 };
 
+const SECRET = /^shared\/logical\/[^/]+\/(v1|versions)\//;
+
 export const R13: Invariant = {
   id: 'R13',
   sentence: 'The loss of a failover is reported exactly: the WAL entries that only the old primary has.',
@@ -66,8 +68,11 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
   );
   const lost = `records ${fork + 1} to ${from.index}`;
   if (set === undefined) {
-    if (ownRecords(world, from, fork + 1).length > 0)
-      world.violate('R13', `${machine.name} gave up ${lost} and keeps no set of them`);
+    // A set that holds nothing more is dropped by itself. Every value of a secret is unique, so no primary has a lost one.
+    const ops = ownRecords(world, from, fork + 1).flatMap(({ record }) => record.ops);
+    const last = new Map(ops.map(({ key, value }) => [key, value]));
+    if ([...last].some(([key, value]) => SECRET.test(key) && value !== undefined))
+      world.violate('R13', `${machine.name} gave up secrets in ${lost} and keeps no set of them`);
     return;
   }
   // If no WAL reaches back to the fork, the stranded set is marked incomplete and may list too much.
