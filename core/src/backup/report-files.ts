@@ -39,7 +39,7 @@ export class ReportFiles {
       await reports.collect();
       if (!isForced && !this.isDue()) return;
       const digest = reports.digest();
-      const stored = await this.fetch();
+      const stored = await this.adoptMissing();
       const destination = await this.#destination();
       for (const name of await reports.store.names()) {
         const report = stored.has(name) ? undefined : await reports.store.read(name);
@@ -55,7 +55,7 @@ export class ReportFiles {
   }
 
   /** Fetches the reports that this cluster lacks, and returns the names of all at the destination. It writes no file. */
-  async fetch(): Promise<ReadonlySet<string>> {
+  async adoptMissing(): Promise<ReadonlySet<string>> {
     const { env, replication } = this.#deps;
     const { store } = replication.reports;
     const [destination, prefix] = [await this.#destination(), this.#prefix()];
