@@ -97,16 +97,21 @@ test('the restrictions and backup schedules that a crash failover lost are named
   await until('the schedule runs here', async () => readdirSync(folder).some((file) => !files.has(file)));
 });
 
-test('so are the restrictions that a restore undid', async (t) => {
+test('a restore undoes a restriction, but neither auditing nor the uses of a secret ID, unless it is told to', async (t) => {
   const site = await startSite(t, 'a');
   const [log, file] = [join(site.node.folder, 'audit.log'), join(site.node.folder, 'backup.snap')];
-  const snapshot = async (verb: string) =>
-    assert.equal((await site.cli(['operator', 'raft', 'snapshot', verb, file])).status, 0);
+  const snapshot = async (...words: string[]) =>
+    assert.equal((await site.cli(['operator', 'raft', 'snapshot', ...words, file])).status, 0);
+  const login = async () => (await site.call('POST', 'auth/approle/login', LOGIN)).status;
   await open(site);
   await snapshot('save');
   await tighten(site, log);
   await snapshot('restore');
-  await assertTightensAgain(site, log);
+  await site.must('POST', 'pki/issue/web', { common_name: 'any.test' });
+  assert.match(readFileSync(log, 'utf8'), /pki\/issue\/web/);
+  assert.deepEqual([await login(), await login()], [200, 400]);
+  await snapshot('restore', '-revive-credentials');
+  assert.equal(await login(), 200);
 });
 
 test('a secret that followed a lost move returns after the move, or where an administrator says', async (t) => {

@@ -8,6 +8,7 @@ import { Backups } from '../backup/backups.ts';
 import type { BackupDeps, BackupEdge } from '../backup/deps.ts';
 import { Drills } from '../backup/drill/drills.ts';
 import { guardBackups } from '../backup/rekey-guard.ts';
+import { assert } from '../base/assert.ts';
 import type { Bytes } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Memory } from '../base/memory.ts';
@@ -195,7 +196,9 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
       (request) => handleUnlimited(request),
     ),
     async prepareKeeping(restored, options) {
-      const { prepareKeeping } = await import('../requests/system/replication/restore/keep.ts');
+      await handlers.load();
+      const { prepareKeeping } = handlers.current();
+      assert(prepareKeeping !== undefined, 'a node that restores has all its handlers');
       return prepareKeeping(core, restored, options);
     },
     backends: () => core.backends,

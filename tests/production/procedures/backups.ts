@@ -40,7 +40,7 @@ export async function itemWasDeleted(call: OnCall): Promise<void> {
   assert.match(await call.run(primary, `recover -list -time=${time}`), /^apps\/\S+ +secret +deleted /m);
   await call.run(primary, `recover -time=${time} ${kvPath(one)}`);
   assert.deepEqual([(await writers.read(one)).status, (await writers.read(another)).status], [200, 404]);
-  await call.run(primary, `recover -time=${time} -missing-only -yes apps/`);
+  await call.run(primary, `recover -time=${time} -yes apps/`);
 }
 
 export async function goBackInTime(call: OnCall): Promise<void> {
@@ -56,9 +56,7 @@ export async function goBackInTime(call: OnCall): Promise<void> {
   assert.equal((await writers.read(later)).status, 200);
   await call.run(primary, `operator dr backup restore -yes -time=${time}`);
   assert.equal((await writers.read(later)).status, 404);
-  assert.equal((await writers.read(earlier, token)).status, 200);
-
-  await call.run(primary, 'operator dr revived -revoke');
+  assert.equal((await writers.read(earlier)).status, 200);
   assert.equal((await writers.read(earlier, token)).status, 403);
   await call.run(primary, 'operator dr put-back -yes -all');
   for (const { id } of (await call.json(primary, 'operator dr stranded')).sets)

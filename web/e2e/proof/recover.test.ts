@@ -76,8 +76,8 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await visitor.fill(/^New path/, '');
   await visitor.fill('Path in the backup', 'auth/userpass/');
   await visitor.press('Dry run');
-  await visitor.see(/Updated items lose their later changes/);
-  await visitor.page.getByLabel('Recover only what is missing').check();
+  await visitor.see(/Its deletion revoked it/);
+  await visitor.page.getByLabel('Revive deleted users and removed members').check();
   await visitor.press('Dry run');
   for (const text of ['1 item will regain access.', 'Later change kept', 'Created later'])
     await visitor.see(text);

@@ -18,6 +18,8 @@ import {
   type Recovery,
   requireSameName,
 } from '../../model/logical/recovery.ts';
+import type { Json } from '../../model/logical/request.ts';
+import { ifRestored, lastValue, type RestoreKey } from '../../model/logical/restore.ts';
 import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { Password } from './password.ts';
 import { ensureSeed } from './seed.ts';
@@ -33,6 +35,22 @@ export const recoverPassword: RecoverKey = (at, key, value) =>
   at.later.isKnown && !at.later.elsewhere.has(key)
     ? asLastStored(at, key, value)
     : asInSnapshot(at, key, inDoubt(lastStored(at.later, key, value)));
+
+/**
+ * A restore keeps the last password of a static role, whose documents are stored below `roles`. The engine could otherwise set a
+ * replaced one again. The password of a role that was given another account stays behind with that change.
+ */
+export function restoreStaticPassword(roles: string): RestoreKey {
+  const accountOf = (stored: Bytes | undefined) => {
+    const role = stored && parseJsonEntry<Json>(stored);
+    return ['connection', 'username', 'dn'].map((field) => role?.[field]);
+  };
+  return ifRestored(async (at, key, value) => {
+    const role = roles + key.slice('password/static/'.length);
+    if (sameJson(accountOf(await at.view.get(role)), accountOf(await lastValue(at, role))))
+      await at.putBack(key, lastStored(at.later, key, value));
+  });
+}
 
 /**
  * Recovers the mount's secret seed. Passwords derive from it, so a namespace and its copy must not share one: they could compute

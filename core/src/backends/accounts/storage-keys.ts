@@ -1,7 +1,7 @@
 /**
  * Rows of the key table, which says how each storage key of a backend is replicated, put back and recovered. These rows are
  * shared by all backends that manage accounts in an external system. `path` is the API path under which a lost write is reported.
- * A restore keeps none of their passwords: the external system knows which one works, and the engine finds it as after a failover.
+ * A restore sets root credentials back: the external system knows which one works, and the engine finds it as after a failover.
  */
 
 import type { KeyRow } from '../../model/logical/key-table.ts';
@@ -9,7 +9,7 @@ import type { PutBack } from '../../model/logical/lost-writes.ts';
 import { asLastStored } from '../../model/logical/recovery.ts';
 import { DUE, PLANS, SECONDARY_AGENDA } from './agenda.ts';
 import { ROOT_KEY } from './aws-root-key.ts';
-import { asLastConfigured, recoverPassword, recoverSeed } from './recovery.ts';
+import { asLastConfigured, recoverPassword, recoverSeed, restoreStaticPassword } from './recovery.ts';
 import { SEED } from './seed.ts';
 import { EPOCH_KEY } from './upkeep.ts';
 
@@ -50,7 +50,7 @@ export function staticRoleRows(roles: string, rule: PutBack): readonly KeyRow[] 
       class: 'credential',
       putBack: [rule],
       recover: recoverPassword,
-      restore: 'omit',
+      restore: restoreStaticPassword(roles),
     },
   ];
 }

@@ -81,9 +81,14 @@ test('wrong unseal keys get a hint about whose keys a DR secondary takes', async
   assert.match(host.err(), /A DR secondary uses the primary's key shares/);
 });
 
-test('a restore warns that revoked tokens work again', async () => {
+test('a restore warns that revoked tokens work again only if it was of another cluster', async () => {
   const text = await dr('backup restore -yes main', { 'backup/restore': { sealed: false } });
-  assert.match(text, /valid again.*dr revived.*dr put-back/s);
+  assert.match(text, /dr put-back/);
+  assert.doesNotMatch(text, /valid again/);
+  assert.match(
+    await dr('backup restore -yes main', { 'backup/restore': { replaced: true } }),
+    /revoked .* valid again/,
+  );
   assert.match(
     await dr('backup restore -yes -force main', { 'backup/restore': {} }),
     /keys of the restore point are valid again/,

@@ -2,11 +2,20 @@
  * Loads a node's request handlers lazily. They are half of the program's code, so a new process answers health probes before it
  * loads the rest.
  */
+
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
+import type { Keep, KeepOptions } from '../../../replication/dr/deps.ts';
+import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
+import type { Core } from '../core.ts';
 import { createRouter, type Router } from './path-router.ts';
 
-export type Handlers = { readonly backends: readonly Backend[]; readonly routes: readonly Route[] };
+export type Handlers = {
+  readonly backends: readonly Backend[];
+  readonly routes: readonly Route[];
+  /** See `ReplicationDeps.prepareKeeping`. Absent while only the probes are loaded. */
+  readonly prepareKeeping?: (core: Core, restored: BarrierControl, options: KeepOptions) => Promise<Keep>;
+};
 
 export type HandlerSource = Handlers | (() => Promise<Handlers>);
 
@@ -23,7 +32,7 @@ export interface HandlerTable extends Router {
  */
 export function createHandlerTable(probes: readonly Route[], source: HandlerSource): HandlerTable {
   let loader = typeof source === 'function' ? source : undefined;
-  let handlers = typeof source === 'function' ? { backends: [], routes: probes } : source;
+  let handlers: Handlers = typeof source === 'function' ? { backends: [], routes: probes } : source;
   let router = createRouter(handlers.routes);
   return {
     current: () => handlers,

@@ -31,7 +31,7 @@ import { type Comparison, mountsOfNamespace, ownerFor, servedChildren, viewFor }
 import { recordedDeletion } from './deletion-times.ts';
 import { COMPARED, type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
 import { canonicalPath, itemAt, itemTask, recoveryOf } from './item.ts';
-import { STAYS_REVOKED } from './later-changes.ts';
+import { mergeMarkOf, STAYS_REVOKED } from './later-changes.ts';
 import { mountPermit, namespacePermit, type Permit } from './permits.ts';
 import { hasDefaults, settingRecovery } from './settings.ts';
 import { MOUNT_KEEPS, recoverableTuningOf, tuneRecoveryRule } from './system-items.ts';
@@ -263,9 +263,11 @@ async function differenceOf(
       ...found,
       stays: { effect: 'newer', reason: 'It had its defaults then. To get them back, recover this path.' },
     };
+  const isLogin =
+    entry.family?.isLogin && !(await inNamespace(live, now.namespace).get(mergeMarkOf(entry.key)));
   return change === 'created'
     ? { ...found, ...CREATED }
-    : { ...found, change, isLogin: entry.family?.isLogin, tasks: () => [itemTask(recovery, true)] };
+    : { ...found, change, isLogin, tasks: () => [itemTask(recovery, true)] };
 }
 
 async function traceOf(

@@ -117,7 +117,8 @@ test('recovering a merged entity is not a success, and restores no MFA secret th
   const { world, a, ann, entity, mfa, secret, past } = await people('team/');
   const heir = (await a.write('team/identity/entity', { name: 'heir' })).text('data.id');
   await a.write('team/identity/entity/merge', { from_entity_ids: [ann], to_entity_id: heir });
-  assert.equal((await past.recover(entity)).left_out_counts.unrecoverable, 1);
+  for (const path of [entity, 'team/identity/'])
+    assert.equal((await past.recover(path)).left_out_counts.unrecoverable, 1);
   await assert.rejects(past.atPath(entity), /400 nothing was recovered.*merged/);
   await mfa('destroy', heir);
   await world.remove(a, 'sys/namespaces/team');

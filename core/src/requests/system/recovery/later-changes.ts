@@ -11,7 +11,7 @@ import { sameJson } from '../../../base/json.ts';
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { deniedByPolicy } from '../../../base/refusal.ts';
 import { getEntity } from '../../../model/identity/entity.ts';
-import { factorKey } from '../../../model/identity/keys.ts';
+import { factorKey, mergedKey } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
 import { type MountRecoveryContext, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
 import { isDeleted } from '../../../model/logical/restore.ts';
@@ -113,7 +113,12 @@ export async function laterChanges(
 
 /** Whether a whole mount returns without this entry, because a later deletion has revoked it. */
 export function staysDeleted(at: MountRecoveryContext, family: KeyFamily, key: string): boolean {
-  return family.isLogin && !at.revives && isDeleted(at, key);
+  return family.isLogin && !at.revives && isDeleted(at, key) && !at.later.writes.has(mergeMarkOf(key));
+}
+
+/** The key that exists if a login's entry was deleted by the merge of two entities, which revokes nothing. */
+export function mergeMarkOf(key: string): string {
+  return mergedKey(key.slice(key.lastIndexOf('/') + 1));
 }
 
 /** Reports later changes to the mount's settings, grants, credentials and keys, and whether the recovery keeps or undoes each. */

@@ -5,7 +5,7 @@ import type { Pace } from '../../../../base/pace.ts';
 import { compareAt, pairsBelow } from '../../../../replication/sync/compare.ts';
 import type { Reading } from '../../../../storage/ledger/ledger.ts';
 
-/** Returns the storage keys whose ciphertext differs, or that only one of the two has, in order. */
+/** Returns the storage keys whose ciphertext differs, or that only one of the two has. */
 export async function differingKeys(
   live: Reading,
   restored: Reading,
@@ -35,5 +35,5 @@ export async function differingKeys(
       await addKeys(live, drop);
     }
   }
-  return keys.sort();
+  return keys;
 }

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { CONFIG, MemoryDirectory } from '../../../../backends/directory/testing/memory-directory.ts';
 import { passcodeOf } from '../../../../backends/engines/identity/mfa/testing/passcode.ts';
 import { readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
 import { certify, revocationList } from '../../../../base/x509/testing/authority.ts';
@@ -195,6 +196,15 @@ const CASES: Readonly<Record<string, Case>> = {
     await site.write('sys/namespaces/team');
     const { path, works } = await user(site, 'team/');
     return { works, revoke: () => site.remove(path) };
+  },
+  async 'a user who is locked out'(site) {
+    const { login } = await user(site);
+    return {
+      works: async () => (await site.read('sys/locked-users')).at('data.total') === 0,
+      async revoke() {
+        for (let attempt = 0; attempt < 5; attempt++) await login('wrong');
+      },
+    };
   },
   async 'a locked namespace'(site) {
     await site.write('sys/namespaces/team');
@@ -540,6 +550,29 @@ test("a restore does not give a mount the keys that it got as another tenant's",
   await site.write('payroll/transit/keys/k');
   assert.match(await site.restore(past), /another tenant's/);
   assert.equal((await site.read('shop/transit/keys/k')).status, 404);
+});
+
+test('a static role keeps its last password, however often it was rotated', async () => {
+  const [world, directory] = [new RecoveryWorld(), new MemoryDirectory('app')];
+  world.outside = { ...world.accounts, directories: directory };
+  const site = fixtureOf(world, (await RecoveryWorld.with({ ldap: 'ldap' }, world)).a);
+  const credential = async () => (await site.read('ldap/static-cred/app')).at('data') as Json;
+  await site.write('ldap/config', CONFIG);
+  await site.write('ldap/static-role/app', { username: 'app', rotation_period: '9h' });
+  const past = await site.snapshot();
+  const issued = [await credential()];
+  for (let rotation = 0; rotation < 6; rotation++) {
+    await world.env.clock.advance(1000);
+    await site.write('ldap/rotate-role/app');
+    issued.push(await credential());
+  }
+  await site.restore(past);
+  await world.env.clock.advance(60_000);
+  assert.deepEqual(
+    issued.slice(0, -1).filter((one) => directory.letsIn(one)),
+    [],
+  );
+  assert.ok(directory.letsIn(await credential()));
 });
 
 test('a restore keeps the audit devices, audited headers and backups of both times', async () => {

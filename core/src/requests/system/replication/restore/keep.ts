@@ -9,6 +9,8 @@
 import { Memory } from '../../../../base/memory.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
+import { createScope } from '../../../../base/scope.ts';
+import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import type { Keep, KeepOptions } from '../../../../replication/dr/deps.ts';
 import { storeFirstUse } from '../../../../replication/link/first-use.ts';
 import type { BarrierControl } from '../../../../storage/barrier/barrier.ts';
@@ -23,6 +25,9 @@ import { keepInMounts, mountsWithRules } from './mounts.ts';
 import { keepOversight } from './oversight.ts';
 import type { Restoring } from './restoring.ts';
 import { keepRevocations } from './revocations.ts';
+
+/** A backup destination that does not respond delays a restore only this long. */
+const HISTORY_MS_MAX = 30_000;
 
 const REVIVE = '-revive-credentials (revive_credentials)';
 const KEPT = `Credentials that were revoked or replaced after the restore point stay so. To undo those revocations too, restore again with ${REVIVE}.`;
@@ -41,8 +46,8 @@ export async function prepareKeeping(
   const pace = paceOf(core.env);
   const past = readsOf(restored);
   const mounts = await mountsWithRules(core, past, pace);
-  const history = new LaterWrites({ core, snapshot: point, past, pace }, mounts);
-  const wasKnown = await readHistory(history);
+  const readHistory = historyReader(core, point, past, mounts);
+  const earlier = await readHistory();
   return async () => {
     const warnings = new Set<string>();
     const restoring: Restoring = {
@@ -51,7 +56,7 @@ export async function prepareKeeping(
       past,
       live: readsOrElse(readsOf(core.store), past),
       differing: await differingKeys(core.barrier.ledger, restored.ledger, pace),
-      history: wasKnown && (await readHistory(history)) ? history : undefined,
+      history: earlier && (await readHistory()),
       revives: revivesCredentials,
       pace,
       warn: (text) => void warnings.add(text),
@@ -76,12 +81,28 @@ export async function prepareKeeping(
   };
 }
 
-/** False if a part of the history is gone, unreadable or too large. The live data then stands in for it. */
-function readHistory(history: LaterWrites): Promise<boolean> {
-  return history.readWal().catch((error: unknown) => {
-    if (error instanceof Refusal || error instanceof Fault) return false;
-    throw error;
-  });
+/**
+ * Returns a function that reads the history up to the present. Its result is undefined if a part is gone, unreadable or too large,
+ * or takes too long. The live data then stands in for it.
+ */
+function historyReader(core: Core, snapshot: KeepOptions['point'], past: Tx, mounts: readonly MountEntry[]) {
+  const yieldSlice = paceOf(core.env);
+  let isAbandoned = false;
+  const pace = async () => {
+    if (isAbandoned) throw new Refusal(503, 'the restore no longer waits for the history');
+    await yieldSlice();
+  };
+  const history = new LaterWrites({ core, snapshot, past, pace }, mounts);
+  return async (): Promise<LaterWrites | undefined> => {
+    const waiting = createScope();
+    const reading = history.readWal().catch((error: unknown) => {
+      if (error instanceof Refusal || error instanceof Fault) return false;
+      throw error;
+    });
+    const timeout = core.env.timers.sleep(HISTORY_MS_MAX, waiting.signal);
+    isAbandoned = !(await Promise.race([reading, timeout]).finally(() => waiting.end()));
+    return isAbandoned ? undefined : history;
+  };
 }
 
 /**

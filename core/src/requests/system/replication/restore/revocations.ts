@@ -21,7 +21,9 @@ import {
   PARENT_PREFIX,
   TOKEN_LEASE_ID_PATTERN,
   TOKEN_PREFIX,
+  tokenKey,
 } from '../../../../model/tokens/keys.ts';
+import { revocableToken } from '../../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../../model/tokens/token.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { setOfEntries } from '../../../../replication/skeleton/stranded/save.ts';
@@ -30,6 +32,7 @@ import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { DamagedEntry, type Op } from '../../../../storage/ledger/ledger.ts';
 import { encodeRecord } from '../../../../storage/ledger/wal/record.ts';
+import { tokenDeps } from '../../../kernel/core.ts';
 import { applyRestrictions } from '../stranded/narrow.ts';
 import { type Restoring, writeEach } from './restoring.ts';
 
@@ -70,7 +73,7 @@ async function revokingOps(restoring: Restoring): Promise<readonly Op[]> {
 }
 
 async function mayRevoke(
-  { past, live }: Restoring,
+  { staged, past, live }: Restoring,
   key: string,
   stored: Bytes | undefined,
   value: Bytes | undefined,
@@ -83,7 +86,12 @@ async function mayRevoke(
   if (stored === undefined) return key.startsWith(LOCKS) || key.startsWith(JOBS);
   // A deleted namespace returns.
   if (key.startsWith(CHILDREN)) return (await getJson<NamespaceEntry>(live, key))?.lock !== undefined;
-  if (!key.startsWith(TOKEN_PREFIX) || value === undefined) return true;
+  if (key.startsWith(PARENT_PREFIX))
+    return (await live.get(tokenKey(key.slice(key.lastIndexOf('/') + 1)))) !== undefined;
+  if (!key.startsWith(TOKEN_PREFIX)) return true;
+  // Most tokens that are gone have expired in the restored data too.
+  if (value === undefined)
+    return (await revocableToken(past, tokenDeps(staged), key.slice(TOKEN_PREFIX.length))) !== undefined;
   // It shows that its parent was revoked alone.
   return (await getJson<TokenEntry>(past, key))?.parent !== (await getJson<TokenEntry>(live, key))?.parent;
 }
