@@ -704,6 +704,15 @@ groups:
           condition: writes-lost
           next_step: "Find the WAL entries in the server log, and follow the runbook."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastwriteslost"
+      - alert: HoldfastCopy
+        expr: vault_core_copy == 1
+        for: 15m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} is a copy that has not replaced its original: it rotates and revokes nothing of it"
+          condition: copy
+          next_step: "If the original has stopped for good, run \"holdfast operator dr replace-original\"."
+          runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcopy"
       - alert: HoldfastIsolatedCopy
         expr: vault_storage_isolated == 1
         for: 1m

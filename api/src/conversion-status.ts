@@ -5,7 +5,7 @@ export const CONVERSION_PATH = 'sys/storage/raft/conversion';
 
 /** A warning for the operator. The source is the Vault or OpenBao cluster that the snapshot came from. */
 export const STOP_THE_SOURCE =
-  'Stop every node of the source before the restored cluster serves: otherwise both revoke leases and rotate passwords that the other still uses';
+  'Stop every node of the source before the restored cluster replaces it: until then it is a copy, which revokes no lease of the source and rotates no password';
 
 /**
  * A dry run with blockers is `completed`. A restore with blockers has `failed`, and the former data is served again. `unknown` is

@@ -50,6 +50,8 @@ export type NodeHealth = {
   readonly unfit?: (typeof UNFIT)[number];
   readonly damaged?: true;
   readonly isolated?: true;
+  /** The cluster, or some imported mounts, are a copy of another cluster. */
+  readonly copy?: true;
   readonly exported?: true;
   /** Absent up to release 0.3.0. */
   readonly faults?: readonly NodeFault[];
@@ -78,6 +80,7 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
     ...(unfit && { unfit }),
     ...(health['storage_damaged'] === true && { damaged: true }),
     ...(health['isolated_copy'] === true && { isolated: true }),
+    ...('copy' in health && { copy: true }),
     ...(health['exported'] === true && { exported: true }),
     ...(Array.isArray(faults) && { faults: NODE_FAULTS.filter((fault) => faults.includes(fault)) }),
     ...(seal_state && { seal_state }),

@@ -19,6 +19,8 @@ export const OVERRIDES = {
     'Overrides the rule that a revocation only moves forward, in order to undo a mass revocation. Risk: every token, password, secret ID, certificate and group membership of the restore point works again, also those that have leaked.',
   reviveLogins:
     'Overrides the rule that deleted users, entities and certificate logins, and removed aliases and group members, stay so. Risk: people who have left get their access back.',
+  replaceOriginal:
+    'Overrides the caution of a copy: the cluster that the data is from has stopped for good, and this one takes its place. Risk: if the original still runs, this cluster rotates its passwords, revokes its leases, prunes its backups and fences it.',
   acceptWindow:
     'Overrides the warning that the recovery window has shrunk, by accepting the present window. Risk: nothing is deleted, but nothing reminds you of the times that can no longer be restored.',
   afterExport:

@@ -43,7 +43,7 @@ export const SECTIONS: Readonly<Record<string, Sections>> = {
     'Look closer': ['readiness', 'serving', 'topology', 'lag', 'events', 'deleted', 'verdict'],
     'Clean up after a failover': ['report', 'stranded', 'grace', 'lost-rekey', 'failback'],
     'Prepare and rehearse': ['drill', 'auto-failover', 'safety', 'hooks', 'source'],
-    'Low-level steps': ['token', 'promote'],
+    'Low-level steps': ['token', 'promote', 'replace-original'],
   },
   'operator dr backup': {
     Everyday: ['status', 'list', 'run', 'verify'],

@@ -10,6 +10,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     profile: 'copies',
   },
   {
+    name: 'a-copy-announces-its-epoch',
+    file: 'replication/dr/fencing/former-peers.ts',
+    find: 'return this.#parts.copyState.sharesCluster(link.primaryClusterId);',
+    replace: "return link.primaryClusterId === '';",
+    breaks: 'a practice restore fences the original',
+    profile: 'rehearsals',
+  },
+  {
     name: 'two-successors',
     file: 'replication/dr/fencing/former-peers.ts',
     find: 'if (threat !== undefined) await this.#fencer.fence(threat, welcome);',

@@ -508,6 +508,32 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
         );
     },
   },
+  rehearsals: {
+    about: 'a snapshot is restored for practice on a server that later reaches the original',
+    scenario: { ...QUIET, seeks: true, clusters: 3, thinkMs: 50, clients: 3, latencyMs: 20 },
+    async story(world, random) {
+      const [a, b, c] = three(world);
+      await world.scheduler.sleep(random.between(500, 2000));
+      const backup = await backUp(world, a);
+      if (backup === undefined) return;
+      await world.scheduler.sleep(random.between(100, 2000));
+      for (const machine of [a, b]) cut(world, machine, c, false);
+      await restoreElsewhere(world, c, backup, false);
+      await world.scheduler.sleep(random.between(500, 4000));
+      for (const machine of [a, b]) cut(world, machine, c, true);
+      for (const machine of [a, c].filter(() => random.chance(0.3))) {
+        machine.crash(random.chance(0.5));
+        await machine.boot();
+      }
+      await world.scheduler.sleep(random.between(3000, 8000));
+      if (modeOf(a) !== 'primary' || modeOf(b) !== 'secondary')
+        world.violate(
+          'R62',
+          `${a.name} is ${modeOf(a)} and ${b.name} is ${modeOf(b)}, beside their copy ${c.name}`,
+        );
+      await demote(world, c);
+    },
+  },
   'third-site': {
     about: 'the primary is lost, and both of its secondaries are promoted',
     scenario: { ...QUIET, seeks: true, clusters: 3, thinkMs: 50, clients: 3, latencyMs: 20 },

@@ -116,7 +116,7 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
     if (away === 'sealed') await a.must('POST', 'sys/seal');
     else await a.node.stop('SIGKILL');
     const copy = await startSite(t, 'copy');
-    await restore(copy, file, '-force');
+    await restore(copy, file, '-force', '-replace-original');
     await copy.unseal(a.keys);
     copy.rootToken = a.rootToken;
     assert.equal((await put(copy, 'of/the/copy', 'x')).status, 200);

@@ -38,7 +38,16 @@ async function restore({ primary, world }: Deployment, source: Server): Promise<
   const file = await saveSnapshot(source);
   await source.stop('SIGKILL');
   const door = world.random.pick(primary.servers);
-  await door.command('operator', 'raft', 'snapshot', 'restore', '-force', '-keep-closed', file);
+  await door.command(
+    'operator',
+    'raft',
+    'snapshot',
+    'restore',
+    '-force',
+    '-replace-original',
+    '-keep-closed',
+    file,
+  );
   primary.use(source.keys, source.rootToken);
   await door.unseal();
   await eventually(

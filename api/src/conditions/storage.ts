@@ -154,6 +154,16 @@ export const STORAGE_CONDITIONS = {
       summary: 'The storage of {node} has lost {{ $value }} acknowledged writes',
     }),
   },
+  copy: {
+    kind: 'storage',
+    text: 'The data {where} is a restored or imported copy of another cluster.',
+    risk: "The original's passwords are not rotated, its leases not revoked, and its backups not continued.",
+    next: 'If the original has stopped for good, run "holdfast operator dr replace-original".',
+    alerts: page('Copy', '15m', {
+      expr: 'vault_core_copy == 1',
+      summary: '{node} is a copy that has not replaced its original: it rotates and revokes nothing of it',
+    }),
+  },
   'isolated-copy': {
     kind: 'storage',
     text: 'The server runs as an isolated copy {where}.',

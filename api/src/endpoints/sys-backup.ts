@@ -201,6 +201,7 @@ specify the destination by its fields and set force.`,
       description: OVERRIDES.keepKeys,
     },
     revive_credentials: { type: 'bool', default: false, description: OVERRIDES.reviveCredentials },
+    replace_original: { type: 'bool', default: false, description: OVERRIDES.replaceOriginal },
     root_token: {
       type: 'string',
       sensitive: true,

@@ -29,6 +29,16 @@ status and metrics show it meanwhile. Make sure first that no secondary was prom
   operations: { update: { summary: 'Suspend the write lease and synchronous mode.', ...SUDO_CONTROL } },
 });
 
+export const sysReplicationDrReplaceOriginal = declare({
+  backend: 'sys',
+  path: 'replication/dr/replace-original',
+  synopsis: 'Lets a restored or imported copy replace its original.',
+  description: `${OVERRIDES.replaceOriginal} It is refused while the original answers as a DR primary.
+On a cluster that is not a copy it changes nothing.`,
+  fields: {},
+  operations: { update: { summary: 'Replace the original.', ...SUDO_CONTROL } },
+});
+
 export const sysReplicationDrSafetyResume = declare({
   backend: 'sys',
   path: 'replication/dr/safety/resume',

@@ -219,6 +219,10 @@ const REVIVE = {
   revive_credentials: { type: 'bool', in: 'query', default: false, description: OVERRIDES.reviveCredentials },
 } as const;
 
+const REPLACE_ORIGINAL = {
+  replace_original: { type: 'bool', in: 'query', default: false, description: OVERRIDES.replaceOriginal },
+} as const;
+
 export const sysStorageRaftSnapshot = declare({
   backend: 'sys',
   path: 'storage/raft/snapshot',
@@ -247,7 +251,7 @@ export const sysStorageRaftSnapshotForce = declare({
   description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
 It also takes a snapshot of Vault or OpenBao, as sys/storage/raft/snapshot-convert does.
 ${OVERRIDES.restore}`,
-  fields: REVIVE,
+  fields: { ...REVIVE, ...REPLACE_ORIGINAL },
   operations: { update: { summary: 'Restore a snapshot.', ...UPLOAD, status: 204 } },
 });
 
@@ -269,12 +273,12 @@ export const sysStorageRaftSnapshotConvert = declare({
   backend: 'sys',
   path: 'storage/raft/snapshot-convert',
   synopsis: 'Replaces all data with that of a Vault or OpenBao snapshot.',
-  description: `Stop the source first: both clusters would revoke leases and rotate passwords.
+  description: `This cluster becomes a copy, which rotates and revokes nothing of the source's, unless replace_original is set.
 
 The body is the snapshot. Every node then reports that it is sealed, and takes the key shares of the source at
 sys/unseal. With the auto seal of the source, the conversion starts at once. It may outlast the request: "restore" in
 sys/seal-status shows its progress. After a failure the cluster serves its former data again.`,
-  fields: CONVERSION_FIELDS,
+  fields: { ...CONVERSION_FIELDS, ...REPLACE_ORIGINAL },
   operations: { update: { summary: 'Restore a Vault or OpenBao snapshot.', ...UPLOAD, status: 204 } },
 });
 

@@ -71,6 +71,7 @@ function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
   return [
     unfit && occurrenceOf(unfit, at),
     node.isolated && occurrenceOf('isolated-copy', at),
+    node.copy && occurrenceOf('copy', at),
     node.damaged &&
       occurrenceOf('damage', { ...at, variant: isActive ? undefined : 'standby', values: { path } }),
   ].filter((one) => one !== undefined);

@@ -87,6 +87,7 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     'ok',
   ],
   'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
+  copy: [of(a({}, { copy: true }), b()), 'warning storage', /replace-original/],
   'isolated copy': [of(a({}, { isolated: true }), b()), 'warning storage', /raft.isolated/],
   'primary hidden, link refused': [
     of(dead('a'), b({ ...CUT, link_refusal: 'busy' })),

@@ -96,6 +96,8 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr put-back': () => import('./operator/dr/put-back.ts').then((m) => m.drPutBack),
   'operator dr readiness': () => import('./operator/dr/readiness.ts').then((m) => m.drReadiness),
   'operator dr report': () => import('./operator/dr/report.ts').then((m) => m.drReport),
+  'operator dr replace-original': () =>
+    import('./operator/dr/replace-original.ts').then((m) => m.drReplaceOriginal),
   'operator dr safety': () => import('./operator/dr/safety.ts').then((m) => m.drSafety),
   'operator dr serving': () => import('./operator/dr/serving.ts').then((m) => m.drServing),
   'operator dr source': () => import('./operator/dr/source.ts').then((m) => m.source),

@@ -23,11 +23,14 @@ import type { Caller } from '../model/logical/context.ts';
 import { tryAddress } from '../model/logical/new-address.ts';
 import { type DeletedItem, existedAt } from '../model/mounts/recently-deleted.ts';
 import { mustChooseKeys, type RestoreOptions } from '../replication/dr/commands/restore.ts';
+import { COPY_TEXT, copyRefusal } from '../replication/dr/copy-state.ts';
 import { lastRestoreTime } from '../replication/dr/restores.ts';
 import { incompleteText } from '../replication/skeleton/stranded/set.ts';
 import type { WalFollower } from '../replication/sync/retention.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../storage/barrier/store.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
+import { isAwaitingData } from '../storage/seal/awaiting-data.ts';
 import { type Archiver, deleteDeniedText } from './archiver.ts';
 import { rankBackups, withAnyBackup, withCause } from './choice.ts';
 import { type BackupDeps, DeleteDenied, type Destination, requireBackupIo } from './deps.ts';
@@ -92,12 +95,16 @@ const KEYS_UNCHECKED =
 const NEEDS_FORCE =
   'The backup has different unseal keys than this server: the restore is refused without force.';
 
+const WRITES_TO_ORIGINAL = "use the original's backups";
+
 const BEFORE_RESTORE_MS_MAX = 5000;
 
 export class Backups {
   readonly loaded: LoadedSnapshots;
   readonly #deps: BackupDeps;
   readonly #schedules = new Map<string, Schedule>();
+  /** The names of the backups that do not run, because this cluster is a copy. */
+  readonly #ofOriginal = new Set<string>();
   readonly #changing = new Mutex();
   #isActive = false;
   /** The probes of the destinations. Present only on a node that takes no backups itself. */
@@ -135,9 +142,15 @@ export class Backups {
     this.#isActive = false;
     this.#stopProbes();
     this.#heads = [];
+    this.#ofOriginal.clear();
     const unloading = this.loaded.unloadAll();
     this.#stopping = this.#stopping.then(() => unloading);
     for (const name of this.#schedules.keys()) this.#end(name);
+  }
+
+  /** The IDs of the destinations that `tx` has configured. */
+  async destinations(tx: ReadTx): Promise<readonly string[]> {
+    return (await readBackups(tx)).map(({ settings }) => destinationId(this.#deps.env, settings));
   }
 
   async stopped(): Promise<void> {
@@ -150,6 +163,7 @@ export class Backups {
     if (schedule !== undefined) return schedule;
     // In an isolated copy this throws the refusal that says it runs no backups.
     if (this.#deps.config.isIsolatedCopy) requireBackupIo(this.#deps);
+    if (this.#ofOriginal.has(name)) throw copyRefusal(WRITES_TO_ORIGINAL);
     const names = [...this.#schedules.keys()].join(', ') || 'none';
     throw new Refusal(404, `no backup has this name; this cluster has: ${names}`);
   }
@@ -167,6 +181,7 @@ export class Backups {
       if (!before && stored.length >= BACKUPS_MAX)
         throw badRequest(`a cluster has at most ${BACKUPS_MAX} backups`);
       const settings = mergeSettings(before?.settings ?? defaults, given);
+      if (this.#isOfOriginal(settings)) throw copyRefusal(WRITES_TO_ORIGINAL);
       const conflicting = stored.find((other) => other !== before && shareFiles(other.settings, settings));
       if (conflicting !== undefined) {
         throw badRequest(
@@ -372,6 +387,8 @@ export class Backups {
       };
     }
     const before = deps.barrier.ledger.head().index;
+    // Only a rebuild initializes a cluster that awaits its data, and it has checked that the original is lost.
+    const isCopy = !request.replace_original && !isAwaitingData(deps.barrier.ledger);
     const file = async (staged: Ledger) => {
       const read = await fillLedger(deps, { ...source, plan, force }, staged, (done_bytes) => {
         this.#restoring = { done_bytes, total_bytes: plan.bytes };
@@ -389,6 +406,7 @@ export class Backups {
       keepsKeys,
       revivesCredentials,
       givenKeys,
+      replacesOriginal: !isCopy,
       seal,
     });
     const replaced = restored.shares === 'of-another-cluster';
@@ -400,7 +418,7 @@ export class Backups {
         sealed,
         ...(replaced && { replaced }),
         ...(notices.length > 0 && { notices }),
-        warnings: replaced ? [...notices, TOKEN_REPLACED] : [],
+        warnings: replaced ? [...notices, TOKEN_REPLACED, ...(isCopy ? [COPY_TEXT.cluster] : [])] : [],
       };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
@@ -591,9 +609,14 @@ export class Backups {
     return this.#deps.barrier.read(readBackups);
   }
 
+  #isOfOriginal(settings: Settings): boolean {
+    return this.#deps.replication.copyState.sharesDestination(destinationId(this.#deps.env, settings));
+  }
+
   #begin(backup: StoredBackup): void {
     this.#end(backup.name);
     if (!this.#isActive) return;
+    if (this.#isOfOriginal(backup.settings)) return void this.#ofOriginal.add(backup.name);
     const schedule = new Schedule(this.#deps, backup);
     this.#schedules.set(backup.name, schedule);
     schedule.start();
@@ -603,6 +626,7 @@ export class Backups {
     const stopping = this.#schedules.get(name)?.stop();
     this.#stopping = this.#stopping.then(() => stopping);
     this.#schedules.delete(name);
+    this.#ofOriginal.delete(name);
   }
 }
 

@@ -56,6 +56,7 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
   const started: { serving?: ServingScope; scope?: ActiveScope; calls: ExternalCallTracker } = { calls };
   try {
     await detachCopy(roles.deps);
+    await core.replication.copyState.settle(core.identity()?.clusterId ?? '');
     await roles.load();
     started.serving = await startServing(deps, calls);
     core.leaseQuotas.start();
@@ -124,11 +125,13 @@ async function startServing(
     calls,
     epochs: await loadEpochs(core, 'active'),
     mayWrite,
+    copy: core.replication.copyState,
     supervisor: new Supervisor({
       env: core.env,
       store: core.store,
       plugins: outside.plugins,
       mayWrite,
+      copy: core.replication.copyState,
       calls,
     }),
     reachStore: (own, coverage) => keys.awaiting(own, coverage),
@@ -153,6 +156,7 @@ function startJobs(
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     backends,
     mayWrite: () => replication.guard.mayAct() && !calls.isStopping,
+    copy: replication.copyState,
     cluster: jobCluster(core),
     awaitsRelease: (tx, uuid) => core.replication.performance.awaitsRelease(tx, uuid),
     mountDeps: () => mountDeps(core),

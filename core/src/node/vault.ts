@@ -41,6 +41,7 @@ import { leaderRoute } from '../requests/system/leader.ts';
 import { pluginsInUse } from '../requests/system/plugins/usage.ts';
 import { sealStatusRoute } from '../requests/system/seal-status.ts';
 import { createBarrier } from '../storage/barrier/aes-gcm-barrier.ts';
+import type { ReadTx } from '../storage/barrier/store.ts';
 import { createCeremonies } from '../storage/seal/ceremonies/token-ceremonies.ts';
 import { QuorumSubmissions } from '../storage/seal/key-proofs.ts';
 import { readMarker } from '../storage/seal/restore-marker.ts';
@@ -206,6 +207,7 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     drain: (stop, options) => node.drain(stop, options),
     ...(deps.backupEdge && {
       logReaders: () => backups.logReaders(),
+      backupDestinations: (tx: ReadTx) => backups.destinations(tx),
       backupChecks: () => backups.checks(),
       repairFromBackups: (signal) => backups.repair(signal),
     }),

@@ -18,6 +18,7 @@ import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
 import type { Activations } from './activations.ts';
 import type { ConvertedOptions, Restored, RestoreOptions } from './dr/commands/restore.ts';
+import type { CopyState } from './dr/copy-state.ts';
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
 import type { LostRekeyControl } from './dr/keys/settle-rekey.ts';
@@ -70,6 +71,8 @@ export interface ReplicationControl {
   readonly activations: Activations;
   /** Resolves a rekey that this cluster has and its new primary lacks, because a failover lost it. */
   readonly lostRekey: LostRekeyControl;
+  /** Whether this cluster is a copy of another one, and what the two share. */
+  readonly copyState: CopyState;
   /** The warm standby of a Vault or OpenBao cluster. */
   readonly source: {
     enable(options: SourceOptions): Promise<Response>;
@@ -134,6 +137,8 @@ export interface ReplicationControl {
   doctor(mode: ReplicationKind, options: DoctorOptions): Promise<Response>;
   /** Restarts replication: closes every connection and starts the current role again. */
   recover(): Promise<Response>;
+  /** Ends the state of a copy. Returns whether this cluster was one. */
+  replaceOriginal(): Promise<boolean>;
   reindex(force: boolean): Promise<Response>;
   merkleCheck(): Promise<Response>;
 

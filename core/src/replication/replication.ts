@@ -9,6 +9,7 @@ import { disable } from './dr/commands/disable.ts';
 import { enablePrimary } from './dr/commands/enable-primary.ts';
 import { enableSecondary } from './dr/commands/enable-secondary.ts';
 import { recover } from './dr/commands/repair.ts';
+import { replaceOriginal } from './dr/commands/replace-original.ts';
 import { Restorer } from './dr/commands/restore.ts';
 import { revokeSecondary } from './dr/commands/revoke-secondary.ts';
 import { secondaryToken } from './dr/commands/secondary-token.ts';
@@ -100,6 +101,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     history: operations.history,
     hooks: operations.hooks,
     guard: dr.guard,
+    copyState: dr.copyState,
     witness: dr.witness,
     autoFailover: operations.autoFailover,
     forwarding: dr.forwarding,
@@ -182,6 +184,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       await performance.roles.restart();
       return dr.state.role() === 'disabled' ? accepted(WARNING.recover) : recover(dr);
     },
+    replaceOriginal: () => replaceOriginal(dr),
     reindex: (force) => operations.reindexer.reindex(force),
     merkleCheck: () => operations.merkle.check(),
     ownEntries: () => ownEntries(dr),

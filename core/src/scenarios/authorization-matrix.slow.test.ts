@@ -618,6 +618,7 @@ test('the endpoints that require sudo are exactly these', () => {
     'update sys/replication/dr/primary/secondary-token',
     'update sys/replication/dr/put-back/{id}',
     'update sys/replication/dr/reindex',
+    'update sys/replication/dr/replace-original',
     'update sys/replication/dr/safety/resume',
     'update sys/replication/dr/safety/suspend',
     'update sys/replication/dr/source/enable',

@@ -51,7 +51,12 @@ async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index' | 'h
 }
 
 /** Replaces `machine` with an empty server, restores `backup` there and unseals it with the keys from the time of the backup. */
-export async function restoreElsewhere(world: World, machine: Machine, backup: Backup): Promise<void> {
+export async function restoreElsewhere(
+  world: World,
+  machine: Machine,
+  backup: Backup,
+  replacesOriginal = true,
+): Promise<void> {
   machine.crash(true);
   const { realCrypto, audit, tenants } = world.scenario;
   const image = await imageOf(machine.name, { realCrypto, audit, tenants: (tenants ?? 0) > 0 });
@@ -66,7 +71,7 @@ export async function restoreElsewhere(world: World, machine: Machine, backup: B
   const { core } = vault;
   const order = world.recordCommand('restore', machine);
   const seal = (behind: () => Promise<void>) => core.seal.seal(behind);
-  await bounded(world, core.replication.restore({ file: backup.file, force: true, seal }));
+  await bounded(world, core.replication.restore({ file: backup.file, force: true, replacesOriginal, seal }));
   machine.crash(false);
   machine.unsealKeys = [...backup.keys];
   machine.rootTokens = [...backup.tokens];

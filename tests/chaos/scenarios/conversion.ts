@@ -120,7 +120,7 @@ async function backBySnapshot(world: World, from: Site, old: Launch, history: Hi
   const site = await startSite(world, 'restored', { launch: old });
   await succeed(from, ['operator', 'raft', 'snapshot', 'save', file]);
   await from.node.stop('SIGTERM');
-  await succeed(site, ['operator', 'raft', 'snapshot', 'restore', '-force', file]);
+  await succeed(site, ['operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', file]);
   await until(
     'the restore seals',
     async () => (await site.call('GET', 'sys/seal-status')).json.sealed === true,

@@ -63,6 +63,7 @@ export async function restoreInto(target: Site, source: Site, ...args: readonly 
     'snapshot',
     'restore',
     '-force',
+    '-replace-original',
     ...args,
   ]);
   assert.equal(status, 0, stdout + stderr);

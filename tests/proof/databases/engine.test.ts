@@ -268,7 +268,11 @@ test('a restore, here or on a new server, finds the users and passwords that are
   await site.must('POST', 'database/rotate-role/restored');
   const { password } = await staticCreds('restored');
   for (const target of [site, await startSite(t, 'restored')]) {
-    assert.equal((await target.cli(['operator', 'raft', 'snapshot', 'restore', '-force', file])).status, 0);
+    assert.equal(
+      (await target.cli(['operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', file]))
+        .status,
+      0,
+    );
     target.rootToken = site.rootToken;
     await target.unseal(site.keys);
     assert.equal((await target.must('GET', 'database/static-creds/restored')).data.password, password);

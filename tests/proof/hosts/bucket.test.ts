@@ -179,7 +179,17 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
   const from = '-from=s3://backups/prod';
   assert.match(await dr(c, ['backup', 'list', from, AUTHORITY]), /Recovery window: \S+ to /);
   const restored = JSON.parse(
-    await dr(c, ['backup', 'restore', '-yes', '-format=json', '-force', from, `-time=${time}`, AUTHORITY]),
+    await dr(c, [
+      'backup',
+      'restore',
+      '-yes',
+      '-format=json',
+      '-force',
+      '-replace-original',
+      from,
+      `-time=${time}`,
+      AUTHORITY,
+    ]),
   );
   assert.deepEqual([restored.root.slice(0, merkle_root.length), restored.sealed], [merkle_root, true]);
   await c.unseal(a.keys);

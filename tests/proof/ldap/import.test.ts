@@ -68,6 +68,9 @@ test('an import changes no password, and brings the bind passwords with -source-
   assert.ok(await directory.letsIn(loan));
   for (const path of ['static-cred/team/app', 'creds/team/reader'])
     assert.ok(await directory.letsIn((await site.must('GET', `ldap/${path}`)).data), path);
+  // The first check-out changes the password, which the source still lends.
+  assert.notEqual((await site.call('POST', 'ldap/library/team/pool/check-out', {})).status, 200);
+  await site.must('POST', 'sys/replication/dr/replace-original');
   assert.ok(await directory.letsIn((await site.must('POST', 'ldap/library/team/pool/check-out', {})).data));
 });
 

@@ -64,6 +64,7 @@ export function upkeepJob(upkeep: Upkeep): BackendJob {
     name: `${upkeep.engine} maintenance`,
     intervalMs: IDLE_INTERVAL_MS,
     runs: 'everywhere',
+    changesOutside: true,
     async step({ instance, runExternal, spawn, spawnCapacity, isWritable }) {
       const running = instance.memory(RUNNING);
       const due = await runExternal(async (external) => {

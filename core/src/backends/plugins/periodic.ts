@@ -27,6 +27,7 @@ export const periodicJob: BackendJob = {
   intervalMs: 5000,
   runs: 'everywhere',
   needsPlugins: true,
+  changesOutside: true,
   async step({ runExternal, env, mount, signal }) {
     await runExternal(runPeriodicWork).catch((failure: unknown) => {
       // The supervisor and the readiness checks report a plugin that does not start.

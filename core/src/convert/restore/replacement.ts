@@ -28,6 +28,7 @@ import type { SourceKeys } from './source-keys.ts';
 import { TEXT } from './texts.ts';
 
 type Received = {
+  readonly replacesOriginal: boolean | undefined;
   readonly snapshot: SourceSnapshot;
   readonly keys: SourceKeys;
   convert(): Promise<Conversion>;
@@ -63,6 +64,7 @@ export class Replacement {
       const sealRows = await sealRowsFor(seal, this.#rootKey, this.#job.signal);
       await replication.restoreConverted({
         fill: (staged) => this.#fill(staged, received, sealRows).finally(received.discard),
+        replacesOriginal: received.replacesOriginal,
         seal: (adopt) => this.#swap(adopt),
       });
     } catch (error) {

@@ -29,7 +29,7 @@ export function startJob(deps: JobDeps, request: ConversionRequest): Job {
 async function work(
   deps: JobDeps,
   job: Job,
-  { file, exclude, keepsClosed = false }: ConversionRequest,
+  { file, exclude, keepsClosed = false, replacesOriginal }: ConversionRequest,
 ): Promise<void> {
   const { core, edge } = deps;
   const { env, config } = core;
@@ -80,6 +80,7 @@ async function work(
     return;
   }
   await new Replacement(deps, job).run({
+    replacesOriginal,
     snapshot,
     keys,
     convert: () => convert(CONVERTED_PERCENT),

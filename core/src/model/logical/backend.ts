@@ -57,6 +57,8 @@ export type BackendJob = {
    * that stores its local data separately for performance replication (mounts/layout.ts).
    */
   readonly runs?: 'everywhere' | 'in-set';
+  /** It changes accounts in an external system, so a copy does not run it for a mount that it shares with its original. */
+  readonly changesOutside?: true;
   /** It runs only on a node with `plugin_directory`. */
   readonly needsPlugins?: true;
   /** One bounded step for one mount. It may return a shorter pause, ms. */
@@ -142,6 +144,8 @@ export type Backend = Plugin & {
      * with the server's own credentials (`asServer`) uses no address or statement that the tenant could have chosen.
      */
     readonly revokeMoved?: (internal: Json, runExternal: RunExternal) => Promise<void>;
+    /** Whether the lease only lends an account that exists without it, so that its revocation changes that account. */
+    readonly isLoan?: (internal: Json) => boolean;
     /** Extends a secret in the external system until `expireTime`, ms since 1970. Throws if that is not allowed. */
     readonly renew?: (internal: Json, expireTime: number, external: ExternalContext) => Promise<void>;
     /** Replaces `times` and `renew` where one call both decides and performs a renewal. */

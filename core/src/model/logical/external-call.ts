@@ -34,6 +34,8 @@ export type ExternalContext = {
   readonly epochs: () => readonly EpochStart[];
   /** Waits briefly for replication. Returns false while a failover could lose the key material that is stored now. */
   readonly areKeysReplicated: () => Promise<boolean>;
+  /** Throws Refusal 400 if a copy must not make this change. Call it before one that bypasses `outside`, such as a plugin's. */
+  readonly refuseInCopy?: () => void;
   /** Reads the storage of the mount as it is now. */
   readonly read: <T>(work: (view: ReadTx) => Promise<T>) => Promise<T>;
   /** Reads all storage, like a handler's `tx`. Engines that users mount use `read`. */
@@ -58,6 +60,10 @@ export type ExternalOptions = {
    * nothing that a tenant has configured.
    */
   readonly asServer?: boolean;
+  /** The work only creates or extends a secret, so a copy may do it too. */
+  readonly sparesOriginal?: boolean | undefined;
+  /** The work only revokes a secret of this time. A copy may do that if it has issued the secret itself. */
+  readonly issueTime?: number | undefined;
   /** The work changes nothing outside, so it needs no write lease. */
   readonly isReadOnly?: boolean | undefined;
   /**

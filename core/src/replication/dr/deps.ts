@@ -86,6 +86,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly commitChecked?: (isOverdue: boolean) => void;
   /** The WAL positions that backups still need. */
   readonly logReaders?: () => Promise<readonly WalFollower[]>;
+  /** The IDs of the backup destinations that `tx` has configured. */
+  readonly backupDestinations?: (tx: ReadTx) => Promise<readonly string[]>;
   /** Deletes the mounts that a paths filter withholds from the stranded sets. Returns whether there were any. */
   readonly purgeStranded?: () => Promise<boolean>;
   /** Identity of this cluster, known while it is unsealed. */

@@ -1,6 +1,7 @@
 /** Wires the DR layer. Commands take the result; code that only reads takes its `DrContext`. */
 
 import { PauseDetector } from '../skeleton/process-pause.ts';
+import { CopyState } from './copy-state.ts';
 import type { ReplicationDeps } from './deps.ts';
 import { Forwarding } from './forwarding.ts';
 import { KeyGuard } from './keys/key-guard.ts';
@@ -36,6 +37,7 @@ export function createDr(deps: ReplicationDeps): Dr {
   const log = env.log.named('replication');
   const settings = deps.config.safety ?? SAFETY_DEFAULTS;
   const store = new RoleStore(barrier);
+  const copyState = new CopyState(deps, store);
   const sessions = () => roles.sessions();
   const self = new LocalCluster(deps, store);
   const report: WriteGuardDeps['report'] = (kind, level, text) => {
@@ -58,6 +60,7 @@ export function createDr(deps: ReplicationDeps): Dr {
     log,
     observer,
     store,
+    copyState,
     guard,
     report,
     sessions,
@@ -70,6 +73,7 @@ export function createDr(deps: ReplicationDeps): Dr {
     log,
     observer,
     store,
+    copyState,
     guard,
     witness,
     self,

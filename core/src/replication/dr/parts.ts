@@ -2,6 +2,7 @@
 
 import type { PauseDetector } from '../skeleton/process-pause.ts';
 import type { DrContext } from './context.ts';
+import type { CopyState } from './copy-state.ts';
 import type { Forwarding } from './forwarding.ts';
 import type { KeyGuard } from './keys/key-guard.ts';
 import type { RoleStore } from './role-store.ts';
@@ -30,6 +31,8 @@ export type DrParts = DrContext & {
   readonly stranded: StrandedTally;
   /** Tracks data that an initial sync copied as files, until it is verified. */
   readonly copy: UnverifiedCopy;
+  /** Whether this cluster is a copy of another one, and what the two share. */
+  readonly copyState: CopyState;
   /** A warm standby's connection to its Vault or OpenBao cluster. */
   readonly source: SourceLink;
 };

@@ -16,6 +16,7 @@ import { HEARTBEAT_MS } from '../../base/limits.ts';
 import { sealedRefusal } from '../../base/refusal.ts';
 import { RoleRunner } from '../skeleton/role-runner.ts';
 import type { DrState } from './context.ts';
+import { deleteCopyNotes } from './copy-state.ts';
 import { finishDemotion } from './demotion.ts';
 import { DisabledRole } from './disabled-role.ts';
 import { fenceIfOriginalRuns } from './fencing/copy.ts';
@@ -114,13 +115,18 @@ export class DrRoleMachine implements DrState {
       store.change(tx, plan.transition, row);
       if (sourceIn(store.row()) && !sourceIn(row)) forgetSource(tx);
       // A restored copy of another cluster is an ordinary secondary once it follows a primary, so its marker is deleted.
-      if (row.mode === 'secondary' && row.link !== undefined) tx.delete(COPY_NOTE.key);
+      if (row.mode === 'secondary' && row.link !== undefined) {
+        tx.delete(COPY_NOTE.key);
+        deleteCopyNotes(tx);
+      }
     });
   }
 
   async #startRole(cause: StartCause, rootKey?: Uint8Array): Promise<void> {
     // The node is being sealed. The next unseal starts the stored role.
     if (this.signal().aborted) return;
+    if (cause !== 'unseal' && cause !== 'takeover' && !this.#parts.deps.barrier.sealed())
+      await this.#parts.copyState.load();
     const role = this.#createRole(cause, rootKey);
     await this.#runner.start(role, () => {
       this.#parts.observer.roleStarting();
@@ -162,6 +168,7 @@ export class DrRoleMachine implements DrState {
     return this.#runner.command(async () => {
       this.#runner.open();
       await store.load();
+      await this.#parts.copyState.load();
       const wasDemoting = await finishDemotion(this.#parts);
       grantor.started();
       await fenceIfOriginalRuns(this.#parts);

@@ -48,11 +48,17 @@ export function fileOf({ state, sealedSums }: Snapshot): ArchiveFile {
 }
 
 /** Restores as the node does: everything stops, then the barrier closes. */
-export async function restore(cluster: Cluster, snapshot: Snapshot, force = false): Promise<void> {
+export async function restore(
+  cluster: Cluster,
+  snapshot: Snapshot,
+  force = false,
+  replacesOriginal = true,
+): Promise<void> {
   await cluster.command((replication) =>
     replication.restore({
       file: fileOf(snapshot),
       force,
+      replacesOriginal,
       async seal(behind) {
         await cluster.replication.stop();
         cluster.barrier.seal();

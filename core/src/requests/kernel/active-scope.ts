@@ -28,6 +28,7 @@ import { expireTombstones } from '../../model/mounts/tombstones.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { BATCH_KEYS_CHECK_MS, expireBatchKeys } from '../../model/tokens/imported/batch-keys.ts';
 import { CUBBYHOLE_PREFIX, LEASE_PREFIX } from '../../model/tokens/keys.ts';
+import type { CopyState } from '../../replication/dr/copy-state.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
@@ -49,6 +50,7 @@ export type ActiveDeps = OutsideDeps & {
   readonly backends: readonly Backend[];
   /** False while the write lease has lapsed, and during a planned stop. */
   readonly mayWrite: () => boolean;
+  readonly copy?: CopyState;
   readonly cluster: JobCluster;
   /** Whether a performance secondary may still need the data of a disabled mount. */
   readonly awaitsRelease: (tx: ReadTx, uuid: string) => Promise<boolean>;
@@ -180,6 +182,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
     if (!deps.mayWrite()) return DELETION_INTERVAL_MS;
+    await deps.copy?.forgetDisabled();
     if (!deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
     await deleteRemovedMounts(
       store,

@@ -12,6 +12,8 @@ export type ConversionRequest = {
   readonly exclude: readonly string[];
   /** Whether items that cannot be converted are stored as closed (unusable), instead of blocking the restore. */
   readonly keepsClosed?: boolean;
+  /** The source has stopped for good, so this cluster does not become a copy of it. */
+  readonly replacesOriginal?: boolean | undefined;
   readonly isDryRun: boolean;
 };
 

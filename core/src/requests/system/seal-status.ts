@@ -2,6 +2,7 @@ import { sysSealStatus } from '@holdfast/api/endpoints/sys-seal';
 import { CAUSES } from '../../model/ha/fitness.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
 import { chrootField, type Json } from '../../model/logical/request.ts';
+import { COPY_TEXT } from '../../replication/dr/copy-state.ts';
 import { STALE_STORE } from '../../storage/ledger/member/view.ts';
 import type { SealStatus } from '../../storage/seal/control.ts';
 import { type Core, type CoreConfig, type SystemHandler, systemRoute } from '../kernel/core.ts';
@@ -12,6 +13,7 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
   const { config } = core;
   const { initialized, sealed } = nodeStatusOf(core);
   const identity = sealed ? undefined : core.identity();
+  const copy = copyExtent(core);
   const reason = status.auto?.why ? undefined : core.sealedFor?.();
   return {
     ...sealStatusFields({ ...status, initialized, sealed }, config, identity),
@@ -19,6 +21,7 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
     ...(reason !== undefined && { seal_reason: reason }),
     ...storageFields(core),
     ...fitnessFields(core),
+    ...(copy && { warnings: [COPY_TEXT[copy]] }),
     ...restoreFields(core),
   };
 }
@@ -51,7 +54,14 @@ export function storageFields(core: Core): Json {
     }),
     ...(isDamaged && { storage_damaged: true }),
     ...(core.config.isIsolatedCopy && { isolated_copy: true }),
+    ...(copyExtent(core) && { copy: copyExtent(core) }),
   };
+}
+
+/** What is a copy of another cluster. The active node reports it, unless it is that of a DR secondary. */
+export function copyExtent(core: Core): 'cluster' | 'mounts' | undefined {
+  const { state, standby } = nodeStatusOf(core);
+  return state === 'active' && !standby ? core.replication.copyState.extent() : undefined;
 }
 
 /** Returns the `unfit` field, with the first reason why this node is unfit to serve, if there is one. `sys/health` has it too. */

@@ -1,8 +1,10 @@
 /** The state of this node as gauges, for a scrape or a push. */
+
 import type { Core } from '../kernel/core.ts';
 import { gaugeJobs } from './job-status.ts';
 import { nodeStatusOf } from './node-status.ts';
 import { gaugeRevived } from './replication/stranded/review.ts';
+import { copyExtent } from './seal-status.ts';
 import { thisNode } from './storage/raft/this-node.ts';
 
 /** Gauges that only an unsealed node knows, and only the active node. */
@@ -23,6 +25,7 @@ export function gaugeState(core: Core): void {
   metrics.gauge('vault.core.performance_standby', performanceStandby ? 1 : 0, labels);
   metrics.gauge('vault.storage.reachable', Number(!core.ha.database.isUnreachable()));
   metrics.gauge('vault.storage.isolated', Number(core.config.isIsolatedCopy === true));
+  metrics.gauge('vault.core.copy', Number(copyExtent(core) !== undefined));
   gaugeJobs(core.env);
   gaugeMembership(core);
   gaugeRevived(core, state === 'active' && !standby && core.replication.drMode() === 'primary');

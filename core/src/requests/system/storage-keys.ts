@@ -115,6 +115,7 @@ export const systemKeys: KeyTable = keyTable([
 
   { keys: 'shared/core/epochs', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/replication/dr/roster', class: 'cluster', path: 'replication/dr/status' },
+  { keys: 'local/core/copy/', class: 'cluster', path: 'seal-status' },
   { keys: 'local/core/restores/', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'local/core/warm-standby/', class: 'cluster', path: 'replication/dr/status' },
   { keys: 'shared/core/mended/', class: 'cluster', path: 'replication/performance/put-back' },

@@ -17,6 +17,7 @@ export type Feature =
   | 'local-assumed-renewals'
   | 'local-auto-failover'
   | 'local-awaiting-data'
+  | 'local-copy'
   | 'local-ended-items'
   | 'local-exported'
   | 'local-imported-tokens'
@@ -51,6 +52,7 @@ export const FEATURES: readonly Feature[] = [
   'local-assumed-renewals',
   'local-auto-failover',
   'local-awaiting-data',
+  'local-copy',
   'local-ended-items',
   'local-exported',
   'local-imported-tokens',

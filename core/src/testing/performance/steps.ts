@@ -64,7 +64,12 @@ export async function rekey(regions: Regions, site: Site): Promise<Answer> {
 export function restore(regions: Regions, site: Site, snapshot: Snapshot, force = false): Promise<unknown> {
   const { replication, seal } = site.vault.core;
   return regions.settle(
-    replication.restore({ file: fileOf(snapshot), force, seal: (swap) => seal.seal(swap) }),
+    replication.restore({
+      file: fileOf(snapshot),
+      force,
+      replacesOriginal: true,
+      seal: (swap) => seal.seal(swap),
+    }),
   );
 }
 

@@ -64,7 +64,10 @@ test('a new server restores when every cluster is gone, opens with the old keys 
   const planned = await restore(b, { ...order, dry_run: true });
   assert.partialDeepStrictEqual(planned, { files: 2, dry_run: true });
   assert.match(planned.warnings.join(), /has different unseal keys.*refused without force/);
-  assert.partialDeepStrictEqual(await restore(b, { ...order, force: true }), { root, sealed: true });
+  assert.partialDeepStrictEqual(await restore(b, { ...order, force: true, replace_original: true }), {
+    root,
+    sealed: true,
+  });
   await b.call('POST', 'sys/unseal', Object.assign(b.keys, a.keys));
   assert.equal(await get(b), 'good');
   await until('a new full backup', async () => world.files('.snap').length === 2 && !(await b.row()).running);
@@ -148,7 +151,7 @@ test('a restore to before the retained WAL keeps the values that it replaces, an
   await a.task('run');
   await a.vault.close();
   const b = await world.start('b');
-  await restore(b, { path_prefix: world.folder, force: true });
+  await restore(b, { path_prefix: world.folder, force: true, replace_original: true });
   await b.call('POST', 'sys/unseal', Object.assign(b.keys, a.keys));
   await b.call('POST', 'transit/keys/app/rotate');
 

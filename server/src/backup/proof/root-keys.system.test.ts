@@ -135,7 +135,7 @@ test('a file that the retired keys wrote after a rotation is refused, and earlie
   await a.task('run');
   const earlier = world.pass();
   await a.task('run');
-  await copy.call('POST', RESTORE, { path_prefix: world.folder, force: true });
+  await copy.call('POST', RESTORE, { path_prefix: world.folder, force: true, replace_original: true });
   await a.call('POST', 'sys/rotate/root');
   await a.task('run');
   for (const since = Date.parse(earlier); Date.parse(world.pass()) < since + 30_000;);

@@ -12,8 +12,8 @@ import { ItemFailure } from './server.ts';
 /** Turns a read response into a write request. Undefined skips the item. */
 export type Adapt = (data: TreeMap, name: string) => Promise<TreeMap | undefined> | TreeMap | undefined;
 
-export const ROTATED_TWICE =
-  'both servers now rotate this password; stop rotation on the source server when the clients move';
+export const ROTATED_BY_SOURCE =
+  'only the source server rotates this; when the clients move, stop that and run "holdfast operator dr replace-original"';
 
 /** A placeholder for a hidden secret that a configuration requires. */
 export const HIDDEN = 'left-at-the-old-server';

@@ -62,6 +62,7 @@ export const ldapBackend: Backend = {
       const secret = leaseDataOf(internal);
       return secret.kind === 'user' ? deleteUser(external, secret) : endLoan(external, secret);
     },
+    isLoan: (internal) => leaseDataOf(internal).kind !== 'user',
     serialOf(internal) {
       const secret = leaseDataOf(internal);
       return secret.kind === 'user' ? secret : undefined;

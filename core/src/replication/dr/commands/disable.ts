@@ -10,6 +10,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
+import { COPY_TEXT, copyNote } from '../copy-state.ts';
 import type { Dr } from '../dr.ts';
 import { refusalDetailOf } from '../facts/detail.ts';
 import { clusterLabel, type ServingCluster, servingClusterOf, servingFacts } from '../facts/serving.ts';
@@ -53,6 +54,8 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
             tx.put(COPY_NOTE.key, COPY_NOTE.value);
           const applied = dr.source.applied();
           if (applied !== undefined) {
+            // Only a promotion says that it replaces its source.
+            tx.put(copyNote(false).key, copyNote(false).value);
             const { leaseGraceMs, tokenGrace } = dr.guard.settings;
             const tokenMaxTtlMs = tokenGrace ? config.maxLeaseTtlMs : undefined;
             await beginGrace(tx, applied.requested, env.clock.now(), leaseGraceMs, tokenMaxTtlMs);
@@ -71,7 +74,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     return accepted(
       WARNING.disable,
       activeSuccessor === undefined ? undefined : TEXT.twoClusters(clusterLabel(activeSuccessor)),
-      ...(role === 'warm-standby' ? stepsAfterStandby(applied) : []),
+      ...(role === 'warm-standby' ? [COPY_TEXT.cluster, ...stepsAfterStandby(applied)] : []),
     );
   });
 }

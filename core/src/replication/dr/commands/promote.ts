@@ -21,6 +21,7 @@ import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-ke
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { recordAdoptionAtPromotion } from '../adopted-damage.ts';
+import { COPY_TEXT, copyNote } from '../copy-state.ts';
 import type { Dr } from '../dr.ts';
 import { refusalDetailOf } from '../facts/detail.ts';
 import { lastCheck } from '../facts/last-check.ts';
@@ -45,6 +46,7 @@ import {
 } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { sourceEndOf } from '../source/end.ts';
+import { isUnsealed } from '../source/follower.ts';
 import { stepsAfterStandby } from '../source/texts.ts';
 import { AGREEMENT_KEYS, agreementAtPromotion } from '../switchover-agreement.ts';
 import { TEXT } from '../texts.ts';
@@ -77,6 +79,8 @@ type Prepared = PromoteOptions & {
   /** After a switchover or an automatic failover: the former primary, enrolled as a secondary. */
   readonly enrolled: KnownSecondary | undefined;
   readonly isPartialSync: boolean;
+  /** A warm standby is promoted while its source serves, and so becomes a copy. */
+  readonly isBesideSource: boolean;
   readonly witnessed: WitnessedPromotion;
   readonly record: Preflight['record'];
 };
@@ -92,6 +96,10 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
     const { warnings, record } = await options.preflight();
     const checksSource = state.role() === 'warm-standby' && !options.force;
     if (checksSource) await mustHaveStoppedSource(dr);
+    const isBesideSource =
+      state.role() === 'warm-standby' &&
+      options.force &&
+      isUnsealed(await dr.source.ask('confirmStop', state.signal()));
     const { hash, root } = ledger.head();
     if (lastHead && (hash !== lastHead.hash || root !== lastHead.root))
       throw badRequest(TEXT.lacksLastRecords);
@@ -110,6 +118,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       enrolled: agreement?.former,
       witnessed,
       record,
+      isBesideSource,
     };
     const replaces = replacedPrimaryWarning(dr);
     const isKeyRetired = await hasRetiredRootKey(deps.barrier);
@@ -151,6 +160,7 @@ export function promote(dr: Dr, options: PromoteOptions): Promise<Response> {
       replaces ?? (promotion.lackedEpoch && TEXT.promotedBeforeRejoin),
       isKeyRetired ? LOST_ROTATION_WARNING : undefined,
       witnessed.isOverridden ? WITNESS_TEXT.overridden : undefined,
+      dr.copyState.extent() === 'cluster' ? COPY_TEXT.cluster : undefined,
       promotion.source?.summary,
       ...(promotion.source ? stepsAfterStandby(promotion.source) : []),
       isSuspended ? SAFETY_TEXT.suspendedByPromotion : undefined,
@@ -200,6 +210,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
       ...(source && { announcedIndex: undefined, source: sourceEndOf(source, env.clock.now()) }),
     };
     setRole(tx, row);
+    if (prepared.isBesideSource) tx.put(copyNote(false).key, copyNote(false).value);
     await deleteAll(tx, SECONDARIES_PREFIX);
     if (enrolled !== undefined) saveSecondary(tx, enrolled);
     for (const secondary of inherited?.secondaries ?? []) saveSecondary(tx, secondary);

@@ -118,6 +118,25 @@ test('a server rebuilt from the latest snapshot is the primary of its secondarie
   await world.close();
 });
 
+test('a copy at the address of its original takes none of its secondaries until it replaces it', async () => {
+  const { world, a, b } = await pairInSync();
+  const snapshot = await snapshotOf(a);
+  await a.crash();
+  const followed = b.ledger.head();
+  const copy = await world.cluster('a', { seed: 'another machine' });
+  await restore(copy, snapshot, true, false);
+  await copy.unseal(a.rootKey);
+  await world.until('b is refused', async () =>
+    /copy of another cluster/.test(JSON.stringify(await b.replication.status())),
+  );
+  await world.until('it serves', () => copy.replication.settled() === undefined);
+  await copy.write('more', 'x');
+  assert.deepEqual([b.ledger.head(), copy.replication.fenced()], [followed, false]);
+  await copy.command((replication) => replication.replaceOriginal());
+  await world.until('b follows', () => b.inSync(copy));
+  await world.close();
+});
+
 test('a copy that is restored at another address does not serve beside the living primary', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);

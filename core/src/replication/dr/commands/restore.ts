@@ -10,8 +10,8 @@
  * back: the restored data is put under the current one, whichever key shares then unseal it.
  *
  * A snapshot of another lineage, or under an unknown root key, turns this server into a copy of the cluster that it was taken
- * from, as if an old disk of that cluster had come back: with its role, its secondaries and its unseal keys. Its startup check
- * fences it if one of those secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the
+ * from, with its role, its secondaries and its unseal keys. It leaves that cluster alone until it replaces it (../copy-state.ts). Its
+ * startup check fences it if one of those secondaries knows more. The server keeps its own seal, and unseals itself if that can unwrap the
  * snapshot's root key.
  */
 
@@ -41,6 +41,7 @@ import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { compareHistories } from '../../sync/lineage.ts';
 import { rotatedKeyIdOf, unwrapArchived } from '../archived-seal.ts';
+import { copyNote } from '../copy-state.ts';
 import type { Keep } from '../deps.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
@@ -73,6 +74,8 @@ export type RestoreOptions = {
   readonly keepsKeys?: boolean;
   /** Undoes the revocations since the restore point too. */
   readonly revivesCredentials?: boolean;
+  /** The cluster that the data is from has stopped for good, so this one does not become a copy of it. */
+  readonly replacesOriginal?: boolean | undefined;
   readonly givenKeys?: GivenKeys | undefined;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
@@ -98,7 +101,7 @@ export type Restored = {
 };
 
 /** The data of a Vault or OpenBao snapshot. `fill` makes the staged ledger complete, with its seal entries. */
-export type ConvertedOptions = Pick<RestoreOptions, 'seal'> & {
+export type ConvertedOptions = Pick<RestoreOptions, 'seal' | 'replacesOriginal'> & {
   readonly fill: (staged: Ledger) => Promise<void>;
 };
 
@@ -159,14 +162,19 @@ export class Restorer {
    * Restores data that was converted from a Vault or OpenBao snapshot. It has no replication role, so this cluster leaves its
    * replication set. Its secondaries keep the former data.
    */
-  restoreConverted({ fill, seal }: ConvertedOptions): Promise<void> {
+  restoreConverted({ fill, seal, replacesOriginal }: ConvertedOptions): Promise<void> {
     const dr = this.#dr;
     return this.#runExclusively(() =>
       withStaged(dr, async (ledger, adopt) => {
         await fill(ledger);
         const time = dr.deps.env.clock.now();
         const unreported = unreportedNote({ kind: 'conversion', time, head: ledger.head() });
-        await putOwn(ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
+        await putOwn(ledger, [
+          restoreNote(ledger, time),
+          unreported,
+          RESTORED_KEYS,
+          copyNote(replacesOriginal),
+        ]);
         mustAllow(dr.state.role(), 'restore');
         await dr.witness.onlyIfDisarmed(RESTORING, () => seal(adopt));
       }),
@@ -336,6 +344,7 @@ async function restoreInPlace(
       const unreported = unreportedNote({ kind: 'in-place', time, head, replacedIndex: ledger.head().index });
       await putOwn(staged.ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
       await options.hooks.preserve(stagedBarrier);
+      await dr.copyState.keepIn(stagedBarrier, options.replacesOriginal);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
       await stagedBarrier.takeKeysOf(barrier);
       // The batch tokens since the restore point stay valid, so their expiry stays known.
@@ -474,6 +483,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
   const unreported = unreportedNote({ kind: 'copy', time, head, unresolved: unresolvedIn(own) });
   await putOwn(staged.ledger, [restoreNote(staged.ledger, time), unreported, RESTORED_KEYS]);
   if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
+  await putOwn(staged.ledger, [copyNote(options.replacesOriginal)]);
   await stageSeal(dr, staged, options.givenKeys);
   mustAllow(dr.state.role(), 'restore');
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {

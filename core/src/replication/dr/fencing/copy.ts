@@ -1,8 +1,9 @@
 /**
  * A copy is a cluster that was restored on a new server from a primary's snapshot. Its original may return, or may be serving
  * behind a network partition, and both are in the same epoch. So a copy first checks whether the original runs, then opens an
- * epoch of its own before it acknowledges anything, and announces that epoch as a promoted cluster does. It has no secondary's
- * certificate, so it presents the primary's, which is in the snapshot.
+ * epoch of its own before it acknowledges anything. Once it replaces the original (../copy-state.ts), it announces that epoch as
+ * a promoted cluster does. It has no secondary's certificate,
+ * so it presents the primary's, which is in the snapshot.
  */
 import type { Crypto } from '../../../base/crypto.ts';
 import type { CertificatePair } from '../../link/enroll/certificates.ts';
@@ -90,7 +91,7 @@ export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrP
 }
 
 /**
- * A copy that was not fenced is a new writer, so it opens an epoch as a promotion does. That epoch fences the original if it
+ * A copy that was not fenced is a new writer, so it opens an epoch as a promotion does. Its announcement fences the original if it
  * returns. The role row changes in the same WAL entry, so a crash leaves a copy that asks again.
  */
 export async function openEpochOfCopy({ deps, log, self, store }: DrParts): Promise<void> {

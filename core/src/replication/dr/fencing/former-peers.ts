@@ -105,7 +105,7 @@ export class FormerPeers {
   successorIdentity(): AlternateIdentity | undefined {
     const { fence, formerly, successorCertificates = [] } = this.#row;
     const former = this.#announcements()[0] ?? (formerly && this.#announceDepsFor(formerly));
-    if (fence !== undefined || former === undefined) return undefined;
+    if (fence !== undefined || former === undefined || this.#isSpared(former)) return undefined;
     const retired = [...retiredLinks(former.link), ...successorCertificates].map(clientMaterialOf);
     return {
       material: { ...clientMaterialOf(former.link), retired },
@@ -147,7 +147,14 @@ export class FormerPeers {
     return [
       original && { ...this.#announceDepsFor(original), threat: () => threatOfOriginal(this.#parts) },
       row.announceTo && this.#announceDepsFor(row.announceTo),
-    ].filter((announcement) => announcement !== undefined);
+    ].flatMap((announcement) =>
+      announcement === undefined || this.#isSpared(announcement) ? [] : [announcement],
+    );
+  }
+
+  /** A copy tells the clusters of its original of no epoch, because that would fence them (R62). */
+  #isSpared({ link }: AnnounceDeps): boolean {
+    return this.#parts.copyState.sharesCluster(link.primaryClusterId);
   }
 
   #announceDepsFor(link: Link): AnnounceDeps {

@@ -8,6 +8,7 @@ import { isExpired } from '../../link/enroll/registry.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
 import { AUTO_UNSEAL_FORMAT, abilitiesOf, tooOldText } from '../../link/program.ts';
 import type { History } from '../../sync/lineage.ts';
+import { COPY_TEXT } from '../copy-state.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { PROTOCOL_VERSION_MIN } from '../protocol/frames.ts';
@@ -33,6 +34,8 @@ export type AdmissionFacts = {
   readonly former: boolean;
   /** The sender is a copy: a cluster that was restored from a snapshot of this primary. */
   readonly copy: boolean;
+  /** This cluster is a copy, and has the sender's row from its original. */
+  readonly isOfOriginal?: boolean;
   /** The hello has a valid lineage proof (`protocol/lineage-proof.ts`). */
   readonly proven: boolean;
   /**
@@ -89,6 +92,8 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
       'a peer reports another primary, but has not proved that it shares the keys of this cluster',
     );
   }
+  // A welcome would take a secondary from the original, or fence a cluster that announces a lower epoch (R62).
+  if (facts.isOfOriginal) return refuse('busy', COPY_TEXT.refuses("admit the original's secondaries"));
   if (facts.former && hello.purpose !== 'announce') return refuse('revoked', TEXT.ofEarlierEpoch);
   if (facts.strict && abilitiesOf(hello).format < AUTO_UNSEAL_FORMAT)
     return refuse('version', TEXT.strictNeedsUpgrade);

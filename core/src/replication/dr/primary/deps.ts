@@ -8,6 +8,7 @@ import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import type { QuorumSubmissions } from '../../../storage/seal/key-proofs.ts';
 import type { AlternateIdentity, ReplicationNetwork } from '../../link/network.ts';
 import type { LostRotationDeps } from '../../skeleton/root-key/lost-rotation.ts';
+import type { CopyState } from '../copy-state.ts';
 import type { Threat } from '../fencing/threat.ts';
 import type { KeyGuard } from '../keys/key-guard.ts';
 import type { RpcHandler } from '../peer-rpc.ts';
@@ -24,6 +25,7 @@ export type PrimaryDeps = {
   readonly network: ReplicationNetwork;
   readonly row: () => PrimaryRow;
   readonly store: Pick<RoleStore, 'amendIn'>;
+  readonly copyState: Pick<CopyState, 'sharesSecondary'>;
   readonly guard: Pick<WriteGuard, 'mode' | 'recount' | 'wake'>;
   /** Returns what the next heartbeat reply requests of a secondary, such as a grant of the write lease. */
   readonly ask: PrimarySide['pongRequest'];

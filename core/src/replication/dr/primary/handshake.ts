@@ -86,6 +86,7 @@ export class Handshake {
       fenced: fenced(),
       row: known ?? former,
       former: former !== undefined,
+      isOfOriginal: this.#deps.copyState.sharesSecondary((known ?? former)?.created ?? 0),
       elsewhere: isConnectedElsewhere(hello),
       strict: isStrict(),
       features: barrier.ledger.features(),

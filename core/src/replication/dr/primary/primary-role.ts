@@ -223,6 +223,7 @@ export class DrPrimaryRole {
         return row.mode === 'primary' ? row : this.#row;
       },
       store,
+      copyState: this.#parts.copyState,
       guard,
       ask: (to) => this.#witness.pongRequest(to),
       keys,

@@ -3,6 +3,7 @@
  * last call. The record says which cluster is primary, and has the claims of clusters that are about to promote themselves. A key
  * proof is a MAC that shows that its writer has a rotated root key.
  */
+
 import { type Bytes, fromHex, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
@@ -10,6 +11,7 @@ import { orAborted, type Scope, withDeadline } from '../../../base/scope.ts';
 import { unrenewed } from '../../link/enroll/registry.ts';
 import { keyProofsOf, provesKey, rotationOf } from '../../link/rotation.ts';
 import { reasonOf } from '../../skeleton/words.ts';
+import { COPY_TEXT } from '../copy-state.ts';
 import { hasReachedEpoch } from '../fencing/threat.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
@@ -89,6 +91,8 @@ export class WitnessClient {
     signal: Signal,
   ): Promise<Written> {
     const { barrier, env } = this.#parts.deps;
+    if (this.#parts.copyState.sharesSet(this.#setId()))
+      return { kind: 'unreachable', error: COPY_TEXT.refuses("write the original's record at the witness") };
     // A claim repeats the epoch of the record before it, for which this cluster vouches only if it has that epoch.
     const hasEpoch = barrier.ledger.epochs().some(({ id }) => id === next.epoch.id);
     const keyProofs = hasEpoch ? this.#proofsOf(statementOf(next.epoch)) : next.keyProofs;

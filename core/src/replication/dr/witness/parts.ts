@@ -1,5 +1,7 @@
 /** The dependencies of automatic failover on the DR layer. */
+
 import type { DrContext } from '../context.ts';
+import type { CopyState } from '../copy-state.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import type { RoleStore } from '../role-store.ts';
 import type { WriteGuard, WriteGuardDeps } from '../safety/write-guard.ts';
@@ -7,6 +9,7 @@ import type { FailoverSettings } from './settings.ts';
 
 export type WitnessParts = Pick<DrContext, 'deps' | 'log' | 'observer'> & {
   readonly store: RoleStore;
+  readonly copyState: Pick<CopyState, 'sharesSet'>;
   readonly guard: WriteGuard;
   readonly report: WriteGuardDeps['report'];
   readonly sessions: () => readonly SessionView[];

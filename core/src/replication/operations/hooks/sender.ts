@@ -6,10 +6,12 @@
  * Invariant: each attempt is committed before it begins. So a node that is no longer active, or a primary that has been fenced,
  * begins none for its old role.
  */
+
 import type { HookEvent } from '@holdfast/api/hooks';
 import { backoffMs } from '@holdfast/api/retry';
 import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';
+import { COPY_TEXT } from '../../dr/copy-state.ts';
 import type { Dr } from '../../dr/dr.ts';
 import type { Performance } from '../../performance/performance.ts';
 import type { Hook, HookEdge, HookOutcome } from './edge.ts';
@@ -97,6 +99,7 @@ export class HookSender {
     const { hook, entry, delivery } = due;
     const isOver = () => signal.aborted || this.#next()?.entry.sequence !== entry.sequence;
     const isOutdated = () => isOver() || this.#hook() !== hook;
+    if (this.#isCopyElsewhere()) await this.#awaitReplacement(due, isOutdated);
     if (entry.role === 'primary') await this.#awaitClaim(due, isOutdated);
     if (isOutdated()) return;
     const attempts = delivery.attempts + 1;
@@ -113,6 +116,23 @@ export class HookSender {
     await this.#update(entry, (stored) => ({ ...stored, state, error }));
     this.#report(due, state, outcome);
     await journal.changes.until(isOutdated, backoffMs(attempts - 1, BACKOFF_MS_MIN, BACKOFF_MS_MAX));
+  }
+
+  /** A copy runs no hook (R62). The exception is one at the original's own address, to which its hooks have led clients before. */
+  #isCopyElsewhere(): boolean {
+    const { copyState, state, self } = this.#parts.dr;
+    if (copyState.extent() !== 'cluster') return false;
+    const row = state.row();
+    const original =
+      row.mode === 'primary' ? (row.copyOf?.apiAddress ?? row.original?.primaryApiAddress) : '';
+    return !original || original !== self.addresses().apiAddress;
+  }
+
+  async #awaitReplacement({ entry, delivery }: Due, isOver: () => boolean): Promise<void> {
+    const error = COPY_TEXT.refuses('run hooks');
+    if (delivery.error !== error) await this.#update(entry, (stored) => ({ ...stored, error }));
+    while (!isOver() && this.#isCopyElsewhere())
+      await this.#parts.journal.changes.until(isOver, BACKOFF_MS_MIN);
   }
 
   async #awaitClaim({ entry, delivery }: Due, isOver: () => boolean): Promise<void> {

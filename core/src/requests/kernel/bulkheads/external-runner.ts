@@ -15,6 +15,7 @@ import { createScope, orAborted } from '../../../base/scope.ts';
 import type { EpochStart } from '../../../model/logical/context.ts';
 import type { ExternalContext, RunExternal } from '../../../model/logical/external-call.ts';
 import { type MountInstance, ownerOfMount } from '../../../model/logical/instance.ts';
+import { type CopyGuard, copyRefusal } from '../../../replication/dr/copy-state.ts';
 import type { Coverage } from '../../../replication/dr/keys/key-guard.ts';
 import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import { storeInNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -53,6 +54,8 @@ export type ExternalRunnerDeps = OutsideDeps & {
   readonly epochs: () => readonly EpochStart[];
   /** False while the write lease has lapsed. */
   readonly mayWrite: () => boolean;
+  /** Absent where this node changes nothing outside. */
+  readonly copy?: CopyGuard;
 };
 
 /** Performs an external change if the write lease allows it. The work is tracked as an external call from its first change on. */
@@ -70,7 +73,14 @@ export function createExternalRunner(
   const { env, epochs, mayWrite, sharesCredentials } = deps;
   return async (
     work,
-    { isReadOnly, asServer, isCovered = false, requestMsMax = deps.requestMsMax ?? 0 } = {},
+    {
+      isReadOnly,
+      sparesOriginal,
+      issueTime,
+      asServer,
+      isCovered = false,
+      requestMsMax = deps.requestMsMax ?? 0,
+    } = {},
   ) => {
     if (owner.aborted) throw roleChangeRefusal();
     const ownedOutside = withConnectionOwner(deps.outside, {
@@ -84,7 +94,13 @@ export function createExternalRunner(
     const scope = createScope(owner);
     const { signal } = scope;
     let endCall: (() => void) | undefined;
+    const refuseInCopy = () => {
+      if (isReadOnly || sparesOriginal || !deps.copy?.sharesMount(instance)) return;
+      if (issueTime === undefined || !deps.copy.hasIssued(issueTime))
+        throw copyRefusal("rotate or revoke the original's credentials");
+    };
     const admit: Admit = async (noLease, change) => {
+      refuseInCopy();
       if (!mayWrite()) throw new UnconfirmedWrite(503, noLease);
       if (!signal.aborted) endCall ??= deps.calls?.begin(instance);
       return change();
@@ -130,6 +146,7 @@ export function createExternalRunner(
             signal,
             queueKey: instance.prefix,
             epochs,
+            refuseInCopy,
             areKeysReplicated: deps.areKeysReplicated ?? (async () => false),
             read,
             readAll,

@@ -45,7 +45,9 @@ export async function revokeSecret(deps: Deps, lease: SecretLease): Promise<void
   const secrets = engineNamed(deps.backends, lease.mountType)?.secrets;
   if (secrets === undefined)
     throw new AssertionError(`no engine can revoke a secret of type ${lease.mountType}`);
-  const { instance, reach, isConfined } = await externalRunnerForLease(deps, lease);
+  const { instance, reach: run, isConfined } = await externalRunnerForLease(deps, lease);
+  const issueTime = secrets.isLoan?.(lease.internal) ? undefined : lease.issueTime;
+  const reach: RunExternal = (work, options) => run(work, { ...options, issueTime });
   await instance
     .memory(REVOCATIONS)
     .share(lease.id, () =>
@@ -60,8 +62,9 @@ export async function promisedUntil(deps: Deps, lease: SecretLease): Promise<num
   const query = engineNamed(deps.backends, lease.mountType)?.secrets?.promisedUntil;
   return (
     query &&
-    (await externalRunnerForLease(deps, lease)).reach((external) =>
-      query(lease.internal, lease.expireTime, external),
+    (await externalRunnerForLease(deps, lease)).reach(
+      (external) => query(lease.internal, lease.expireTime, external),
+      { sparesOriginal: true },
     )
   );
 }

@@ -222,6 +222,7 @@ async function runExternalCall(pass: Pass, steps: readonly Step[], stepAside: St
       },
       {
         isReadOnly: externalSteps.isReadOnly,
+        sparesOriginal: externalSteps.leaseData !== undefined,
         isCovered: isCovered(pass),
         requestMsMax: request.listener.requestMsMax,
       },

@@ -14,9 +14,10 @@ import { type JobContext, ownerOfMount, type PoolSlot } from '../../../model/log
 import type { Json } from '../../../model/logical/request.ts';
 import { holdsNamespace } from '../../../model/mounts/builtin.ts';
 import { isWritable, layoutOf } from '../../../model/mounts/layout.ts';
-import type { MountEntry, MountId } from '../../../model/mounts/mount.ts';
+import { type MountEntry, type MountId, mountPrefix } from '../../../model/mounts/mount.ts';
 import { heldMounts, membership } from '../../../model/mounts/mount-set.ts';
 import { mountsForJob } from '../../../model/mounts/walk.ts';
+import type { CopyGuard } from '../../../replication/dr/copy-state.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { type OutsideDeps, outsideOf } from '../namespaces/outside.ts';
@@ -32,6 +33,7 @@ export type JobCluster = {
 };
 
 export type MountJobDeps = OutsideDeps & {
+  readonly copy?: CopyGuard;
   readonly cluster: JobCluster;
   readonly env: Env;
   readonly store: Store;
@@ -76,6 +78,7 @@ export async function runRound(
     if (!deps.mayWrite()) return Math.min(pauseMs, PAUSED_MS);
     // A closed mount serves no requests, so nobody could read a password that its job rotates.
     if (mount.closed) continue;
+    if (job.changesOutside && deps.copy?.sharesMount({ prefix: mountPrefix(mount) })) continue;
     try {
       const access = await accessTo(deps, mount);
       if (access === 'none' || (access === 'read' && job.runs === undefined)) continue;

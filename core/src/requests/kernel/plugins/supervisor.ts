@@ -38,6 +38,8 @@ import {
   type Supervision,
 } from '../../../model/logical/supervision.ts';
 import { type CatalogEntry, notRegistered, resolvePlugin } from '../../../model/mounts/external-plugins.ts';
+import { parseMountPrefix } from '../../../model/mounts/mount.ts';
+import { COPY_TEXT, type CopyGuard } from '../../../replication/dr/copy-state.ts';
 import { UnconfirmedWrite } from '../../../replication/dr/safety/write-guard.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { roleChangeRefusal } from '../bulkheads/external-runner.ts';
@@ -51,6 +53,7 @@ export type SupervisorDeps = {
   /** Absent without `plugin_directory`, and in the copy of a drill or restore test. */
   readonly plugins: Plugins | undefined;
   readonly mayWrite: () => boolean;
+  readonly copy?: CopyGuard;
   readonly calls: ExternalCallTracker;
 };
 
@@ -233,6 +236,13 @@ export class Supervisor implements Supervision {
     }
     if (env.copiedAt !== undefined)
       throw new PluginUnavailable(plugin, 'this server is an isolated copy, which runs no plugins');
+    // A secrets engine may rotate passwords as soon as it starts, and nothing tells its requests apart.
+    if (
+      'openBackend' in user &&
+      this.#deps.copy?.sharesMount(mount) &&
+      parseMountPrefix(mount.prefix).table === 'mounts'
+    )
+      throw new PluginUnavailable(plugin, COPY_TEXT.refuses('run the plugins of secrets engines'));
     if (entry === undefined) throw new PluginUnavailable(plugin, notRegistered(plugin));
     if (plugins === undefined) throw new PluginUnavailable(entry, 'this node has no plugin_directory');
     const processes =

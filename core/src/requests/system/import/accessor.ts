@@ -5,7 +5,8 @@ import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { pathInNamespace } from '../../../model/mounts/mount.ts';
+import { backendAt } from '../../../model/mounts/catalog.ts';
+import { mountPrefix, pathInNamespace } from '../../../model/mounts/mount.ts';
 import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
@@ -23,8 +24,12 @@ async function update({ tx, core, fields }: SystemContext<typeof sysImportAccess
   const { mount } = await mountViewAt(tx, fields.mount);
   const accessor = idOf(fields.accessor);
   const owner = await mountByAccessorInCluster(tx, accessor);
-  if (owner === undefined) await storeMount(tx, { ...mount, accessor }, tableWriteOptions(mountDeps(core)));
-  else if (owner.uuid !== mount.uuid)
+  if (owner === undefined) {
+    await storeMount(tx, { ...mount, accessor }, tableWriteOptions(mountDeps(core)));
+    // The source manages the same accounts.
+    if (backendAt(core.backends, mount)?.jobs?.some((job) => job.changesOutside))
+      await core.replication.copyState.noteImported(tx, mountPrefix(mount));
+  } else if (owner.uuid !== mount.uuid)
     throw badRequest(
       `${sameNamespace(owner.namespace, tx.namespace) ? pathInNamespace(owner) : 'a mount in another namespace'} has the accessor ${accessor}`,
     );

@@ -92,7 +92,7 @@ async function callEngine(
   };
   // What an engine stores about the new expiry is part of the renewal.
   return (await externalRunnerForLease(core, lease))
-    .reach(notifyEngine, { isCovered: true })
+    .reach(notifyEngine, { isCovered: true, sparesOriginal: true })
     .catch(notRenewed);
 }
 

@@ -13,6 +13,7 @@ import { replicationDrGraceRoute } from './dr/grace.ts';
 import { hookRoutes } from './dr/hooks.ts';
 import { lostRekeyRoutes } from './dr/lost-rekey.ts';
 import { drPrimaryRoutes } from './dr/primary.ts';
+import { replicationDrReplaceOriginalRoute } from './dr/replace-original.ts';
 import { replicationDrReportRoute, replicationDrReportsRoute } from './dr/reports.ts';
 import { replicationDrSafetyResumeRoute } from './dr/safety/resume.ts';
 import { replicationDrSafetySuspendRoute } from './dr/safety/suspend.ts';
@@ -42,6 +43,7 @@ export const replicationRoutes: readonly Route[] = [
   replicationDrGraceRoute,
   ...autoFailoverRoutes,
   replicationDrSafetyRoute,
+  replicationDrReplaceOriginalRoute,
   replicationDrSafetyResumeRoute,
   replicationDrSafetySuspendRoute,
   replicationDrFailbackRoute,

@@ -47,7 +47,11 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   If every cluster is lost, initialize and unseal a new server, log in, and
   restore with -from. Then unseal it with the unseal keys of the backup:
 
-      $ {program} operator dr backup restore -force -from=s3://backups/prod
+      $ {program} operator dr backup restore -force -replace-original \\
+          -from=s3://backups/prod
+
+  Without -replace-original the server is a copy for a rehearsal: it leaves
+  the original's passwords, leases, backups and secondaries alone.
 
   A bucket takes the same variables and settings as in "configure".
 `,
@@ -62,6 +66,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     force: { kind: 'bool', usage: OVERRIDES.restore },
     'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
     'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveCredentials },
+    'replace-original': { kind: 'bool', usage: OVERRIDES.replaceOriginal },
     'dry-run': { kind: 'bool', usage: 'Show what would be restored, and change nothing.' },
     ...yesFlag,
   }),
@@ -78,6 +83,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       force,
       dry_run,
       ...keepKeysField,
+      ...(call.flags['replace-original'] && { replace_original: true }),
       ...(call.flags['revive-credentials'] && { revive_credentials: true }),
       ...(await sourceIn(call, client, from, at)),
     };

@@ -6,7 +6,14 @@ import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast
 import type { TreeMap } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
+import {
+  bodyOf,
+  namedSection,
+  ROTATED_BY_SOURCE,
+  readListed,
+  restricting,
+  singleSection,
+} from '../settings.ts';
 
 /** How Vault shows a role with the deprecated `policy`. */
 const LEGACY_TYPES = 'iam_user,federation_token';
@@ -21,10 +28,7 @@ export function* aws(context: ImportContext): Iterable<Section> {
   yield { ...namedSection(context, awsRole), load: (name) => roleOf(context, name) };
   yield namedSection(context, awsStaticRole, async (role, name) => {
     const { source, report, mount } = context;
-    report.note(
-      `${mount}static-roles/${name}`,
-      "both servers now rotate this access key; stop the source server's rotation when the clients move",
-    );
+    report.note(`${mount}static-roles/${name}`, ROTATED_BY_SOURCE);
     const key = await source.read(`${mount}static-creds/${name}`);
     if (key === undefined)
       return report.leave(`${mount}static-roles/${name}`, 'its access key is not readable');

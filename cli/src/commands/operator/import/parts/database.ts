@@ -14,7 +14,7 @@ import { howToInstall } from '@holdfast/api/known-plugins';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { bodyOf, HIDDEN, namedSection, ROTATED_TWICE, readListed } from '../settings.ts';
+import { bodyOf, HIDDEN, namedSection, ROTATED_BY_SOURCE, readListed } from '../settings.ts';
 
 export function* database(context: ImportContext): Iterable<Section> {
   const lacking = new Set<string>();
@@ -51,7 +51,7 @@ async function connectionOf(
   }
   if (raw === undefined)
     report.note(path, 'the password is not readable; write it to this path, or use -source-raw');
-  if (shown.get('rotation_period') || shown.get('rotation_schedule')) report.note(path, ROTATED_TWICE);
+  if (shown.get('rotation_period') || shown.get('rotation_schedule')) report.note(path, ROTATED_BY_SOURCE);
   const stored = mapOf(((await raw?.json(`config/${name}`)) ?? shown).get('connection_details'));
   // The source may be Holdfast, which reads every field that it declares.
   const declared = Object.keys(databaseConnection.fields);
@@ -92,7 +92,7 @@ async function staticRoleOf(
   const path = `${mount}static-roles/${name}`;
   const role = await readListed(context, `static-roles/${name}`);
   if (role === undefined || lacking.has(textOf(role.get('db_name')))) return undefined;
-  report.note(path, ROTATED_TWICE);
+  report.note(path, ROTATED_BY_SOURCE);
   const settings = bodyOf(
     context,
     databaseStaticRole,

@@ -13,14 +13,14 @@ import {
   bodyOf,
   HIDDEN,
   namedSection,
-  ROTATED_TWICE,
+  ROTATED_BY_SOURCE,
   readListed,
   restricting,
   singleSection,
 } from '../settings.ts';
 
 const SHARED_LIBRARY_NOTE =
-  'both servers now lend these accounts, and the first check-out here changes a password; delete the set on the source server when the clients move';
+  'both servers now lend these accounts, but only the source changes their passwords; delete the set on the source server when the clients move';
 
 /**
  * Yields the sections of the LDAP auth method: the group and user mappings, and then the configuration, which is skipped if a
@@ -50,7 +50,7 @@ export function* ldap(context: ImportContext): Iterable<Section> {
   yield configOf(context, ldapConfig);
   yield inFolders(context, ldapRole);
   yield inFolders(context, ldapStaticRole, async (role, name) => {
-    report.note(`${mount}static-role/${name}`, ROTATED_TWICE);
+    report.note(`${mount}static-role/${name}`, ROTATED_BY_SOURCE);
     const password = (await source.read(`${mount}static-cred/${name}`))?.get('password');
     return plus(without(role, ['last_vault_rotation']), { password, skip_import_rotation: true });
   });

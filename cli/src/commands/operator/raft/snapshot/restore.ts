@@ -43,6 +43,10 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
       $ {program} operator raft snapshot restore -force backup.snap
 
+  The server is then a copy: it serves, but leaves the original's passwords,
+  leases, backups and secondaries alone. If the original is lost, add
+  -replace-original, or run "{program} operator dr replace-original" later.
+
   A server with an auto seal unseals itself if it has the key service of the
   snapshot. Otherwise submit the snapshot's recovery keys with
   "{program} operator unseal -recover".
@@ -55,9 +59,6 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       $ {program} operator raft snapshot restore -dry-run vault.snap
       $ {program} operator raft snapshot restore -force -exclude=nomad/ vault.snap
 
-  Stop the source before the restore: both clusters would revoke leases and
-  rotate passwords.
-
   Then unseal with the keys of the source. If the source has an auto seal,
   configure that seal on this server instead, with "disabled = true" unless it
   is also the seal of this server.
@@ -69,6 +70,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     },
     'keep-keys': { kind: 'bool', usage: OVERRIDES.keepKeys },
     'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveCredentials },
+    'replace-original': { kind: 'bool', usage: OVERRIDES.replaceOriginal },
     'dry-run': {
       kind: 'bool',
       usage: 'Report what a Vault or OpenBao snapshot would restore, and change nothing.',
@@ -94,6 +96,9 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     const { host, terminal, program, nonInteractive } = call;
     const keepsClosed = call.flags['keep-closed'];
     const choices = { exclude, keep_closed: keepsClosed ? ['true'] : [] };
+    const replaces = call.flags['replace-original'];
+    if (replaces && (!force || isDryRun))
+      throw new Failure(1, '-replace-original requires -force, and excludes -dry-run');
     if (keepsClosed && !force && !isDryRun) throw new Failure(1, '-keep-closed requires -force or -dry-run');
     if (keepsKeys && (force || isDryRun || status || cancel))
       throw new Failure(1, '-keep-keys cannot be combined with -force, -dry-run, -status or -cancel');
@@ -123,7 +128,12 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       session,
       source,
       exclude.length > 0 || keepsClosed ? 'snapshot-convert' : `snapshot${force ? '-force' : ''}`,
-      { ...choices, keep_keys: keepsKeys ? ['true'] : [], revive_credentials: revives ? ['true'] : [] },
+      {
+        ...choices,
+        replace_original: replaces ? ['true'] : [],
+        keep_keys: keepsKeys ? ['true'] : [],
+        revive_credentials: revives ? ['true'] : [],
+      },
     );
     for (const warning of parseSecret(body)?.warnings ?? []) terminal.warn(warning);
     const converted = converts ? await followRestore(session) : undefined;

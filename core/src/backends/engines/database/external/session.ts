@@ -163,7 +163,7 @@ async function testLogin(
 }
 
 function usersOf(
-  { signal }: ExternalContext,
+  { signal, refuseInCopy }: ExternalContext,
   { connection, login }: PluginTarget,
   database: PluginDatabase,
   logsIn: () => Promise<boolean>,
@@ -181,6 +181,10 @@ function usersOf(
       throw failedAs(failure, 'denied') ? new DatabaseFailure('lost', failure.message) : failure;
     });
   const selfManagedPassword = connection.details.self_managed ? login.password : undefined;
+  const updateUser: PluginDatabase['updateUser'] = async (...call) => {
+    refuseInCopy?.();
+    return database.updateUser(...call);
+  };
   return {
     list: async () => undefined,
     async create({ name: _predicted, password, ...user }) {
@@ -191,16 +195,20 @@ function usersOf(
       throw new DatabaseFailure('lost', 'the plugin returned no valid username');
     },
     setPassword: (statements, { name: username, password: value }) =>
-      database
-        .updateUser({ username, password: { value, statements }, selfManagedPassword }, signal)
-        .catch(changeFailed),
+      updateUser({ username, password: { value, statements }, selfManagedPassword }, signal).catch(
+        changeFailed,
+      ),
     setKey: (statements, username, value) =>
-      database
-        .updateUser({ username, credentialType: 'rsa_private_key', publicKey: { value, statements } }, signal)
-        .catch(changeFailed),
+      updateUser(
+        { username, credentialType: 'rsa_private_key', publicKey: { value, statements } },
+        signal,
+      ).catch(changeFailed),
     renew: (statements, username, value) =>
-      database.updateUser({ username, expiration: { value, statements } }, signal).catch(failed),
-    drop: (statements, { name }) => database.deleteUser(name, statements, signal).catch(failed),
+      updateUser({ username, expiration: { value, statements } }, signal).catch(failed),
+    async drop(statements, { name }) {
+      refuseInCopy?.();
+      return database.deleteUser(name, statements, signal).catch(failed);
+    },
   };
 }
 

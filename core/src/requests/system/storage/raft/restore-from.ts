@@ -7,7 +7,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { mustChooseKeys, type RestoreOptions } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
-import type { ConversionControl } from '../../../kernel/conversions.ts';
+import type { ConversionControl, ConversionRequest } from '../../../kernel/conversions.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 const NEEDS_FORCE =
@@ -23,7 +23,9 @@ export async function restoreFrom(
     force,
     keepsKeys,
     revivesCredentials,
-  }: Required<Pick<RestoreOptions, 'force' | 'keepsKeys' | 'revivesCredentials'>>,
+    replacesOriginal,
+  }: Required<Pick<RestoreOptions, 'force' | 'keepsKeys' | 'revivesCredentials'>> &
+    Pick<RestoreOptions, 'replacesOriginal'>,
 ): Promise<Response> {
   mustChooseKeys(force, keepsKeys);
   refuseParameter(request, /^(?:dry.?run|exclude|keep.?closed)/i);
@@ -40,13 +42,14 @@ export async function restoreFrom(
       force,
       keepsKeys,
       revivesCredentials,
+      replacesOriginal,
       seal: (behind) => core.seal.seal(behind),
     });
     // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.
     return keepsKeys ? warnedWith200([...warnings, ...risks]) : warnedWith200(warnings, risks);
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
-  await conversionsOf(core).start({ file, exclude: [], isDryRun: false });
+  await conversionsOf(core).start({ file, exclude: [], isDryRun: false, replacesOriginal });
   return NO_CONTENT;
 }
 
@@ -54,13 +57,13 @@ export async function restoreFrom(
 export async function convertFrom(
   core: Core,
   request: Request,
-  { isDryRun, keepsClosed }: { readonly isDryRun: boolean; readonly keepsClosed: boolean },
+  options: Pick<ConversionRequest, 'isDryRun' | 'keepsClosed' | 'replacesOriginal'>,
 ): Promise<ConversionStatus> {
-  refuseParameter(request, /^(?!(?:exclude|keep_closed)$)/);
+  refuseParameter(request, /^(?!(?:exclude|keep_closed|replace_original)$)/);
   const file = uploadOf(request);
   if ((await file.foreign?.()) === undefined) throw badRequest(NOT_FOREIGN);
   // The validated field would split a path at its commas.
-  return conversionsOf(core).start({ file, exclude: request.query['exclude'] ?? [], isDryRun, keepsClosed });
+  return conversionsOf(core).start({ file, exclude: request.query['exclude'] ?? [], ...options });
 }
 
 /** Returns the node's snapshot converter. Throws Refusal 400 on an isolated copy, which has none. */

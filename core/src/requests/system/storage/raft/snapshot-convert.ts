@@ -9,7 +9,11 @@ import { convertFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotConvertRoute = systemRoute(sysStorageRaftSnapshotConvert, {
   async update({ core, request, fields }) {
-    await convertFrom(core, request, { isDryRun: false, keepsClosed: fields.keep_closed });
+    await convertFrom(core, request, {
+      isDryRun: false,
+      keepsClosed: fields.keep_closed,
+      replacesOriginal: fields.replace_original,
+    });
     return NO_CONTENT;
   },
 });

@@ -9,5 +9,6 @@ export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotF
       force: true,
       keepsKeys: 'keep_keys' in request.query,
       revivesCredentials: fields.revive_credentials,
+      replacesOriginal: fields.replace_original,
     }),
 });

@@ -1,0 +1,245 @@
+/** A restored or imported copy leaves its original alone, until an operator says that it replaces it (R62). */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { unreachableOutside } from '../base/testing/outside.ts';
+import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
+import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { DR, type Site, Sites } from '../testing/sites.ts';
+import { witnessedPair } from '../testing/witnessed-pair.ts';
+
+const copyOf = async (site: Site) => (await site.read('sys/seal-status')).at('copy');
+const isFenced = (site: Site) => site.vault.core.replication.fenced();
+const replace = (sites: Sites, site: Site) => sites.settle(site.send('update', `${DR}/replace-original`));
+
+function restore(sites: Sites, site: Site, snapshot: Snapshot, replacesOriginal = false): Promise<unknown> {
+  const { replication, seal } = site.vault.core;
+  const file = fileOf(snapshot);
+  return sites.settle(
+    replication.restore({ file, force: true, replacesOriginal, seal: (swap) => seal.seal(swap) }),
+  );
+}
+
+async function unseal(sites: Sites, site: Site): Promise<void> {
+  await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
+  await sites.env.clock.advance(3000);
+}
+
+/** Restores a snapshot of `from` on a new server, which reaches none of `apart`. */
+async function spareOf(sites: Sites, from: Site, apart: readonly Site[], replacesOriginal = false) {
+  const snapshot = await snapshotOf(from.vault.core);
+  const spare = await sites.add('c');
+  for (const { address } of apart) sites.network.cut(spare.address, address);
+  await restore(sites, spare, snapshot, replacesOriginal);
+  spare.keys = from.keys;
+  await unseal(sites, spare);
+  const meet = async () => {
+    for (const { address } of apart) sites.network.heal(spare.address, address);
+    await sites.env.clock.advance(20_000);
+  };
+  return { spare, snapshot, meet };
+}
+
+for (const role of ['primary', 'secondary'] as const)
+  test(`the copy of a ${role} fences nobody, also after a restart and a second restore`, async () => {
+    const { sites, a, b } = await Sites.pair();
+    const { spare, snapshot, meet } = await spareOf(sites, role === 'primary' ? a : b, [a, b]);
+    if (role === 'secondary') await sites.settle(spare.operate('promote'));
+    await sites.settle(spare.write('kv/data/test', { data: { v: 1 } }));
+    await meet();
+    await sites.settle(spare.restart());
+    await unseal(sites, spare);
+    await restore(sites, spare, snapshot);
+    await meet();
+    assert.deepEqual([isFenced(a), await copyOf(a), await copyOf(spare)], [false, undefined, 'cluster']);
+    await sites.settle(a.write('kv/data/later', { data: { v: 2 } }));
+    await sites.inSync(a, b);
+  });
+
+test('a copy replaces its original only when that has stopped, and then fences it', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const { spare, meet } = await spareOf(sites, a, [a, b]);
+  await meet();
+  const refused = await replace(sites, spare);
+  assert.match(refused.text('errors'), /the original still runs/);
+  assert.deepEqual([isFenced(a), await copyOf(spare)], [false, 'cluster']);
+  sites.network.cut(spare.address, a.address);
+  assert.equal((await replace(sites, spare)).at('data.was_copy'), true);
+  assert.equal((await replace(sites, spare)).at('data.was_copy'), false);
+  await meet();
+  assert.deepEqual([isFenced(a), await copyOf(spare)], [true, undefined]);
+  assert.ok(!spare.vault.core.barrier.ledger.features().includes('local-copy'));
+});
+
+test('a restore that says that it replaces the original makes no copy', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const { spare, meet } = await spareOf(sites, a, [a, b], true);
+  await meet();
+  assert.deepEqual([isFenced(a), await copyOf(spare)], [true, undefined]);
+});
+
+test('a copy can have a DR secondary, which is a copy too after its promotion', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const { spare, meet } = await spareOf(sites, a, [a, b]);
+  const d = await sites.add('d');
+  await sites.enable(spare, d);
+  await sites.settle(d.operate('promote'));
+  await meet();
+  assert.deepEqual([isFenced(a), isFenced(spare), await copyOf(d)], [false, true, 'cluster']);
+});
+
+test("the promoted copy of an armed secondary leaves the original's record at the witness", async () => {
+  const pair = await witnessedPair();
+  const { sites, a, b } = pair;
+  const { spare } = await spareOf(sites, b, [a, b]);
+  await assert.rejects(sites.settle(spare.operate('promote', { force: true })), /copy of another cluster/);
+  await sites.settle(spare.operate('promote', { force: true, without_witness: true }));
+  await pair.pass(20_000);
+  assert.equal(a.vault.core.replication.witness.view().armed, true);
+  assert.equal(await pair.write(a), 200);
+});
+
+test('a copy runs its hooks only once it has replaced the original', async () => {
+  const sites = new Sites();
+  const events: string[] = [];
+  const run = async () => ({ error: null, output: String(events.push('dr.promote')) });
+  sites.hookEdgeOf = (site) => ({
+    hooks: site === 'c' ? [{ name: 'dns', type: 'exec', events: ['dr.promote'], run }] : [],
+  });
+  const { a, b, clock } = await Sites.pair({}, sites);
+  const { spare } = await spareOf(sites, a, [a, b]);
+  await clock.advance(20_000);
+  assert.deepEqual([...events], []);
+  await replace(sites, spare);
+  await clock.advance(5000);
+  assert.deepEqual(events, ['dr.promote']);
+});
+
+/** A cluster with a static role of a minute, and a role whose users live that long. */
+async function withDatabase() {
+  const [sites, server] = [new Sites(), new AclServer()];
+  sites.outside = { ...unreachableOutside, databases: server };
+  const a = await sites.add('a');
+  await a.write('sys/mounts/db', { type: 'database' });
+  await sites.settle(a.write('db/config/cache', CONNECTION));
+  await a.write('db/roles/reader', { db_name: 'cache', default_ttl: 60 });
+  await sites.settle(
+    a.write('db/static-roles/app', { db_name: 'cache', username: 'app', rotation_period: 60 }),
+  );
+  return { sites, server, a, clock: sites.env.clock };
+}
+
+test("a copy rotates and revokes none of the original's credentials, but manages its own", async () => {
+  const { sites, server, a, clock } = await withDatabase();
+  const [expiring, revoked] = [
+    await sites.settle(a.read('db/creds/reader')),
+    await sites.settle(a.read('db/creds/reader')),
+  ];
+  const { spare } = await spareOf(sites, a, []);
+  await sites.settle(a.vault.close());
+  const before = new Map(server.users);
+  const own = await sites.settle(spare.read('db/creds/reader'));
+  assert.ok(server.users.has(own.text('data.username')));
+  for (const path of ['db/rotate-root/cache', 'db/rotate-role/app'])
+    assert.match((await sites.settle(spare.send('update', path))).text('errors'), /replace-original/);
+  await sites.settle(spare.send('update', 'sys/leases/revoke', { lease_id: revoked.text('lease_id') }));
+  await clock.advance(200_000);
+  const read = await sites.settle(spare.read('db/static-creds/app'));
+  assert.ok(server.letsIn({ username: 'app', password: read.text('data.password') }));
+  assert.deepEqual(server.users, before);
+
+  await replace(sites, spare);
+  await clock.advance(10_000);
+  for (const lease of [expiring, revoked]) assert.ok(!server.users.has(lease.text('data.username')));
+  assert.notEqual(server.users.get('app'), before.get('app'));
+  const rotated = await sites.settle(spare.read('db/static-creds/app'));
+  assert.ok(server.letsIn({ username: 'app', password: rotated.text('data.password') }));
+});
+
+test("a copy that restores a newer snapshot leaves the original's later leases alone too", async () => {
+  const { sites, server, a, clock } = await withDatabase();
+  const { spare } = await spareOf(sites, a, []);
+  const later = await sites.settle(a.read('db/creds/reader'));
+  const snapshot = await snapshotOf(a.vault.core);
+  await sites.settle(a.vault.close());
+  await restore(sites, spare, snapshot);
+  await clock.advance(100_000);
+  assert.deepEqual([await copyOf(spare), server.users.has(later.text('data.username'))], ['cluster', true]);
+});
+
+for (const end of ['replaces the source', 'disables the mount'] as const)
+  test(`an imported mount rotates nothing until its cluster ${end}, while the others do`, async () => {
+    const { sites, server, a, clock } = await withDatabase();
+    server.users.set('imported', 'of the source');
+    await a.write('sys/mounts/theirs', { type: 'database' });
+    await a.write('sys/import/accessor', { mount: 'theirs', accessor: 'database_0a1b2c3d' });
+    await sites.settle(a.write('theirs/config/cache', CONNECTION));
+    const role = { db_name: 'cache', username: 'imported', rotation_period: 60, password: 'held' };
+    await sites.settle(a.write('theirs/static-roles/app', { ...role, skip_import_rotation: true }));
+    await sites.settle(a.restart());
+    await unseal(sites, a);
+    const own = server.users.get('app');
+    await clock.advance(130_000);
+    assert.deepEqual([server.users.get('imported'), await copyOf(a)], ['of the source', 'mounts']);
+    assert.notEqual(server.users.get('app'), own);
+    await (end === 'replaces the source'
+      ? replace(sites, a)
+      : sites.settle(a.send('delete', 'sys/mounts/theirs')));
+    await clock.advance(10_000);
+    assert.equal(await copyOf(a), undefined);
+    assert.equal(server.users.get('imported') === 'of the source', end === 'disables the mount');
+  });
+
+test("a copy neither writes nor prunes the original's backups, but takes its own elsewhere", async () => {
+  const sites = new Sites();
+  const folders = new Map<string, Map<string, number>>();
+  const unused = () => assert.fail('unused');
+  sites.backupEdge = {
+    ...{ suggestedDirectory: '', unpack: unused, scratch: unused, scratchFile: unused, readRequest: unused },
+    async destination({ path_prefix }) {
+      const files = folders.getOrInsert(path_prefix, new Map());
+      return {
+        list: async (prefix) =>
+          [...files].flatMap(([name, bytes]) => (name.startsWith(prefix) ? { name, bytes } : [])),
+        put: async (name, { length }) => void files.set(name, length),
+        delete: async (name) => void files.delete(name),
+        async *get({ bytes }) {
+          yield new Uint8Array(bytes);
+        },
+      };
+    },
+    async pack({ state }) {
+      const bytes = await Array.fromAsync(state);
+      return { bytes, length: bytes.length, discard: async () => undefined };
+    },
+  };
+  const configure = (site: Site, name: string, path_prefix: string) =>
+    sites.settle(
+      site.send('update', `${DR}/backup/config/${name}`, {
+        storage_type: 'local',
+        path_prefix,
+        verify_interval: 0,
+        interval: 60,
+        retain: 1,
+      }),
+    );
+  const namesIn = (folder: string) => [...(folders.get(folder)?.keys() ?? [])];
+  const a = await sites.add('a');
+  assert.equal((await configure(a, 'main', '/production')).text('errors'), 'undefined');
+  await sites.env.clock.advance(5000);
+  const { spare } = await spareOf(sites, a, []);
+  await configure(a, 'later', '/later');
+  await sites.env.clock.advance(5000);
+  const newer = await snapshotOf(a.vault.core);
+  await sites.settle(a.vault.close());
+  const [before, later] = [namesIn('/production'), namesIn('/later')];
+  assert.notDeepEqual(before, []);
+  assert.match((await configure(spare, 'main', '/production')).text('errors'), /replace-original/);
+  await configure(spare, 'own', '/rehearsal');
+  await restore(sites, spare, newer);
+  await sites.env.clock.advance(200_000);
+  assert.deepEqual([namesIn('/production'), namesIn('/later')], [before, later]);
+  assert.notDeepEqual(namesIn('/rehearsal'), []);
+  await replace(sites, spare);
+  await sites.env.clock.advance(70_000);
+  assert.notDeepEqual(namesIn('/production'), before);
+});
