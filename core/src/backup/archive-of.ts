@@ -15,7 +15,7 @@ export function archiveOf(
   cluster: Pick<BackupDeps, 'env' | 'barrier' | 'config' | 'replication' | 'identity'>,
   write: (info: StateWriteOptions) => AsyncIterable<Bytes>,
   hooks: Partial<Pick<StateWriteOptions, 'paged' | 'ended'>>,
-  kind: 'full' | 'incremental' = 'full',
+  withReports = true,
 ): Archive {
   const { barrier, config, replication } = cluster;
   let summary: ArchiveSummary | undefined;
@@ -27,7 +27,7 @@ export function archiveOf(
       rootKeyId: () => rotatedKeyIdOf(barrier.ledger),
       own: async () => [
         ...(await replication.ownEntries()),
-        ...(await replication.reports.archived(kind === 'incremental')),
+        ...(await replication.reports.archived(withReports)),
       ],
       seal: () => archiveSealOf(barrier.ledger),
       ended(head) {

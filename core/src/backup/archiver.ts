@@ -72,6 +72,8 @@ export class Archiver {
   #closedGap: string | undefined;
   /** The largest size seen of each file. A file never changes, but one that is being copied back grows. */
   #sizes = new Map<string, number>();
+  /** The digest of the signed reports at the last incremental backup. The next one has them only if they have changed. */
+  #archivedReports = '';
   /** The files of this lineage in the last listing, also those of other histories. */
   #related: readonly BackupFile[] = [];
 
@@ -217,6 +219,7 @@ export class Archiver {
       }
       if (from !== to || evenEmpty) {
         const pace = paceOf(env);
+        const reports = await this.#deps.replication.reports.currentDigest();
         const archive = archiveOf(
           this.#deps,
           (facts) => writeIncrementalBackup(barrier.ledger, indexOf(from), head, facts),
@@ -226,7 +229,7 @@ export class Archiver {
               return pace();
             },
           },
-          'incremental',
+          reports !== this.#archivedReports,
         );
         try {
           this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));
@@ -236,6 +239,7 @@ export class Archiver {
           this.tip = undefined;
           return;
         }
+        this.#archivedReports = reports;
         this.#caughtUp();
       }
       this.tip = { to, time };

@@ -7,6 +7,7 @@ import { REPORTS_PREFIX } from '../replication/operations/reports/store.ts';
 import { newestFirst, type StateRead } from '../storage/archive/read.ts';
 import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
 import { rootKeyInfoIn } from '../storage/barrier/root-keys.ts';
+import type { Entry } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 
 type Keys = Pick<StateRead, 'own' | 'wrappedRootKeys'>;
@@ -18,13 +19,14 @@ export class FileKeys {
    */
   readonly #byRootKey = new Map<string | undefined, Keys>();
   #last: Keys = { own: [], wrappedRootKeys: [] };
-  /** The signed reports, which only the full backup has. */
-  #reports: Keys['own'] = [];
 
-  /** Adds a file. Call it in the order of the restore. */
+  /** Adds a file. Call it in the order of the restore. Only some files have the signed reports, which the next ones inherit. */
   add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
-    if (this.#byRootKey.size === 0) this.#reports = own.filter(({ key }) => key.startsWith(REPORTS_PREFIX));
-    this.#last = { own, wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys) };
+    const isReport = ({ key }: Entry) => key.startsWith(REPORTS_PREFIX);
+    this.#last = {
+      own: own.some(isReport) ? own : [...own, ...this.#last.own.filter(isReport)],
+      wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys),
+    };
     this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);
   }
 
@@ -36,8 +38,6 @@ export class FileKeys {
     const stored = await restored.begin().get(ROOT_KEYS_KEY);
     const info = stored && rootKeyInfoIn(stored);
     const newest = [info?.id, ...(info?.retired ?? [])].find((id) => this.#byRootKey.has(id));
-    const keys = this.#byRootKey.get(newest) ?? this.#last;
-    const own = new Map([...this.#reports, ...keys.own].map((entry) => [entry.key, entry]));
-    return { ...keys, own: [...own.values()] };
+    return this.#byRootKey.get(newest) ?? this.#last;
   }
 }

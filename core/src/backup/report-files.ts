@@ -36,11 +36,10 @@ export class ReportFiles {
   sync(isForced = false): Promise<void> {
     const { reports } = this.#deps.replication;
     return this.#lock.run(async () => {
-      await reports.collect();
-      if (!isForced && !this.isDue()) return;
-      const digest = reports.digest();
-      const stored = await this.adoptMissing();
+      const digest = await reports.currentDigest();
+      if (!isForced && digest === this.#compared) return;
       const destination = await this.#destination();
+      const stored = await this.#adoptMissing(destination);
       for (const name of await reports.store.names()) {
         const report = stored.has(name) ? undefined : await reports.store.read(name);
         if (report === undefined) continue;
@@ -54,11 +53,11 @@ export class ReportFiles {
     });
   }
 
-  /** Fetches the reports that this cluster lacks, and returns the names of all at the destination. It writes no file. */
-  async adoptMissing(): Promise<ReadonlySet<string>> {
+  /** Fetches the reports that this cluster lacks, and returns the names of all at the destination. */
+  async #adoptMissing(destination: Destination): Promise<ReadonlySet<string>> {
     const { env, replication } = this.#deps;
     const { store } = replication.reports;
-    const [destination, prefix] = [await this.#destination(), this.#prefix()];
+    const prefix = this.#prefix();
     const listed = (await destination.list(prefix)).filter(
       ({ bytes }) => bytes > 0 && bytes <= FILE_BYTES_MAX,
     );

@@ -107,7 +107,10 @@ export interface ReplicationControl {
   nodeHealth(address: string): Promise<NodeHealth>;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
   /** The signed reports of the replication set. */
-  readonly reports: Pick<Reports, 'store' | 'all' | 'archived' | 'collect' | 'digest' | 'find' | 'list'>;
+  readonly reports: Pick<
+    Reports,
+    'store' | 'all' | 'archived' | 'currentDigest' | 'digest' | 'find' | 'list'
+  >;
   /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 

@@ -90,11 +90,11 @@ test('a rebuild to an earlier time has the later reports too', async (t) => {
   await b.task('run');
   await b.vault.close();
   world.pass();
-  const { site } = await rebuilt(world, a.keys, { time });
+  const { site } = await rebuilt(world, a.keys, { time, replace_original: true });
   await listed(['rebuild', 'promote', 'drill'], site);
 });
 
-test('a rebuild says that lost writes were unresolved, and a full backup alone has the reports', async (t) => {
+test('a rebuild says that lost writes were unresolved, and the backup itself has the reports', async (t) => {
   const world = sites(t);
   const { a, b, inSync } = await world.pair();
   await a.configure();
@@ -103,7 +103,7 @@ test('a rebuild says that lost writes were unresolved, and a full backup alone h
   await a.vault.close();
   world.pass();
   await b.call('POST', `${DR}/secondary/promote`, { force: true }, OPERATION_TOKEN);
-  await b.task('run', { full: true });
+  await b.task('run');
   await b.call('POST', 'secret/app', { value: 1 });
   await b.task('run');
   await b.vault.close();

@@ -85,6 +85,12 @@ export class Reports {
     return this.#digest;
   }
 
+  /** Like `digest`, after the operations that have ended are signed. */
+  async currentDigest(): Promise<string> {
+    await this.#isReadable();
+    return this.#digest;
+  }
+
   /** Signs the operations of this cluster that have no report yet. */
   collect(): Promise<void> {
     return this.#collecting.run(async () => {
@@ -120,14 +126,14 @@ export class Reports {
     return (await this.#isReadable()) ? this.store.find(id) : undefined;
   }
 
-  /** The entries that a backup file gets: a note of unresolved lost writes, and in a snapshot the reports. */
-  async archived(isIncremental: boolean): Promise<readonly Entry[]> {
+  /** The entries that a backup file gets: a note of unresolved lost writes, and the reports. */
+  async archived(withReports: boolean): Promise<readonly Entry[]> {
     const promotion = await this.#dr.deps.barrier.read(lastPromotion);
     const snapshot = drSnapshotOf(this.#dr);
     const lost = lostWritesOf(snapshot, promotion) ?? (snapshot.stranded.sets > 0 ? snapshot.stranded : null);
     const notes =
       lost === null ? [] : [unresolvedNote('state' in lost && lost.state === 'unknown' ? 0 : lost.records)];
-    return isIncremental || !(await this.#isReadable()) ? notes : [...notes, ...(await this.store.entries())];
+    return !withReports || !(await this.#isReadable()) ? notes : [...notes, ...(await this.store.entries())];
   }
 
   /** Stores what another cluster offers, and returns the names held here, with reports that the other lacks. */

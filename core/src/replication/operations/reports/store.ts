@@ -124,8 +124,7 @@ export class ReportStore {
 
   async #namesIn(tx: ReadTx): Promise<readonly string[]> {
     const prefix = this.#prefix();
-    // A restore adds the entries of several files, and so may exceed the limit.
-    return (await tx.scan(prefix, 8 * REPORTS_MAX)).map((key) => key.slice(prefix.length));
+    return (await tx.scan(prefix, 2 * REPORTS_MAX)).map((key) => key.slice(prefix.length));
   }
 
   /** A cluster that joins another lineage keeps its `own/` entries, but its reports are not those of the new set. */
