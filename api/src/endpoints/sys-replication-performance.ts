@@ -69,7 +69,8 @@ export const sysReplicationPerformancePrimaryRejoinToken = declare({
 export const sysReplicationPerformancePrimaryRevokeSecondary = withOldName('primary/revoke-secondary', {
   synopsis: 'Permanently revokes a performance secondary.',
   description: `Its link ends at once. It keeps the data that it has, and the keys for it. The id may be used for a new
-token, and keeps its paths filter.`,
+token, and keeps its paths filter. If it has ever connected, the root key is then
+rotated, which ends unused activation tokens. A warning says if that is not possible now.`,
   fields: { id: { type: 'string', name: true, default: '', description: 'Name of the secondary.' } },
   operations: { update: { summary: 'Revoke a performance secondary.', access: 'token' } },
 });

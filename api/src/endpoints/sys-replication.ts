@@ -213,7 +213,8 @@ export const sysReplicationDrPrimaryRevokeSecondary = declare({
   path: 'replication/dr/primary/revoke-secondary',
   synopsis: 'Permanently revokes a secondary.',
   description: `Its link ends at once and neither its certificate nor its activation token are accepted again. Its data
-stays where it is. The id may be used for a new token.`,
+stays where it is. The id may be used for a new token. If it has ever connected, the root key is then
+rotated, which ends unused activation tokens. A warning says if that is not possible now.`,
   fields: { id: { type: 'string', name: true, default: '', description: 'Name of the secondary.' } },
   operations: { update: { summary: 'Revoke a secondary.', status: 204, ...CONTROL } },
 });

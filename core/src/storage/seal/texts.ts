@@ -42,6 +42,8 @@ export const SEAL_TEXT = {
   slowKeyService: 'the key service did not respond in time',
   needsQuorum:
     'an earlier version created the key shares, so the first rotation of the root key needs a quorum of them: run "holdfast operator rekey", under an auto seal with -target=recovery',
+  revokedKeepsRootKey: (reason: string) =>
+    `The secondary is revoked, but it still has the current root key. Run "holdfast operator rotate-root" on the primary once this is resolved: ${reason}.`,
   notRotated: (reason: string) =>
     `The root key was not replaced, so an attacker with that key, or with earlier key shares and a backup of their time, can still decrypt new data. Run "holdfast operator rotate-root" once this is resolved: ${reason}.`,
   rekeyedSinceApproval:

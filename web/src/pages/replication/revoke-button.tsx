@@ -29,8 +29,8 @@ export function RevokeButton({
     >
       <p>
         Are you sure you want to revoke <strong>{id}</strong>? It is disconnected immediately, and this
-        primary refuses it from then on. It keeps its data, and receives no more writes. The ID can be used
-        for a new token.
+        primary refuses it from then on. It keeps its data, and receives no more writes. The root key that it
+        has is replaced. The ID can be used for a new token.
       </p>
       {type === 'performance' && (
         <p>It goes on serving the secrets that it has. Rotate those that it must no longer know.</p>

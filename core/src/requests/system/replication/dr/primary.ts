@@ -12,7 +12,10 @@ import {
   sysReplicationDrPrimarySecondaryToken,
 } from '@holdfast/api/endpoints/sys-replication';
 import { sysReplicationDrPrimaryCarriedRekey } from '@holdfast/api/endpoints/sys-replication-lost-rekey';
+import { warned } from '../../../../model/logical/request.ts';
+import { listSecondaries } from '../../../../replication/dr/known-secondaries.ts';
 import { systemRoute } from '../../../kernel/core.ts';
+import { retireRootKey } from '../../rotate/root.ts';
 import { tokenOptions } from '../token-options.ts';
 
 export const drPrimaryRoutes = [
@@ -36,7 +39,13 @@ export const drPrimaryRoutes = [
       context.core.replication.secondaryToken(context.tx, { ...tokenOptions(context), isRejoin: true }),
   }),
   systemRoute(sysReplicationDrPrimaryRevokeSecondary, {
-    update: ({ core, fields }) => core.replication.revokeSecondary({ id: fields.id }),
+    async update({ core, fields: { id } }) {
+      const hasRootKey = (await core.store.read(listSecondaries)).some(
+        (one) => one.id === id && one.usedBy !== undefined,
+      );
+      const response = await core.replication.revokeSecondary({ id });
+      return hasRootKey ? warned(await retireRootKey(core)) : response;
+    },
   }),
   systemRoute(sysReplicationDrPrimarySecondaryToken, {
     update: (context) => context.core.replication.secondaryToken(context.tx, tokenOptions(context)),

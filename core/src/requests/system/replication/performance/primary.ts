@@ -14,7 +14,11 @@ import {
 } from '@holdfast/api/endpoints/sys-replication-performance';
 import { heldMounts, intersection } from '../../../../model/mounts/mount-set.ts';
 import { dynamicFilter, mountsFor } from '../../../../replication/performance/filters/filters.ts';
+import { SECONDARIES } from '../../../../replication/performance/rows.ts';
 import { systemRoute, systemRoutes } from '../../../kernel/core.ts';
+import { demandOfMount } from '../../../kernel/durability/mount-demands.ts';
+import { SYSTEM_MOUNT } from '../../../kernel/routing/system-mount.ts';
+import { retireRootKey } from '../../rotate/root.ts';
 import { tokenOptions } from '../token-options.ts';
 import { checkFilterRequest, filterHandlers, listFilters } from './filter-handlers.ts';
 
@@ -43,7 +47,18 @@ export const performancePrimaryRoutes = [
       }),
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryRevokeSecondary, {
-    update: ({ core, tx, fields }) => core.replication.performance.revokeSecondary(tx, fields.id),
+    async update({ core, tx, fields: { id } }) {
+      const { guard, performance } = core.replication;
+      const known = await core.store.read((read) => SECONDARIES.list(read));
+      if (!known.some((one) => one.id === id && one.usedBy !== undefined))
+        return performance.revokeSecondary(tx, id);
+      // The revocation commits first, or the secondary would get the next root key too.
+      const demands = [demandOfMount(core, SYSTEM_MOUNT)];
+      await guard.admit(demands);
+      const response = await core.store.transact((own) => performance.revokeSecondary(own, id));
+      await guard.confirm(demands);
+      return { ...response, warnings: [...(response.warnings ?? []), ...(await retireRootKey(core))] };
+    },
   }),
   ...systemRoutes(sysReplicationPerformancePrimarySecondaryToken, {
     update: (context) =>

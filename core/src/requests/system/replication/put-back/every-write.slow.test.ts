@@ -164,8 +164,9 @@ test('every lost tightening is applied at the rejoin or listed as a restriction,
   assert.deepEqual(await lacking(['ends']), []);
   assert.equal((await b.send('update', 'ssh/verify', { otp: kept.get('o1') })).status, 400);
   const tightening = LOST.filter(({ fate }) => fate === 'tightens');
-  // A lost enforcement brings its method, without which nobody could log in.
-  const ofEnforcement = 'POST identity/mfa/method/totp';
+  // A lost enforcement brings its method, without which nobody could log in, and the revocation of a certificate is both
+  // applied and listed.
+  const applied = ['POST identity/mfa/method/totp', 'POST pki/revoke'];
   const settled = (await b.read(`${DR}/put-back/${id}`)).rows('data.writes', 'state', 'path');
   const missing = await lacking(['tightens']);
   assert.deepEqual(
@@ -188,7 +189,7 @@ test('every lost tightening is applied at the rejoin or listed as a restriction,
   );
   assert.deepEqual(
     await lacking(['back']),
-    linesOf(probed.filter(({ fate, line }) => fate === 'back' && line !== ofEnforcement)),
+    linesOf(probed.filter(({ fate, line }) => fate === 'back' && !applied.includes(line))),
     'the rejoin has granted something',
   );
 });
