@@ -11,7 +11,6 @@ const COMMANDS = [
   'operator dr doctor',
   'operator dr failover',
   'operator dr follow',
-  'operator dr revived',
   'operator dr put-back',
   'operator dr switchover',
   'operator dr backup restore',
@@ -35,7 +34,7 @@ test('the opening table lists the ten common incidents', () => {
   );
 });
 
-test('the ten incidents need ten commands, counting those that are only mentioned', () => {
+test('the ten incidents need nine commands, counting those that are only mentioned', () => {
   const used = COMMON.flatMap((anchor) => adviceIn('runbook.md', textOf(anchor)))
     .flatMap(({ script }) => script.match(/(?<=^holdfast ).*/gm) ?? [])
     .map((line) => COMMANDS.find((command) => `${line} `.startsWith(`${command} `)) ?? line);

@@ -53,7 +53,7 @@ test('failover, follow and failback: one command each, and a report with the exa
   );
   await a.unseal();
   await until('a is fenced', async () => (await a.drStatus()).role === 'fenced');
-  assert.match(await dr(a, 'revived', 2), /is fenced.*operator dr follow/s);
+  assert.match(await dr(a, 'put-back', 2), /is fenced.*operator dr follow/s);
   const keyless = await runCli(['operator', 'dr', 'follow'], { env: envOf(a), stdin: '' });
   assert.match(keyless.stderr, /regular tokens in -dr-token/);
   assert.match(await dr(a, 'follow'), /1 WAL entry of a never reached b/);

@@ -51,12 +51,7 @@ const READS = [
     'sys/locked-users',
     'auth/token/lookup-self',
   ],
-  ...[
-    'sys/replication/dr/revived',
-    'sys/replication/dr/put-back',
-    'sys/replication/dr/reports',
-    'sys/metrics',
-  ],
+  ...['sys/replication/dr/put-back', 'sys/replication/dr/reports', 'sys/metrics'],
 ];
 
 /** One round of a team's work. It returns the name of its write when that was acknowledged. */

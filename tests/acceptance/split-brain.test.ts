@@ -61,13 +61,12 @@ test('on-call stops the former primary without the link, and none of its writes 
 
   for (const relay of relays) relay.heal();
   await dr(a, 'follow -yes');
-  await prometheus.pagesOnly('CredentialsRevived');
-  await until('the status lists the token', async () =>
-    /revived \S+ -revoke/.test(await dr(b, 'status -brief')),
+  const lookUp = () => b.call('GET', 'auth/token/lookup-self', undefined, { token: leaked });
+  await until('the token is revoked again', async () => (await lookUp()).status === 403);
+  await until('the status lists the write', async () =>
+    /put-back \S+ -id=\S+ -all/.test(await dr(b, 'status -brief')),
   );
-  await dr(b, 'revived -revoke');
   await dr(b, 'put-back -all -yes');
   assert.equal(await get(b, 'late'), 1);
-  assert.equal((await b.call('GET', 'auth/token/lookup-self', undefined, { token: leaked })).status, 403);
   await prometheus.holds('vault_replication_dr_revived_credentials{instance="b"} == 0');
 });

@@ -127,7 +127,7 @@ export class Model {
   }
 
   /**
-   * All stranded sets were put back, and revived credentials revoked. An incomplete set excuses a missing write only if the last
+   * All stranded sets were put back. An incomplete set excuses a missing write only if the last
    * loss went back beyond an earlier one.
    */
   putBack(isComplete: boolean): void {

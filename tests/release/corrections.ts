@@ -35,6 +35,11 @@ export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
       change: /.*, DELETE sys\/plugins\/catalog\/(?:absent|mistyped): status 200 became status 400/,
       reason: 'Without the type of the plugin, the request succeeded and deregistered nothing.',
     },
+    {
+      change: /.*(?:operator (?:dr|performance) revived|sys\/replication\/(?:dr|performance)\/revived).*/,
+      reason:
+        'Revoked credentials worked until somebody ran this command, which could also grant access. A rejoin now applies them.',
+    },
   ],
   '03d203d9': [
     {

@@ -129,7 +129,6 @@ const VALUES: Table<(world: World, site: Site) => Promise<string>> = [
     async (_, site) => (await site.read(`${PERFORMANCE}/stranded`)).sets[0].id,
   ],
   [/(?<=stranded.*[ =])(ID|122-9d10|‹id›)/, strandedSet],
-  [/(?<=revived -revoke )\w{12}/, shown('operator dr revived', /\b[0-9a-f]{12}\b/)],
   [/(?<=put-back -cas=)\w+/, conflict],
   [/(?<=url=)URL/, shown('operator dr backup list -format=json', /[^"]+\.snap/)],
   [/(?<=-public-key=)\S+/, async (world) => /MCow[^"]+/.exec(await world.once(drill))?.[0] ?? ''],

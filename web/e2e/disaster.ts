@@ -168,13 +168,7 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
     [await get(dublin, 'payments/stripe'), await get(dublin, 'web/session')],
     ['of frankfurt', 'of dublin'],
   );
-  const lookUp = async () =>
-    (await dublin.call('GET', 'auth/token/lookup-self', undefined, { token })).status;
-  assert.equal(await lookUp(), 200);
-  await operator.press('Revoke all');
-  await operator.confirm('Revoke');
-  await operator.see('The server revoked 1 credential.');
-  assert.equal(await lookUp(), 403);
+  assert.equal((await dublin.call('GET', 'auth/token/lookup-self', undefined, { token })).status, 403);
   await operator.walk('/dr/history?window=15m');
   await operator.see('This cluster was promoted to primary in epoch 2.');
   await look('history', operator);

@@ -42,7 +42,6 @@ const OWN = [
   ['operator dr source enable', '-source-address=ADDRESS -source-token-file=FILE', 'yes'],
   ['operator dr put-back', '-id=1 -all', 'yes'],
   ['operator performance put-back', '-id=1 a/b', 'yes'],
-  ['operator dr revived', '-revoke 1', 'yes'],
   ['operator dr stranded', '-drop 1', 'yes'],
   ['operator performance filter set', '-mode=deny us eu/', 'yes'],
   ['operator export', '-cancel -force', 'frankfurt'],
@@ -138,7 +137,6 @@ test('a command that replaces nothing does not prompt', async () => {
     `write ${DR}/backup/restore dry_run=true`,
     `write -output-curl-string ${ENABLE}`,
     'operator dr backup restore -dry-run nightly',
-    'operator dr revived -revoke',
     'delete sys/export',
     'delete kv/namespaces/team',
   ])

@@ -29,8 +29,8 @@ test('the valid on-call token survives restores, and a revoked one stays invalid
     const token = await onCallToken(a);
     tokens.push(token);
     assert.doesNotMatch(await restore(token), /your token/i);
-    for (const valid of tokens) await a.call('GET', `${DR}/revived`, {}, valid);
-    await assert.rejects(a.call('GET', `${DR}/revived`, {}, leaked), /403/);
+    for (const valid of tokens) await a.call('GET', `${DR}/put-back`, {}, valid);
+    await assert.rejects(a.call('GET', `${DR}/put-back`, {}, leaked), /403/);
   }
 });
 

@@ -58,18 +58,14 @@ test('writes stop without the secondary; writes during a suspension are put back
   await promote(b);
   assert.equal(await get(b, 'db'), 'old');
   await put(b, 'db', 'newer');
-  assert.match(await dr(b, 0, 'revived'), /may be incomplete/);
+  assert.match(await dr(b, 0, 'put-back'), /appear once it has rejoined/);
   assert.match(await dr(b, 0, 'grace', '-end'), /No grace period is active/);
   await a.node.start();
   await a.unseal();
   await rejoin(a, b, 'a');
 
-  assert.match(await dr(b, 0, 'revived'), new RegExp(`token +${auth.accessor}`));
-  assert.match(await dr(b, 0, 'revived', '-revoke'), /revoked: 1\.\n$/);
-  assert.equal(
-    (await b.call('GET', 'auth/token/lookup-self', undefined, { token: auth.client_token })).status,
-    403,
-  );
+  const lookUp = () => b.call('GET', 'auth/token/lookup-self', undefined, { token: auth.client_token });
+  await until('the token is revoked again', async () => (await lookUp()).status === 403);
   assert.match(await dr(b, 0, 'put-back'), /kept by a: 1 ready, 1 in conflict/);
   await dr(b, 2, 'put-back', '-yes', '-all');
   assert.deepEqual([await get(b, 'app'), await get(b, 'db')], ['lost', 'newer']);

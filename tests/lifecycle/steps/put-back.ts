@@ -1,4 +1,4 @@
-/** Revokes revived credentials, puts back all stranded writes, and drops their sets. */
+/** Puts back all stranded writes, and drops their sets. */
 import type { Cluster } from '../cluster.ts';
 import { DR } from '../deployment.ts';
 import { checkRestoredFilter } from '../lost-filter.ts';
@@ -17,7 +17,6 @@ export const putBack: Step = {
     const { primary, secondary, clients } = deployment;
     const server = random.pick(primary.servers);
     const { sets } = (await server.must('GET', `${DR}/put-back`)).data;
-    await server.must('POST', `${DR}/revived/revoke`, { all: true });
     let isComplete = true;
     for (const { id } of sets) {
       const { data } = await server.must('POST', `${DR}/put-back/${id}`, { all: true });

@@ -103,7 +103,11 @@ async function rejoin(call: OnCall): Promise<void> {
 async function recoverLostWrites(call: OnCall): Promise<void> {
   await call.run(call.primary, 'operator dr report');
   // The list is incomplete while the link to the former primary is down.
-  await call.watch(call.primary, 'operator dr revived -revoke', /^(?!.*may be incomplete)/s);
+  await call.watch(
+    call.primary,
+    'operator dr put-back',
+    /^(?!.*(?:once it has rejoined|could not be queried))/s,
+  );
   for (const { id } of (await call.json(call.secondary, 'operator dr stranded')).sets) {
     await call.run(call.primary, 'operator dr put-back');
     await call.run(call.primary, 'operator dr put-back -yes -all');

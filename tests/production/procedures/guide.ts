@@ -72,8 +72,7 @@ async function addTenants(call: OnCall): Promise<Tenants> {
 async function putBackAfterMove(call: OnCall, tenants: Tenants): Promise<void> {
   const read = (tenant: keyof Tenants) =>
     call.attempt(call.primary, `read -field=owner ${tenant}/secret/bank`, { token: tenants[tenant] });
-  await call.watchJson(call.primary, 'operator dr revived', ({ complete }) => complete === true);
-  await call.attempt(call.primary, 'operator dr revived -revoke');
+  await call.watchJson(call.primary, 'operator dr put-back', ({ complete }) => complete === true);
   const first = await call.attempt(call.primary, 'operator dr put-back -yes -all');
   assert.match(first.stdout, /^payroll\/secret\/bank +conflict +it was written at payroll\/secret\//m);
   assert.match((await read('shop')).stderr, /No value found/);

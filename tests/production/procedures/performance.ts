@@ -35,7 +35,6 @@ export async function performancePrimaryIsLost(call: OnCall, t: Cleanup): Promis
   await streams(call, primary);
   assert.equal((await writers.read(lost)).status, 404);
 
-  await call.run(region, 'operator performance revived');
   await call.run(region, 'operator performance put-back -yes -all');
   const { data } = JSON.parse(await call.run(primary, `read -format=json ${PERFORMANCE}/stranded`));
   await call.run(primary, `delete ${PERFORMANCE}/stranded/${data.sets[0].id}`);

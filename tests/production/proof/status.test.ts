@@ -84,7 +84,6 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
     (answers) => answers.some(({ json }) => json.faults?.includes('not-ready')),
   );
   await paste(await says(dub, /dr follow /));
-  await paste(await says(fra, /dr revived \S+ -revoke/));
   await paste(await says(dub, /dr put-back .* -all/), '-yes');
   await says(dub, healthy);
   const later = await Visitor.open(browser, fra.node.address, '/');

@@ -50,9 +50,10 @@ test('a promoted cluster signs with the same CA, and refuses the passwords and c
   await a.node.start();
   await a.unseal();
   await rejoin(a, b, 'back');
-  await until('the password counts as revived', async () =>
-    (await b.call('GET', 'sys/replication/dr/revived')).text.includes('alice@10.0.0.7'),
+  await until(
+    'the set is reviewed',
+    async () =>
+      (await b.must('GET', 'sys/replication/dr/put-back')).data.sets[0]?.unapplied_revocations?.length === 0,
   );
-  await b.must('POST', 'sys/replication/dr/revived/revoke', { all: true });
   assert.equal((await b.call('POST', 'ssh/verify', { otp: late.data.key })).status, 400);
 });

@@ -83,49 +83,45 @@ test('AWS logins', async (suite) => {
   const moto = await startMoto(suite);
   const { ann, instances, setUp, tag, ec2Login, cliLogin } = await awsAccount(moto);
 
-  await suite.test('a failover keeps nonces and a rotated key, and revives what it has lost', async (t) => {
-    const { a, b } = await startPair(t);
-    const UserName = await setUp(a);
-    assert.match((await cliLogin(a, 'wrong')).stderr, /SignatureDoesNotMatch/);
-    const person = JSON.parse((await cliLogin(a)).stdout).auth;
-    const host = (await a.must(...ec2Login(0, 'first'))).auth;
-    const { access_key } = (await a.must('POST', 'auth/aws/config/rotate-root', {})).data;
-    await until('the old key is deleted', async () => {
-      const { AccessKeyMetadata } = await moto.call('iam', 'ListAccessKeys', { UserName });
-      return AccessKeyMetadata.member.AccessKeyId === access_key;
-    });
-    const denied = await tag(a, 1);
-    await settled(a, b);
-    await b.node.stop('SIGKILL');
-    await a.must(...ec2Login(1, 'lost'));
-    await a.must('POST', `auth/aws/roletag-denylist/${btoa(denied)}`);
-    await renew(a, host.client_token);
-    await a.node.stop('SIGKILL');
-    await b.node.start();
-    await b.unseal();
-    await promote(b);
-    for (const { client_token } of [person, host]) await renew(b, client_token);
-    assert.match((await b.call(...ec2Login(0, 'other'))).text, /client nonce mismatch/);
-    await b.must(...ec2Login(0, 'first'));
+  await suite.test(
+    'a failover keeps nonces and a rotated key, and the rejoin applies the lost ones',
+    async (t) => {
+      const { a, b } = await startPair(t);
+      const UserName = await setUp(a);
+      assert.match((await cliLogin(a, 'wrong')).stderr, /SignatureDoesNotMatch/);
+      const person = JSON.parse((await cliLogin(a)).stdout).auth;
+      const host = (await a.must(...ec2Login(0, 'first'))).auth;
+      const { access_key } = (await a.must('POST', 'auth/aws/config/rotate-root', {})).data;
+      await until('the old key is deleted', async () => {
+        const { AccessKeyMetadata } = await moto.call('iam', 'ListAccessKeys', { UserName });
+        return AccessKeyMetadata.member.AccessKeyId === access_key;
+      });
+      const denied = await tag(a, 1);
+      await settled(a, b);
+      await b.node.stop('SIGKILL');
+      await a.must(...ec2Login(1, 'lost'));
+      await a.must('POST', `auth/aws/roletag-denylist/${btoa(denied)}`);
+      await renew(a, host.client_token);
+      await a.node.stop('SIGKILL');
+      await b.node.start();
+      await b.unseal();
+      await promote(b);
+      for (const { client_token } of [person, host]) await renew(b, client_token);
+      assert.match((await b.call(...ec2Login(0, 'other'))).text, /client nonce mismatch/);
+      await b.must(...ec2Login(0, 'first'));
 
-    await a.node.start();
-    await a.unseal();
-    await rejoin(a, b, 'back');
-    await until(
-      'the set is known',
-      async () => (await b.must('GET', 'sys/replication/dr/revived')).data.complete,
-    );
-    const listed = (await b.cli(['operator', 'dr', 'revived'])).stdout;
-    assert.deepEqual(
-      instances.map((id) => listed.includes(`auth/aws/identity-accesslist/${id}`)),
-      [false, true],
-      listed,
-    );
-    assert.match((await b.cli(['operator', 'dr', 'revived', '-revoke'])).stdout, /revoked: 2\./);
-    assert.match((await b.call(...ec2Login(1, 'lost'))).text, /deny listed/);
-    await tag(b, 1);
-    assert.match((await b.call(...ec2Login(1, 'other'))).text, /client nonce mismatch/);
-  });
+      await a.node.start();
+      await a.unseal();
+      await rejoin(a, b, 'back');
+      await until(
+        'the set is known',
+        async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
+      );
+      assert.match((await b.call(...ec2Login(1, 'lost'))).text, /deny listed/);
+      await tag(b, 1);
+      assert.match((await b.call(...ec2Login(1, 'other'))).text, /client nonce mismatch/);
+    },
+  );
 
   await suite.test('a performance secondary has its own access list, and shares the deny list', async (t) => {
     const [eu, us] = await Promise.all([startSite(t, 'eu'), startSite(t, 'us')]);

@@ -585,7 +585,7 @@ test('partial rights on replication lead only to pages that open', async () => {
   await assertNoRefusal();
   await arrive('ivo', {
     'sys/replication/dr/primary/secondary-token': 'update sudo',
-    'sys/replication/dr/revived': 'read sudo',
+    'sys/replication/dr/put-back': 'read sudo',
     'sys/replication/performance/primary/revoke-secondary': 'update',
   });
   await assertNoRefusal();

@@ -52,7 +52,7 @@ describe('stranded writes', () => {
     await b.follow('Replication');
     await b.follow('Details');
     await b.see('stranded WAL entries are kept there');
-    await b.see('Revoked credentials that a failover made valid again');
+    await b.see('Writes that a failover lost, and that can be put back');
     await b.follow('Lost writes');
     await b.see(/^Stranded writes on \S/);
     assert.deepEqual(await violations(b), []);

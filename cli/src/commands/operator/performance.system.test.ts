@@ -142,13 +142,11 @@ test('a filter change without a mode, a path or a usable ID is not sent', async 
   assert.deepEqual(server.takeAsked(), []);
 });
 
-test('doctor, put-back and revived use the endpoints of performance replication', async () => {
+test('doctor and put-back use the endpoints of performance replication', async () => {
   serve(`PUT ${API}/doctor`, { verdict: 'stop', summary: 'No route.', hops: [] });
   serve(`GET ${API}/put-back`, { sets: [{ id: 's1' }] });
   serve(`PUT ${API}/put-back/s1`, { put_back: 1, results: [{ path: 'a/x', result: 'put-back' }] });
-  serve(`GET ${API}/revived`, { complete: true, credentials: [{ id: 'c1' }] });
   const doctor = await performance('doctor https://eu:8200');
   assert.deepEqual([doctor.code, doctor.out.includes('No route.')], [2, true]);
   assert.match((await performance('put-back -yes -all')).out, /Writes put back: 1\./);
-  assert.match((await performance('revived')).out, /holdfast operator performance revived -revoke/);
 });

@@ -27,6 +27,7 @@ import type { SourceView } from '../../dr/source/follower.ts';
 import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { loadAgreement, type SwitchoverAgreement } from '../../dr/switchover-agreement.ts';
 import { TEXT } from '../../dr/texts.ts';
+import { awaitReview } from '../../skeleton/stranded/review.ts';
 import { listStranded } from '../../skeleton/stranded/set.ts';
 import { reasonOf, walEntries } from '../../skeleton/words.ts';
 import { saveLastFailover } from '../auto-failover/records.ts';
@@ -175,9 +176,11 @@ async function catchUpStep({ dr, signal }: StepContext, { run }: Progress): Step
   if (isCaughtUp(dr)) {
     // Apply the received WAL entries now. In a switchover this work would otherwise prolong the outage.
     await dr.deps.barrier.ledger.inbox?.drain();
-    const stranded = (await dr.deps.barrier.read(listStranded))
-      .filter(({ kept }) => kept >= run.started)
-      .map(({ id, from, to, records, complete }) => ({ id, from, to, records, complete }));
+    const sets = (await dr.deps.barrier.read(listStranded)).filter(({ kept }) => kept >= run.started);
+    // With its review, the primary has applied the lost revocations.
+    for (const set of sets)
+      await awaitReview({ store: dr.deps.barrier, timers: dr.deps.env.timers }, set, signal);
+    const stranded = sets.map(({ id, from, to, records, complete }) => ({ id, from, to, records, complete }));
     return { run: { ...run, stranded } };
   }
   const { error, progress, lacksSpace } = dr.state.view();

@@ -3,8 +3,9 @@
  * the cluster that keeps the set together with the writes that it vouches for. That cluster drops the set only by its review.
  */
 
+import type { Signal, Timers } from '../../../base/env.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { ReadTx, Store, Tx } from '../../../storage/barrier/store.ts';
 import { type StrandedSet, strandedKindOf } from './set.ts';
 
 export type Review = {
@@ -27,11 +28,29 @@ export const REVIEWS = {
   performance: 'shared/core/mended/reviews/',
 } as const;
 
+const POLL_MS = 100;
+/** A primary of 0.5.0 or earlier never stores a review. */
+const WAIT_MS_MAX = 3000;
+
 export async function reviewOf(tx: ReadTx, set: StrandedSet): Promise<Review | undefined> {
   const row = await getJson<Row>(tx, keyOf(set));
   if (row === undefined) return undefined;
   const { from, complete, ...review } = row;
   return from === set.from && complete === set.complete ? review : undefined;
+}
+
+/** Waits briefly for a review that `isFinal` accepts to be replicated to this cluster. Returns the last one. */
+export async function awaitReview(
+  { store, timers }: { readonly store: Store; readonly timers: Timers },
+  set: StrandedSet,
+  signal?: Signal,
+  isFinal: (review: Review) => boolean = () => true,
+): Promise<Review | undefined> {
+  for (let waitedMs = 0; ; waitedMs += POLL_MS) {
+    const review = await store.read((tx) => reviewOf(tx, set));
+    if ((review !== undefined && isFinal(review)) || waitedMs >= WAIT_MS_MAX) return review;
+    await timers.sleep(POLL_MS, signal);
+  }
 }
 
 export function putReview(

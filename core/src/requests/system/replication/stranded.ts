@@ -12,12 +12,12 @@ import {
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { wasEmptied } from '../../../replication/skeleton/stranded/review.ts';
+import { awaitReview, type Review, wasEmptied } from '../../../replication/skeleton/stranded/review.ts';
 import { ownStrandedRows } from '../../../replication/skeleton/stranded/rows.ts';
 import { listQuarantined, type StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { type Core, systemRoutes } from '../../kernel/core.ts';
 import { namesOf } from './stranded/names.ts';
-import { reviewed } from './stranded/review.ts';
+import { isReviewer, reviewed } from './stranded/review.ts';
 import { secretLocator } from './stranded/stored-places.ts';
 
 const CHANGES_MAX = 10_000;
@@ -110,11 +110,16 @@ async function dropSet(core: Core, given: string, force: boolean): Promise<Respo
 
 /** Refusal 400 unless the primary has found that the set has neither the only copy of a key nor a revocation that it lacks. */
 async function mustBeDispensable(core: Core, set: StrandedSet): Promise<void> {
-  const { review, failure } = await reviewed(
+  const { review: own, failure } = await reviewed(
     core,
     { set, keeper: '', rows: ownStrandedRows(core.store) },
     () => true,
   );
+  // A secondary may not have received the review that followed a put-back yet.
+  const allows = ({ keys, revocations }: Review) => keys.length + revocations.length === 0;
+  const review = isReviewer(core, set)
+    ? own
+    : await awaitReview({ store: core.store, timers: core.env.timers }, set, undefined, allows);
   if (review === undefined) {
     const why = failure ?? 'run "put-back" on the primary while this cluster follows it, and try again';
     throw badRequest(

@@ -33,10 +33,11 @@ const waiting = async (site: Site) =>
 async function drop(sites: Sites, keeper: Site, force = false) {
   const [set] = await keeper.vault.core.replication.strandedSets();
   await keeper.vault.core.replication.storeOperationToken('hvs.operator');
-  await sites.env.clock.advance(200);
   const path = `${DR}/secondary/stranded/${set?.id}`;
-  return keeper.handle(
-    testRequest({ operation: 'delete', path, query: { force: [`${force}`] }, token: 'hvs.operator' }),
+  return sites.settle(
+    keeper.handle(
+      testRequest({ operation: 'delete', path, query: { force: [`${force}`] }, token: 'hvs.operator' }),
+    ),
   );
 }
 

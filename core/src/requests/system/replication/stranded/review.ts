@@ -129,7 +129,8 @@ function unappliedCount({ unapplied }: State): number {
   return unapplied.values().reduce((sum, count) => sum + count, 0);
 }
 
-function isReviewer(core: Core, { cause }: StrandedSet): boolean {
+/** Whether this cluster may write what the set holds. */
+export function isReviewer(core: Core, { cause }: StrandedSet): boolean {
   const { guard, performance } = core.replication;
   return (
     core.nodeState() === 'active' &&

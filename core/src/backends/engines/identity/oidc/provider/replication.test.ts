@@ -10,6 +10,7 @@ import {
   outcome,
   prepare,
 } from '../../../../../testing/backends/oidc-provider.ts';
+import { waitingRestrictions } from '../../../../../testing/put-back.ts';
 import { Regions } from '../../../../../testing/regions.ts';
 import { type Node, SeveralNodes } from '../../../../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../../../../testing/sites.ts';
@@ -35,7 +36,7 @@ test('a failover that loses the exchange of a code does not revive it; issuer, t
   assert.match((await b.read(`${OIDC}/provider/default`)).text('warnings'), /as before this node took over/);
 
   await sites.rejoin(b, a);
-  assert.deepEqual((await b.read(`${DR}/revived`)).rows('data.credentials', 'path'), []);
+  assert.deepEqual(await waitingRestrictions(b), []);
   const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
   await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true }));
   assert.equal(outcome(await after.tokens(token, lost)), 'ok');
