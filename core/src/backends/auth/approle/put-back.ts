@@ -17,6 +17,7 @@ import {
   type PutBackContext,
   type PutBackPlan,
   REVOKES,
+  type Restriction,
   unlessWidened,
   usesLeft,
 } from '../../../model/logical/lost-writes.ts';
@@ -28,6 +29,7 @@ import {
   addSecretId,
   endedName,
   findByHash,
+  idKey,
   isClearingSecretIdsOf,
   loginDigestOf,
   removeSecretId,
@@ -37,6 +39,9 @@ import {
 } from './secret-id.ts';
 
 export const SECRET_ID: RegExp = /^secret-id\/([^/]+)\/id\/(.+)$/;
+
+/** The most secret IDs of a deleted role that one transaction examines. With more, the role waits for an operator. */
+const ORPHANS_MAX = 1000;
 
 const PERHAPS_DESTROYED =
   'a client destroyed a secret ID that this cluster could not record, and it may be this one';
@@ -49,7 +54,7 @@ export const rolePutBack: PutBack = {
   ...namedRows('role', ROLES, 'role/'),
   async restrictions(at, rows, plan) {
     const replaced = await replacedRoleId(at, rows);
-    const ofRole = await unlessWidened(at, rows, plan);
+    const ofRole = [...(await orphanedSecretIds(at, rows)), ...(await unlessWidened(at, rows, plan))];
     if (replaced === undefined) return ofRole;
     const { here, roleId } = replaced;
     const narrow = () => putRole(at.view, at.env, { ...here, roleId }, here);
@@ -108,6 +113,28 @@ async function replacedRoleId({ view, untouched }: PutBackContext, rows: LostRow
   const isReplaced =
     untouched && here !== undefined && lost?.uuid === here.uuid && lost.roleId !== here.roleId;
   return isReplaced ? { here, roleId: lost.roleId } : undefined;
+}
+
+/**
+ * The secret IDs of a deleted role end, also if the role stays because either cluster has written it again. The lost writes may
+ * lack their deletions, which follow in the background. Those that this cluster has issued since remain.
+ */
+async function orphanedSecretIds(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
+  const { view, env, untouched, wasDeleted, isNew, since = Number.POSITIVE_INFINITY } = at;
+  const [key, stored] = onlyRow(rows);
+  const [lost, here] = [stored && parseJsonEntry<Role>(stored), await getJson<Role>(view, key)];
+  if (!wasDeleted || isNew || here === undefined || here.uuid === lost?.uuid) return [];
+  if (lost === undefined && untouched) return [];
+  const ids = secretIdsOf(at, here);
+  const prefix = idKey(here.uuid, '');
+  const keys = await ids.scan(prefix, ORPHANS_MAX + 1);
+  if (keys.length > ORPHANS_MAX) return [{ kind: 'secret-id', isCredential: true }];
+  const found = await Promise.all(keys.map((one) => findByHash(ids, env, here, one.slice(prefix.length))));
+  const orphans = found.flatMap((one) => (one && one.secretId.creationTime < since ? one : []));
+  const narrow = () => {
+    for (const orphan of orphans) removeSecretId(ids, here, orphan);
+  };
+  return orphans.length > 0 ? [{ kind: 'secret-id', isCredential: true, narrow }] : [];
 }
 
 async function secretIdsIn({ view, env }: PutBackContext, rows: LostRows) {

@@ -4,7 +4,7 @@
  * does. A write's `owner` is the mount that its keys belong to, and is `isLost` if the lost writes created that mount.
  */
 
-import { toHex, utf8 } from '../../../../base/bytes.ts';
+import { type Bytes, sameValue, toHex, utf8 } from '../../../../base/bytes.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { endedItem, type Fork } from '../../../../model/logical/ended.ts';
 import { wasEnded } from '../../../../model/logical/ended-marks.ts';
@@ -88,6 +88,9 @@ export type WritePlan = Omit<PutBackPlan, 'state'> & {
  */
 const UNDELETABLE = ['lease', 'secret-id', 'revocation', 'lockout'];
 const CAS_DIGITS = 16;
+/** The suffix of the mark that has the digest of a write's rows after a part of it was applied as a restriction. */
+const NARROWED = '.narrowed';
+
 const OF_DISABLED = 'a lost write disabled its whole mount, which clients of this cluster may still use';
 const OF_DELETED = {
   yes: 'a client has deleted it on this cluster',
@@ -107,7 +110,8 @@ export function rowsOf({ changes }: Pick<LostWrite, 'changes'>): LostRows {
 export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<WritePlan | undefined> {
   const { owner, how, changes, mark, item, related, fork } = write;
   const wasPutBack = await hasMark(tx, mark);
-  const at = await putBackContextOf(core, tx, owner, changes, { wasPutBack, related, fork });
+  const found = await putBackContextOf(core, tx, owner, changes, { wasPutBack, related, fork });
+  const at = found && (await withoutOwnNarrowing(core, tx, write, found));
   const rows = rowsOf(write);
   const plan = at && (await how.plan(at, rows));
   if (at === undefined || plan === undefined) return undefined;
@@ -119,6 +123,10 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
     }
     await apply();
   };
+  const noted = (narrow: () => Promise<void>) => async () => {
+    await narrow();
+    if (at.untouched && item === undefined) tx.put(mark + NARROWED, await digestOfRows(core, at.tx, write));
+  };
   const displaced = isDisplaced({
     origins: write.origins ?? [at.mount],
     destination: at.mount,
@@ -126,7 +134,7 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
   });
   const restrictions = async () =>
     ((await how.restrictions?.({ ...at, isDisplaced: displaced }, rows, plan)) ?? []).map((one) =>
-      typeof one.narrow === 'function' ? { ...one, narrow: gated(one.narrow) } : one,
+      typeof one.narrow === 'function' ? { ...one, narrow: noted(gated(one.narrow)) } : one,
     );
   const { mount = at.mount } = plan;
   if (plan.state === 'same') return { ...plan, mount, isTouched, restrictions };
@@ -219,4 +227,22 @@ async function deletionOf(
 async function digestHere(core: Core, whole: Tx, { rule, owner, id }: LostItem): Promise<string> {
   const tx = inNamespace(whole, owner.mount.namespace);
   return digestOf(core, rule, await rule.find({ tx, view: viewOf(tx, owner.prefix) }, id));
+}
+
+/** A part of a write that was applied as a restriction is no change by this cluster, so the rest is no conflict. */
+async function withoutOwnNarrowing(
+  core: Core,
+  tx: Tx,
+  write: LostWrite,
+  at: PutBackContext,
+): Promise<PutBackContext> {
+  const digest = at.untouched ? undefined : await tx.get(write.mark + NARROWED);
+  return digest && sameValue(digest, await digestOfRows(core, at.tx, write))
+    ? { ...at, untouched: true, touched: new Set() }
+    : at;
+}
+
+async function digestOfRows({ env }: Core, tx: Tx, { owner, changes }: LostWrite): Promise<Bytes> {
+  const values = await Promise.all(changes.map(({ key }) => tx.get(keyOfOwner(owner, key))));
+  return env.crypto.sha256(utf8(values.map((value) => value && toHex(env.crypto.sha256(value))).join()));
 }

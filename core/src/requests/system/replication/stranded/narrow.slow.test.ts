@@ -343,6 +343,42 @@ test('a revocation is applied although its auth method was disabled in the same 
   assert.deepEqual((await b.send('list', 'auth/people/users')).at('data.keys'), ['ann']);
 });
 
+test('the rest of a write whose password was applied is ready, until this cluster changes the user', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const users = ['auth/people/users/ann', 'auth/people/users/bob'] as const;
+  await a.write('sys/auth/people', { type: 'userpass' });
+  for (const user of users) await a.write(user, hashOf('a'));
+  await sites.part(a, b);
+  for (const user of users) await sites.settle(a.write(user, { ...hashOf('b'), token_policies: 'more' }));
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  await b.write(users[1], { token_ttl: 60 });
+  assert.deepEqual(await waiting(b), [`ready ${users[0]}`, `conflict ${users[1]}`]);
+});
+
+test('the secret IDs of a deleted role end, also if either cluster has written the role again', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const roles = ['recreated', 'edited'];
+  const issue = (site: Site, role: string, secret_id: string) =>
+    site.write(`auth/apps/role/${role}/custom-secret-id`, { secret_id });
+  const accepts = async (role_id: string, secret_id: string) =>
+    (await b.send('update', 'auth/apps/login', { role_id, secret_id })).status === 200;
+  await a.write('sys/auth/apps', { type: 'approle' });
+  for (const role_id of roles) await a.write(`auth/apps/role/${role_id}`, { role_id });
+  for (const role of roles) await issue(a, role, 'old');
+  await sites.part(a, b);
+  for (const role of roles) await sites.settle(a.send('delete', `auth/apps/role/${role}`));
+  await a.write('auth/apps/role/recreated', { role_id: 'recreated', token_policies: 'more' });
+  await sites.settle(a.write(`${DR}/primary/demote`));
+  await clock.advance(1000);
+  await b.operate('promote');
+  await b.write('auth/apps/role/edited', { token_ttl: 60 });
+  await issue(b, 'edited', 'later');
+  await rejoin(sites, b, a);
+  for (const role of roles) assert.equal(await accepts(role, 'old'), false, role);
+  assert.ok(await accepts('edited', 'later'));
+});
+
 test('a set with the only copy of a key is kept until the key is back, and then dropped by itself', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   await a.write('sys/mounts/transit', { type: 'transit' });
