@@ -238,9 +238,20 @@ test('the workers of an active and a standby Raft node decide as without a cache
   const file = fileOf(await nodes.settle(snapshotOf(core)));
   await trial.run();
   assert.notDeepEqual(await trial.check('before the restore'), first);
-  await nodes.settle(core.replication.restore({ file, force: false, seal: (swap) => core.seal.seal(swap) }));
-  await serving();
-  assert.deepEqual(await trial.check('after the restore'), first);
+  const restore = async (revivesCredentials: boolean) => {
+    await nodes.settle(
+      core.replication.restore({
+        file,
+        force: false,
+        revivesCredentials,
+        seal: (swap) => core.seal.seal(swap),
+      }),
+    );
+    await serving();
+    return trial.check('after the restore');
+  };
+  assert.notDeepEqual(await restore(false), first);
+  assert.deepEqual(await restore(true), first);
   for (const { workers } of [active, standby]) assert.ok((workers?.served ?? 0) > STEPS);
   await nodes.close();
 });

@@ -128,8 +128,9 @@ test('put-back repeats a deletion that a restore undid only when it is named', a
   held.push('kv/data/after-policy');
   const conflicts = Object.fromEntries(held.map((path) => [path, 'conflict']));
   const { states, results, done, cas } = await putBack(a, { all: true });
-  assert.deepEqual(states, { ...conflicts, 'kv/data/changed': 'ready' });
-  assert.deepEqual(results, { ...conflicts, 'kv/data/changed': 'put-back' });
+  assert.deepEqual(states, { ...conflicts, 'kv/data/changed': 'conflict' });
+  assert.deepEqual(results, states);
+  assert.equal((await putBack(a, { all: true, prefix: 'kv/' })).results['kv/data/changed'], 'put-back');
   assert.equal(done.complete, true);
   for (const name of secrets) assert.equal(await read(name), 1);
   await putBack(a, { paths: ['kv/data/removed'] });

@@ -272,8 +272,7 @@ test('the backups have the last writes before the restore of a snapshot', async 
   await restoreFrom(
     a.vault.core,
     testRequest({ operation: 'update', path: 'sys/storage/raft/snapshot', upload }),
-    false,
-    false,
+    { force: false, keepsKeys: false, revivesCredentials: false },
   );
   await assert.rejects(a.call('GET', 'secret/last'), /404/);
   await recover(a, time, 'secret/last');
