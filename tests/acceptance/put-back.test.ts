@@ -49,13 +49,12 @@ function assertNames(output: string): void {
 
 async function assertTightensAgain(site: Site, log: string): Promise<void> {
   assertNames(await dr(site, 'put-back'));
-  assertNames(await dr(site, 'revived'));
+  assert.equal((await site.call('GET', 'auth/token/roles/ci')).status, 404);
   const issue = async () => (await site.call('POST', 'pki/issue/web', { common_name: 'evil.test' })).status;
   assert.equal(await issue(), 200);
-  assert.match(await dr(site, 'revived', '-revoke'), /revoked: 4\./);
+  assert.match(await dr(site, 'put-back', '-yes', ...TIGHTENED), /put back: 2\./);
   assert.equal(await issue(), 400);
   assert.match(readFileSync(log, 'utf8'), /pki\/issue\/web/);
-  assert.equal((await site.call('GET', 'auth/token/roles/ci')).status, 404);
   await site.must('POST', 'auth/approle/login', LOGIN);
   assert.equal((await site.call('POST', 'auth/approle/login', LOGIN)).status, 400);
 }
@@ -81,7 +80,7 @@ test('the restrictions and backup schedules that a crash failover lost are named
   await rejoin(a, b, 'back');
   await until(
     'the set is known',
-    async () => (await b.must('GET', 'sys/replication/dr/revived')).data.complete,
+    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
   );
 
   const { id } = (await b.must('GET', 'sys/replication/dr/put-back')).data.sets[0];
@@ -131,7 +130,7 @@ test('a secret that followed a lost move returns after the move, or where an adm
   await rejoin(a, b, 'back');
   await until(
     'the set is known',
-    async () => (await b.must('GET', 'sys/replication/dr/revived')).data.complete,
+    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
   );
   const status = async (path: string) => (await b.call('GET', path)).status;
 

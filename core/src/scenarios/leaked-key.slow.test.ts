@@ -50,7 +50,8 @@ async function afterLeak(prepare?: (sites: Regions, a: Site) => Promise<unknown>
   const revoked = await addDrSecondary(sites, a, 'revoked');
   await sites.env.clock.advance(2000);
   const old = { keys: a.keys, snapshot: await snapshotOf(a.vault.core) };
-  await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'revoked' }));
+  // The endpoint would also rotate the root key, which the controls must lack.
+  await sites.settle(a.vault.core.replication.revokeSecondary({ id: 'revoked' }));
   return { sites, a, b, revoked, old };
 }
 
