@@ -145,6 +145,7 @@ export async function systemNode(
       reportedMode: () => 'disabled',
       roles: { isFenced: () => false },
     } as Core['replication']['performance'],
+    copyState: { extent: () => undefined } as Core['replication']['copyState'],
     witness: { sealing: (work) => work() } as Core['replication']['witness'],
     isOutOfService: () => false,
     fenced: () => role === 'fenced',

@@ -21,7 +21,7 @@ export const UNWRITTEN: Readonly<Record<string, readonly string[]>> = {
         'replication/dr',
         `backup/files backup/load backup/restore backup/run/{name} drill/finish drill/request drill/start drill/verify doctor doctor/node hooks/test reindex
       primary/demote primary/disable primary/enable primary/revoke-secondary primary/secondary-token primary/rejoin-token safety/resume safety/suspend
-      failback failover follow switchover source source/enable source/key auto-failover auto-failover/pause auto-failover/resume`,
+      failback failover follow replace-original switchover source source/enable source/key auto-failover auto-failover/pause auto-failover/resume`,
       ),
       ...below(
         'replication/dr/secondary',
