@@ -142,6 +142,8 @@ test('every top-level setting is accepted', () => {
       { userpass: { durationMs: 300_000, counterResetMs: 60_000 } },
     ],
     ['replication { durability = " Remote:2" }', (c) => c.replication.safety.durability, 2],
+    ['replication { durability = "local" }', (c) => c.replication.safety.durability, 0],
+    ['replication { durability = "Semi-Sync" }', (c) => c.replication.safety.durability, 'semi-sync'],
     ['replication { durability_timeout = "750ms" }', (c) => c.replication.safety.durabilityTimeoutMs, 750],
     ['replication { suspend_on_promotion = false }', (c) => c.replication.safety.suspendOnPromotion, false],
     ['replication { lease_grace = 0 }', (c) => c.replication.safety.leaseGraceMs, 0],

@@ -140,6 +140,9 @@ function OneReport({ report }: { readonly report: Report }) {
             },
             { term: 'Requested by', value: report.ordered_by },
             ...(gap_ms === null ? [] : [{ term: 'Downtime', value: downtimeText(report, msText(gap_ms)) }]),
+            ...(report.durability_mode
+              ? [{ term: 'Replication', value: report.durability_mode.summary }]
+              : []),
             ...(missing === null ? [] : [{ term: 'Missing', value: missing.summary }]),
             ...(skipped.length === 0 ? [] : [{ term: 'Skipped by force', value: skipped.join(' ') }]),
             { term: 'Steps', value: <StepList steps={report.steps} /> },
