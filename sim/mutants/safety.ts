@@ -1,9 +1,59 @@
-/** Bugs in synchronous mode and in the write lease. */
+/** Bugs in semi-synchronous replication, in synchronous mode and in the write lease. */
 import type { Mutant } from '../src/mutants/mutant.ts';
 
 const GUARD = 'replication/dr/safety/write-guard.ts';
+const SEMI_SYNC = 'replication/dr/safety/semi-sync.ts';
+const REQUESTS = 'requests/kernel/durability/await-secondaries.ts';
 
 export const SAFETY_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'semi-sync-does-not-wait',
+    file: SEMI_SYNC,
+    find: 'if (lacking.length > 0) {',
+    replace: 'if (false) {',
+    breaks: 'a write is acknowledged at once while the mode is semi-synchronous',
+    profile: 'semi-synchronous',
+  },
+  {
+    name: 'semi-sync-waits-for-any-secondary',
+    file: SEMI_SYNC,
+    find: 'const lacking = awaited.filter(lacks);',
+    replace: 'const lacking = awaited.filter(lacks).slice(0, 1);',
+    breaks: 'a second secondary is told that it has every write, although none waits for it',
+    profile: 'semi-synchronous',
+  },
+  {
+    name: 'a-timeout-keeps-the-mode',
+    file: SEMI_SYNC,
+    find: 'else if (lacks(secondary)) this.#timeOut(secondary);',
+    replace: '',
+    breaks: 'the mode stays semi-synchronous after a write has stopped waiting',
+    profile: 'semi-synchronous',
+  },
+  {
+    name: 'semi-sync-before-the-backlog',
+    file: SEMI_SYNC,
+    find: "stage === 'complete' ? 'semi-sync' : 'async', since",
+    replace: "stage === undefined ? 'async' : 'semi-sync', since",
+    breaks: 'a secondary that is still catching up is told that it has every write',
+    profile: 'semi-synchronous',
+  },
+  {
+    name: 'a-write-with-a-response-does-not-wait',
+    file: REQUESTS,
+    find: 'pass.hasWritten ||= writes;',
+    replace: '',
+    breaks: 'only writes without a response body are semi-synchronous',
+    profile: 'semi-synchronous',
+  },
+  {
+    name: 'a-new-token-waits',
+    file: REQUESTS,
+    find: 'route.endpoint.logsIn === true',
+    replace: 'false',
+    breaks: 'the creation of a token takes a round trip to the other site',
+    profile: 'semi-synchronous',
+  },
   {
     name: 'a-timeout-counts-as-confirmed',
     file: GUARD,
@@ -38,7 +88,7 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-repeated-deletion-does-not-wait',
-    file: 'requests/kernel/durability/await-secondaries.ts',
+    file: REQUESTS,
     find: 'pass.admitted || assertsState(pass)',
     replace: 'pass.admitted',
     breaks: 'a no-op deletion is acknowledged without waiting for secondaries',

@@ -257,6 +257,15 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       await world.scheduler.sleep(random.between(100, 3000));
     },
   },
+  'semi-synchronous': {
+    about:
+      'the default durability on slow links to two secondaries, through crashes, partitions and failovers',
+    scenario: { ...SYNCHRONOUS, clusters: 3, latencyMs: 100, thinkMs: 50 },
+  },
+  asynchronous: {
+    about: 'the same with the durability local, where no write waits',
+    scenario: { ...SYNCHRONOUS, safety: { durability: 0 } },
+  },
   synchronous: {
     about: 'every write waits for a secondary, through crashes, partitions and failovers',
     scenario: { ...SYNCHRONOUS, safety: { durability: 1, durabilityTimeoutMs: 1000 } },

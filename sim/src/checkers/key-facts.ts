@@ -44,7 +44,7 @@ export function watchHolders(world: World) {
   const besides = (machine: Machine, fact: Fact | undefined) =>
     world.machines.filter((other) => other !== machine && (fact === undefined || hasHeld(other, fact)))
       .length;
-  return { committed, besides };
+  return { committed, besides, hasHeld };
 }
 
 type KeyWatch = Required<Pick<Checker, 'sealed' | 'committed'>> & {

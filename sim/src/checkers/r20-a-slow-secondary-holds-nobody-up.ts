@@ -1,7 +1,7 @@
 import type { Invariant } from './checker.ts';
 
 const FRAMES_MAX = 64;
-/** The deadline for a write, which waits only for its own disk, in ms. */
+/** The deadline for a write, which waits for its own disk, and at most a second for a secondary, in ms. */
 const WRITE_MS_MAX = 2500;
 
 export const R20: Invariant = {
