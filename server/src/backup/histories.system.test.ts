@@ -33,7 +33,7 @@ async function parted(t: TestContext, command: 'disable' | 'promote', settings =
     const before = world.files();
     await put(site, value);
     await site.task('run');
-    return world.files().filter((name) => !before.includes(name) && /\.(snap|inc)$/.test(name));
+    return world.files().filter((name) => !before.includes(name));
   };
   const ofA = await written(a, 'a');
   const ofB = await written(b, 'b');

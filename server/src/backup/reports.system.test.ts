@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, sign, verify } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { signedText } from '@holdfast/api/drill';
@@ -107,7 +107,7 @@ test('a rebuild says that lost writes were unresolved, and the backup itself has
   await b.call('POST', 'secret/app', { value: 1 });
   await b.task('run');
   await b.vault.close();
-  const files = world.files().filter((name) => name.includes('.report-'));
+  const files = readdirSync(world.folder).filter((name) => name.includes('.report-'));
   assert.equal(files.length, 1);
   for (const name of files) rmSync(join(world.folder, name));
   world.pass();

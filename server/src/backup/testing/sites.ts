@@ -135,9 +135,10 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
     metrics: env.metrics,
     start,
     pair,
+    /** The full and incremental backups, without the files of reports. */
     files: (ending = '') =>
       readdirSync(folder)
-        .filter((name) => name.endsWith(ending))
+        .filter((name) => name.endsWith(ending) && !name.includes('.report-'))
         .sort(),
     /** Sets the system time back, and skips the seconds that `site` takes to follow it. */
     setBack(site: Awaited<ReturnType<typeof start>>, ms: number): void {
