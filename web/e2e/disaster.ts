@@ -219,6 +219,11 @@ async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: 
   await operator.see(/^Valid$/);
   await assertAbsent(operator.page.getByText('Failed', { exact: true }));
   await look('drill', operator);
+  await operator.follow('Reports');
+  await operator.follow('drill');
+  await operator.see('The drill passed: a copy of dublin');
+  await operator.follow('restore');
+  await operator.see('Merkle root');
   await operator.follow('Doctor');
   await operator.press('Check the connection');
   await operator.see('ALPN');
