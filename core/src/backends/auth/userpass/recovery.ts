@@ -9,13 +9,13 @@ import {
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
 import { USERS, type User } from './user.ts';
 
-const PASSWORD: CredentialFields<User> = { credentials: ['passwordHash'] };
+const PASSWORD: CredentialFields<User> = { credentials: ['passwordHash'], relatedFields: ['passwordTime'] };
 const OLD_PASSWORDS = 'A deleted user has the password of the snapshot, even if it was changed later.';
 
 const DOCUMENT = recoverableDocuments<User>('user', USERS, 'users/', {
   embeds: PASSWORD,
   // A user who is overwritten by a copy keeps their own password.
-  changed: ({ here }) => here && { passwordHash: here.passwordHash },
+  changed: ({ here }) => here && { passwordHash: here.passwordHash, passwordTime: here.passwordTime },
 });
 
 const USER: Recoverable = {
