@@ -44,10 +44,17 @@ test('put-back and a restore say when a set is incomplete, and a dry run what it
 });
 
 test('put-back marks the writes that restrict, and names what keeps the set', async () => {
-  const set = { id: 's', sole_keys: ['transit/keys/new'], unapplied_revocations: ['user at auth/people/users/ann'] };
+  const set = {
+    id: 's',
+    sole_keys: ['transit/keys/new'],
+    unapplied_revocations: ['user at auth/people/users/ann'],
+  };
   const writes = [{ path: 'auth/people/users/ann', state: 'conflict', restricts: true }];
   const text = await dr('put-back -id=s', { 'put-back/s': { ...set, writes } });
-  assert.match(text, /Restricts.*not applied: user at auth\/people\/users\/ann\..*only in this set: transit\/keys\/new\./s);
+  assert.match(
+    text,
+    /Restricts.*not applied: user at auth\/people\/users\/ann\..*only in this set: transit\/keys\/new\./s,
+  );
 });
 
 test('the dry run of a rejoin says when no primary responds', async () => {
@@ -87,7 +94,7 @@ test('a restore warns that revoked tokens work again only if it was of another c
     /revoked .* valid again/,
   );
   assert.match(
-    await dr('backup restore -yes -force main', 'backup/restore': ),
+    await dr('backup restore -yes -force main', { 'backup/restore': {} }),
     /keys of the restore point are valid again/,
   );
 });
