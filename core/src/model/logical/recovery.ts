@@ -34,7 +34,11 @@ import {
 import { type CredentialFields, REPLACEMENTS_UNKNOWN, withReplacements } from './replaced-credentials.ts';
 
 /** A write after the snapshot. `index` is that of its WAL entry. An undefined value is a deletion. */
-export type LaterWrite = { readonly index: number; readonly value: Bytes | undefined };
+export type LaterWrite = {
+  readonly index: number;
+  readonly value: Bytes | undefined;
+  readonly isStranded?: true;
+};
 
 /** The writes to a mount since the snapshot, oldest first, without the purge that follows a disable. */
 export type WritesSinceSnapshot = {

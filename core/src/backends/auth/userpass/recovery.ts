@@ -4,13 +4,16 @@ import {
   type Recoverable,
   type RecoverKey,
   type Recovery,
+  type RecoveryContext,
   recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
-import { USERS, type User } from './user.ts';
+import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { DUMMY_HASH, getUser, putUser, USERS, type User } from './user.ts';
 
 const PASSWORD: CredentialFields<User> = { credentials: ['passwordHash'], relatedFields: ['passwordTime'] };
 const OLD_PASSWORDS = 'A deleted user has the password of the snapshot, even if it was changed later.';
+const ENDED = 'A user whose password was replaced by a stranded write returns without a password.';
 
 const DOCUMENT = recoverableDocuments<User>('user', USERS, 'users/', {
   embeds: PASSWORD,
@@ -21,16 +24,42 @@ const DOCUMENT = recoverableDocuments<User>('user', USERS, 'users/', {
 const USER: Recoverable = {
   ...DOCUMENT,
   trialResult: 'the hash of no password',
-  plan(at, from, to) {
+  async plan(at, from, to) {
     if (!at.later.isKnown) at.note(OLD_PASSWORDS);
-    return DOCUMENT.plan(at, from, to);
+    const plan = await DOCUMENT.plan(at, from, to);
+    if (plan === undefined || plan.here !== undefined) return plan;
+    return {
+      ...plan,
+      async apply() {
+        await plan.apply();
+        await endIfReplaced(at, USERS + from, USERS + to);
+      },
+    };
   },
 };
 
 /** Recovers a user of a whole mount, with the latest password. */
-export const recoverUser: RecoverKey = keepingReplaced(PASSWORD);
+export const recoverUser: RecoverKey = async (at, key, value) => {
+  await keepingReplaced(PASSWORD)(at, key, value);
+  await endIfReplaced(at, key, key);
+};
 
 export const userpassRecovery: Recovery = {
   items: () => [USER],
   caveat: ({ later }) => (later.isKnown ? undefined : OLD_PASSWORDS),
 };
+
+/** Ends the password of the recovered user at `to` if a stranded write replaced it. The later password may be somebody else's. */
+async function endIfReplaced(at: RecoveryContext, from: string, to: string): Promise<void> {
+  const writes = at.revives ? undefined : at.later.elsewhere.get(from);
+  const name = to.slice(USERS.length);
+  const user = writes && (await getUser(at.view, name));
+  if (writes === undefined || user === undefined) return;
+  const isReplaced = writes.some(
+    ({ value, isStranded }) =>
+      isStranded && value && (parseJsonEntry<User>(value).passwordTime ?? 0) > (user.passwordTime ?? 0),
+  );
+  if (!isReplaced) return;
+  putUser(at.view, name, { ...user, passwordHash: DUMMY_HASH });
+  at.note(ENDED);
+}

@@ -228,7 +228,7 @@ export class LaterWrites {
     const tracked = this.#tracked.get(trackingKeyOf(mount));
     assert(tracked !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
-      !tracked.keys?.families.some(({ revokes }) => revokes) || (await this.#readStranded());
+      !tracked.keys?.families.some((family) => mayRevoke(mount, family)) || (await this.#readStranded());
     const isKnown = (await this.readWal()) && !this.#forked?.has(tracked);
     if (tracked.moved.size > 0) throw badRequest(MOVED_AWAY);
     const { writes, elsewhere: ofCopies } = isKnown ? writesFor(tracked, mount, target) : noWrites();
@@ -392,11 +392,11 @@ export class LaterWrites {
 
   #revocationConsumerFor(key: string): WriteConsumer | undefined {
     const { followed: tracked, below } = this.#locate(key);
-    if (tracked === undefined || !familyOf(tracked.keys, below)?.revokes) return undefined;
+    if (tracked === undefined || !mayRevoke(tracked.past, familyOf(tracked.keys, below))) return undefined;
     return (value, index) => {
       this.#checkSizeLimit();
       const known = tracked.stranded.get(below) ?? [];
-      known.push({ index, value });
+      known.push({ index, value, isStranded: true });
       tracked.stranded.set(below, known);
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     };
@@ -531,6 +531,14 @@ export class LaterWrites {
     if (restores.length > 0) throw new LostKey();
     throw new Refusal(500, 'the keys of this cluster do not decrypt a WAL entry since the snapshot');
   }
+}
+
+/** Whether a stranded write to the family may have ended a credential, as that of a user does with a password. */
+function mayRevoke({ table }: MountEntry, family: KeyFamily | undefined): boolean {
+  return (
+    family !== undefined &&
+    (family.revokes || (table === 'auth' && family.isLogin && family.class === 'credential'))
+  );
 }
 
 function grantsAccess({ table, type }: MountEntry): boolean {

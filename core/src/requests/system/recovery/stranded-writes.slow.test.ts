@@ -73,6 +73,29 @@ test('stranded revocations count for a mount, a stranded purge does not, and the
   await assert.rejects(again(b), /503 .*revoke-secondary/);
 });
 
+test('a password that a stranded write has replaced returns with neither its mount nor its user', async () => {
+  for (const path of ['auth/people/', 'auth/people/users/ann']) {
+    const { world, a } = await RecoveryWorld.with({ 'auth/people': 'userpass' });
+    const set = (name: string, password: string) =>
+      world.settle(a.write(`auth/people/users/${name}`, { password }));
+    for (const name of ['ann', 'bob']) await set(name, 'old');
+    const b = await world.add('b');
+    await a.write(`${DR}/primary/enable`);
+    await world.enable(a, b);
+    const past = await world.snapshot(a);
+    await world.part(a, b);
+    await set('ann', 'new');
+    await world.settle(b.operate('promote'));
+    await world.remove(b, path.endsWith('/') ? 'sys/auth/people' : path);
+    await world.rejoin(b, a);
+    await (await past.on(b)).recover(path);
+    const login = async (name: string) =>
+      (await world.settle(b.send('update', `auth/people/login/${name}`, { password: 'old' }))).status;
+    assert.equal((await b.read('auth/people/users/ann')).status, 200);
+    assert.deepEqual([await login('ann'), await login('bob')], [400, 200], path);
+  }
+});
+
 test('stranded revocations count for an issuer', async () => {
   const { b, revoke, failOver, again, isRevoked } = await parted();
   await revoke();
