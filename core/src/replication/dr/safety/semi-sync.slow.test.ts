@@ -1,6 +1,8 @@
 /** Tests semi-synchronous replication, with complete servers. A request that is not settled gets no time to wait. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { WINDOWS_PREFIX } from '../../../backup/rows.ts';
+import { utf8 } from '../../../base/bytes.ts';
 import { type Answer, DR, OPERATION_TOKEN, type Site, Sites } from '../../../testing/sites.ts';
 import { SEMI_SYNC_TIMEOUT_MS } from './semi-sync.ts';
 
@@ -84,6 +86,15 @@ test('a repeated revocation waits for the first one, although it writes nothing'
       return revoke();
     }),
   );
+});
+
+test('a change of a backup schedule waits, although it is outside the transaction of its request', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const remove = async () => {
+    await a.vault.core.store.transact(async (tx) => tx.put(`${WINDOWS_PREFIX}nightly`, utf8('{}')));
+    return a.send('delete', `${DR}/backup/config/nightly`);
+  };
+  assert.ok(await waits(sites, a, b, remove));
 });
 
 test('a silent secondary delays one write, and is awaited again once it has caught up', async () => {

@@ -232,6 +232,14 @@ export class WriteGuard {
     return required === wanted ? durability : `${durability}; wanted=${durabilityText(wanted)}`;
   }
 
+  /** Like `confirm`, for a setting that operators must be able to change while synchronous mode refuses writes. */
+  async confirmSetting(): Promise<string | undefined> {
+    return this.#awaitSemiSync(
+      [{ path: '', secondaries: undefined }],
+      this.#deps.barrier.ledger.head().index,
+    );
+  }
+
   /** Resolves with the value of the response header. Undefined if semi-synchronous replication does not cover `demands`. */
   #awaitSemiSync(demands: readonly DurabilityDemand[], index: number): Promise<string> | undefined {
     if (!this.isSemiSynchronous || demands.every(({ secondaries }) => secondaries === 0)) return undefined;

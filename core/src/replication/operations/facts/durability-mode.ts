@@ -31,7 +31,7 @@ export function modeAtFailover(reported: ReportedMode, former: string): Durabili
   const status = reportedModeStatus(reported);
   const meaning =
     reported.mode === 'semi-sync'
-      ? ` Every write that ${former} had acknowledged by then is here, except logins, new tokens, renewals and writes to mounts with the durability local. Later writes are here too, unless it had stopped waiting for this cluster.`
+      ? ` Every write that ${former} had acknowledged by then is here, except logins, new tokens, renewals, changes to replication or to its nodes, and writes to mounts with the durability local. Later writes are here too, unless it had stopped waiting for this cluster.`
       : '';
   return { ...status, summary: `${status.summary}.${meaning}` };
 }

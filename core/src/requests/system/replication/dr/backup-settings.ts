@@ -7,6 +7,7 @@ import { listResponse } from '../../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
+import { DURABILITY_HEADER } from '../../../kernel/durability/await-secondaries.ts';
 
 type Call = {
   readonly core: Core;
@@ -29,11 +30,17 @@ export function settingsHandlers(defaults: Settings): Handlers {
     },
     async update({ core, fields }) {
       const warnings = await core.backups.configure(fields.name, fields, defaults);
-      return warnings.length === 0 ? NO_CONTENT : { status: 200, warnings };
+      return confirmed(core, warnings.length === 0 ? NO_CONTENT : { status: 200, warnings });
     },
     async delete({ core, fields }) {
       await core.backups.remove(fields.name);
-      return NO_CONTENT;
+      return confirmed(core, NO_CONTENT);
     },
   };
+}
+
+/** These handlers commit outside the request's transaction, so the pipeline does not wait for the DR secondaries. */
+async function confirmed({ replication }: Core, response: Response): Promise<Response> {
+  const durability = await replication.guard.confirmSetting();
+  return durability === undefined ? response : { ...response, headers: { [DURABILITY_HEADER]: durability } };
 }
