@@ -23,6 +23,8 @@ import {
 export type RestoreContext = MountRecoveryContext & {
   /** The mount in the live data. Undefined if it was disabled since. */
   readonly live: { readonly tx: ReadTx; readonly view: ReadTx } | undefined;
+  /** The later writes may have been made in another namespace. */
+  readonly isDisplaced?: boolean;
   /** Writes or deletes an entry by its put-back rule. */
   readonly putBack: (key: string, value: Bytes | undefined) => Promise<void>;
 };

@@ -8,6 +8,7 @@ import {
   recoverableDocuments,
 } from '../../../model/logical/recovery.ts';
 import { type CredentialFields, keepingReplaced } from '../../../model/logical/replaced-credentials.ts';
+import { endingWithDeletion, lastWritten, type RestoreKey } from '../../../model/logical/restore.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { DUMMY_HASH, getUser, putUser, USERS, type User } from './user.ts';
 
@@ -42,6 +43,15 @@ const USER: Recoverable = {
 export const recoverUser: RecoverKey = async (at, key, value) => {
   await keepingReplaced(PASSWORD)(at, key, value);
   await endIfReplaced(at, key, key);
+};
+
+/** A password that was set in another namespace may be another tenant's, so a restore leaves that user without one. */
+export const restoreUser: RestoreKey = (at, key, value) => {
+  const last = at.isDisplaced ? lastWritten(at, key, value) : undefined;
+  const [then, now] = [value && parseJsonEntry<User>(value), last && parseJsonEntry<User>(last)];
+  return then && now && then.passwordHash !== now.passwordHash
+    ? putUser(at.view, key.slice(USERS.length), { ...then, passwordHash: DUMMY_HASH })
+    : endingWithDeletion(recoverUser)(at, key, value);
 };
 
 export const userpassRecovery: Recovery = {

@@ -461,6 +461,17 @@ test('a new user of a deleted name does not get the rights of the former', async
   assert.deepEqual([await login('leaked'), await login('other'), await policies()], [false, true, ['guest']]);
 });
 
+test('a password that another tenant set after a move opens nothing after a restore', async () => {
+  const site = await single();
+  const { login } = await user(site);
+  await site.write('sys/namespaces/team');
+  const past = await site.snapshot();
+  await site.write('sys/remount', { from: 'auth/userpass', to: 'team/auth/userpass' });
+  await site.write('team/auth/userpass/users/ann/password', { password: 'other' });
+  await site.restore(past);
+  assert.deepEqual([await login('leaked'), await login('other')], [false, false]);
+});
+
 test('a second restore brings back the user that the first undid, with the last password', async () => {
   const site = await single();
   const early = await site.snapshot();

@@ -190,7 +190,7 @@ async function applyRules(
 }
 
 async function contextOf(
-  { core, live, revives }: Restoring,
+  { core, live, revives, history }: Restoring,
   tx: Tx,
   source: Pair & { readonly writes: Writes; readonly rules: PutBackRules; readonly isLocal: boolean },
 ): Promise<RestoreContext> {
@@ -213,7 +213,10 @@ async function contextOf(
     note() {},
   };
   const inLive = now && { tx: live, view: await viewFor(core, live, now, isLocal) };
-  return restoreContext(at, rules.of(ownerFor(core, mount)), inLive);
+  const isDisplaced = now
+    ? namespacePath(now.namespace) !== namespacePath(mount.namespace)
+    : history?.hasMoved(mount) === true;
+  return { ...restoreContext(at, rules.of(ownerFor(core, mount)), inLive), isDisplaced };
 }
 
 /** Copies a mount that was enabled after the restore point, as it is now. `keys` are all its keys. */
