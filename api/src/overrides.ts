@@ -21,6 +21,8 @@ export const OVERRIDES = {
     'Overrides the rule that deleted users, entities and certificate logins, and removed aliases and group members, stay so. Risk: people who have left get their access back.',
   replaceOriginal:
     'Overrides the caution of a copy: the cluster that the data is from has stopped for good, and this one takes its place. Risk: if the original still runs, this cluster rotates its passwords, revokes its leases, prunes its backups and fences it.',
+  dropStranded:
+    'Overrides the refusal to drop a stranded set that has the only copy of a key or a revocation that is not applied, or that the primary has not reviewed. Risk: what was encrypted with that key stays unreadable, and the revoked access keeps working.',
   acceptWindow:
     'Overrides the warning that the recovery window has shrunk, by accepting the present window. Risk: nothing is deleted, but nothing reminds you of the times that can no longer be restored.',
   afterExport:

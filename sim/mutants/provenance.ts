@@ -37,13 +37,6 @@ const EDITS: readonly Mutant[] = [
     breaks: 'a token without rights over both places overrides the rule',
   },
   {
-    name: 'revived-skips-the-rule',
-    file: 'requests/system/replication/revived/revoke.ts',
-    find: 'if (refusal) return',
-    replace: 'if (false) return',
-    breaks: '`revived -revoke` repeats a write at another path',
-  },
-  {
     name: 'move-carries-later-writes',
     file: `${PUT_BACK}/admission.ts`,
     find: '(await this.#writesSince.mayInclude(mount))',

@@ -244,7 +244,7 @@ const DROP = {
     type: 'bool',
     in: 'query',
     default: false,
-    description: 'Drop the set even if it has the only copy of a key, or a revocation that is not applied.',
+    description: OVERRIDES.dropStranded,
   },
 } as const satisfies Record<string, Field>;
 

@@ -38,8 +38,8 @@ export type PutBackContext = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly wasDeleted?: boolean;
   /** The write was made while its mount was elsewhere, perhaps by another tenant. */
   readonly isDisplaced?: boolean;
-  /** The last lost change was part of a request that issued a token. */
-  readonly isByLogin?: boolean;
+  /** The last lost change came from a login or an expiry, and so revoked nothing. */
+  readonly isUsedUp?: boolean;
 };
 
 /** The rows that one request has read for a mount. Rules keep in `memory` what they derive from them. */

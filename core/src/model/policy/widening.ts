@@ -70,7 +70,14 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
 
 /** Whether the policy text `after` certainly allows nothing that `before` did not. An empty text stands for an absent policy. */
 export async function policyOnlyNarrows(before: string, after: string, pace: Pace): Promise<boolean> {
-  return (await mayAllowMore(after, before, pace)).length === 0 || policyOnlyWidens(after, before, pace);
+  if (await policyOnlyWidens(after, before, pace)) return true;
+  if ((await mayAllowMore(after, before, pace)).length > 0) return false;
+  // The limits of a rule also bind what other policies grant on its path.
+  const kept = new Set((await grantsOf(after, pace))?.map(({ id }) => id));
+  const [unlimited] = (await grantsOf('path "a" { capabilities = ["read"] }', pace)) ?? [];
+  return ((await grantsOf(before, pace)) ?? []).every(
+    ({ id, limits }) => kept.has(id) || limits === unlimited?.limits,
+  );
 }
 
 /** Whether a change of a stored role or user only widens access. */

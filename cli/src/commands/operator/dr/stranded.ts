@@ -1,4 +1,5 @@
 /** `operator dr stranded [ID]`: writes of a former primary that did not reach the new one. */
+import { OVERRIDES } from '@holdfast/api/overrides';
 import { atMostOne } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
@@ -52,11 +53,7 @@ Usage: {program} operator dr stranded [options] [ID]
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
     drop: { kind: 'bool', usage: 'Permanently delete the stranded set.' },
-    force: {
-      kind: 'bool',
-      usage:
-        'With -drop, also drop a set with a key or a revocation. Risk: what was encrypted with a lost key stays unreadable, and revoked credentials keep working.',
-    },
+    force: { kind: 'bool', usage: OVERRIDES.dropStranded },
     ...yesFlag,
   }),
   output: ['format'],

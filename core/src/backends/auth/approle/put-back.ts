@@ -94,8 +94,8 @@ export const secretIdPutBack: PutBack = {
   },
   async revivedLogins(at, rows) {
     const { lost, here, hash } = await secretIdsIn(at, rows);
-    // The token of the lost login that used it up is lost too, so its client has rightly logged in again.
-    if (lost !== undefined || at.isByLogin || (here !== undefined && isCreatedHere(at, here)))
+    // It was valid until it expired. The token of a lost login that used it up is lost too, so its client has rightly logged in again.
+    if (lost !== undefined || at.isUsedUp || (here !== undefined && isCreatedHere(at, here)))
       return undefined;
     const [role, digest] = [await roleNameOf(at, rows), loginDigestOf(hash)];
     return ({ metadata, internal }) => {

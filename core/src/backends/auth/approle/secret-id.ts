@@ -237,6 +237,11 @@ export function isSecretIdExpiryKey(key: string): boolean {
   return STORED_EXPIRES.test(key);
 }
 
+/** Whether a storage key is that of the expiry of a secret ID which was over at `time`. */
+export function isSecretIdExpiredAt(key: string, time: number): boolean {
+  return isSecretIdExpiryKey(key) && Number(key.replace(STORED_EXPIRES, '').split('/', 1)[0]) <= time;
+}
+
 async function removeAt(ids: Tx, uuid: string, hash: string): Promise<void> {
   const secretId = await getJson<SecretId>(ids, idKey(uuid, hash));
   if (secretId !== undefined) removeSecretId(ids, { uuid }, { hash, secretId });

@@ -106,12 +106,13 @@ const SECRET: PutBack = {
     const { key, lost, here } = await lostAndCurrent<MfaSecret>(at, rows);
     const [entityId, methodId] = ownerOf(key);
     // A merge only moves the secret.
-    if (here !== undefined) return at.related.get(mergedKey(entityId)) === undefined ? [REVOKES] : [];
+    if (here !== undefined && at.related.get(mergedKey(entityId)) !== undefined) return [];
     // Without its secret, whoever has the user's password may enroll.
     const lostMethod = at.related.get(METHODS + methodId);
     const method =
       (await usableMethod(at.tx, methodId)) ?? (lostMethod && parseJsonEntry<MfaMethod>(lostMethod));
-    return lost !== undefined && method?.selfEnrollment ? [{}] : [];
+    if (here === undefined) return lost !== undefined && method?.selfEnrollment ? [{}] : [];
+    return [lost === undefined && method?.selfEnrollment ? { isCredential: true } : REVOKES];
   },
 };
 

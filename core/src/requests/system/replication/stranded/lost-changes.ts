@@ -4,6 +4,7 @@
  * mount's data.
  */
 
+import { isSecretIdExpiredAt } from '../../../../backends/auth/approle/secret-id.ts';
 import { ROLES as TOKEN_ROLES } from '../../../../backends/auth/token/role.ts';
 import { type Bytes, toHex } from '../../../../base/bytes.ts';
 import { parseBuiltinUuid } from '../../../../base/namespace.ts';
@@ -57,7 +58,7 @@ export type LostChange = {
   readonly time: number | undefined;
   /** As in `PutBackContext`. */
   readonly since: number | undefined;
-  readonly isByLogin: boolean;
+  readonly isUsedUp: boolean;
   /** The WAL entries of its first and its last change; undefined when the set has none. */
   readonly firstIndex: number | undefined;
   readonly index: number | undefined;
@@ -171,7 +172,7 @@ export async function putBackContextOf(
     fork,
     since: changes[0]?.since,
     wasDeleted: changes.some(({ wasDeleted }) => wasDeleted),
-    isByLogin: changes.some(({ isByLogin }) => isByLogin),
+    isUsedUp: changes.some(({ isUsedUp }) => isUsedUp),
   };
 }
 
@@ -218,7 +219,7 @@ async function folded(
   let bytes = 0;
   let isPurge = false;
   const disabled = new Set<string>();
-  let isByLogin = false;
+  let isUsedUp = false;
   // The former primary may have made a write after the promotion, and its clock may be ahead.
   const promotion =
     set.cause === undefined
@@ -263,7 +264,7 @@ async function folded(
       index: record?.index,
       time: record?.time,
       since: before?.since ?? (record && Math.min(record.time, promotion?.time ?? record.time)),
-      isByLogin: record !== undefined && isByLogin,
+      isUsedUp: record !== undefined && isUsedUp,
     };
     each?.(change, record);
     if (was === '' && value === undefined) changes.delete(keyHere);
@@ -279,7 +280,9 @@ async function folded(
     sees?.(record);
     isPurge = isPurgeStep(record.ops);
     for (const uuid of removedBy(record.ops)) disabled.add(uuid);
-    isByLogin = record.ops.some(({ key, value, was }) => key.startsWith(TOKEN_PREFIX) && value && !was);
+    isUsedUp = record.ops.some(({ key, value, was }) =>
+      value ? key.startsWith(TOKEN_PREFIX) && !was : isSecretIdExpiredAt(key, record.time),
+    );
     for (const op of writesIn(record))
       await foldOperation(op, op.was === undefined ? '' : toHex(op.was), record);
   }

@@ -186,6 +186,43 @@ test('logins with a destroyed secret ID or a deleted role end, but not the repet
   ]);
 });
 
+test('a login with a secret ID that has merely expired since stays valid', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('auth/apps/role/app', { role_id: 'app' });
+  await a.write('auth/apps/role/app/custom-secret-id', { secret_id: 'brief', ttl: 20 });
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  const token = (await b.write('auth/apps/login', { role_id: 'app', secret_id: 'brief' })).text(
+    'auth.client_token',
+  );
+  await clock.advance(90_000);
+  await rejoin(sites, b, a);
+  assert.deepEqual((await b.read(await firstSet(b))).rows('data.writes', 'kind', 'action'), [
+    'secret-id delete',
+  ]);
+  assert.ok(await lives(b, token));
+});
+
+test('the deletion of a policy waits if it is half of a rename, or lifts a limit', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('sys/policies/acl/old', policy('kv/* "read"'));
+  await a.write('sys/policies/acl/limits', {
+    policy: 'path "kv/a" {\n capabilities = ["update"]\n denied_parameters = { v = [] }\n}',
+  });
+  await a.write('auth/apps/role/app', { token_policies: 'old' });
+  await sites.part(a, b);
+  await a.write('sys/policies/acl/new', policy('kv/* "read"'));
+  await a.write('auth/apps/role/app', { token_policies: 'new' });
+  for (const name of ['old', 'limits']) await a.send('delete', `sys/policies/acl/${name}`);
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  for (const name of ['old', 'limits']) assert.equal((await b.read(`sys/policies/acl/${name}`)).status, 200);
+  await b.write(await firstSet(b), { all: true });
+  assert.deepEqual(await waiting(b), []);
+});
+
 test('the revocation of a prefix that the former primary had not finished is finished here', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   const tokens: string[] = [];

@@ -7,12 +7,16 @@
  */
 
 import type { Signal } from '../../../../base/env.ts';
+import { namespacePath } from '../../../../base/namespace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import type { Core } from '../../../kernel/core.ts';
+import { policiesIn } from '../put-back/login-policies.ts';
 import { mountWrites } from '../put-back/lost-writes.ts';
 import { type Finding, restrictionsIn } from '../put-back/restrictions.ts';
+import { governsLogin, policyOf } from '../put-back/revived-access.ts';
 import { inBatches } from './apply.ts';
+import { keyOfOwner } from './lost-changes.ts';
 import { revivedLogins } from './revived-logins.ts';
 
 export type Narrowed = {
@@ -30,7 +34,10 @@ export async function applyRestrictions(
   signal?: Signal,
 ): Promise<Narrowed> {
   const { noted, grants } = await restrictionsIn(core, stranded, await mountWrites(core, stranded, []));
-  const chosen = noted.filter((finding) => finding.narrows && only(finding));
+  const needed = await policiesOfWaiting(core, noted);
+  const chosen = noted.filter(
+    (finding) => finding.narrows && !deletesOneOf(needed, finding) && only(finding),
+  );
   // The logins are identified by comparing the credentials, so they go first. The second pass gets those made meanwhile.
   const revokeLogins = await revivedLogins(core, grants, chosen);
   const early = await revokeLogins();
@@ -51,6 +58,30 @@ export async function applyRestrictions(
     failed: outcomes.flatMap(({ failed }) => failed),
     logins: early + (chosen.length > 0 ? await revokeLogins() : 0),
   };
+}
+
+/**
+ * Returns the policies, each with its namespace's path, that roles, users and groups name until a waiting write is put back. Deleting
+ * one would apply half of a rename.
+ */
+async function policiesOfWaiting(
+  { store, env }: Core,
+  noted: readonly Finding[],
+): Promise<ReadonlySet<string>> {
+  const waiting = noted.filter(({ narrows, owner, kind }) => !narrows && governsLogin(owner.mount, kind));
+  const named = await inBatches(env, waiting, async ({ owner, source }) => {
+    const keys = 'changes' in source ? source.changes.map(({ key }) => keyOfOwner(owner, key)) : [];
+    const stored = await store.read((tx) => Promise.all(keys.map((key) => tx.get(key))));
+    return stored
+      .flatMap((value) => policiesIn(value))
+      .map((name) => namespacePath(owner.mount.namespace) + name);
+  });
+  return new Set(named.flat());
+}
+
+function deletesOneOf(policies: ReadonlySet<string>, { action, owner, source }: Finding): boolean {
+  const name = action === 'delete' ? policyOf(source)?.name : undefined;
+  return name !== undefined && policies.has(namespacePath(owner.mount.namespace) + name);
 }
 
 /** Applies the restrictions of one write. All are found first: after one of them, this cluster has changed the item. */

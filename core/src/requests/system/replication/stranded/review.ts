@@ -44,12 +44,14 @@ const POLL_MS = 500;
 /** The pause before the job returns to a set that has a revocation left, and to one that it could not read. */
 const REPEAT_MS = 60_000;
 const RETRY_MS = 5000;
+/** Repeated reviews of a large set take at most about 5% of the time. */
+const PAUSE_FACTOR = 20;
 /** The most keys, and the most revocations, that a review names. */
 const NAMED_MAX = 100;
 /** The secrets of a larger set are not compared, because they may not fit in memory. Such a set is dropped only on request. */
 const COMPARED_MAX = 10_000;
 /** Losing these is harmless: their holders log in or ask again. */
-const TRANSIENT_KINDS = ['token', 'lease', 'one-time-password'];
+const TRANSIENT_KINDS = ['token', 'one-time-password'];
 const UNKNOWN = -1;
 
 const STATE: Slot<State> = {
@@ -68,6 +70,7 @@ export async function reviewNewSets(core: Core, signal: Signal): Promise<number>
   const state = core.memory.of(STATE);
   const news = await replication.strandedNews();
   if (news === state.news && env.clock.monotonic() < state.dueMonotonic) return POLL_MS;
+  const begun = env.clock.monotonic();
   const { sets, unreachable } = await orAborted(replication.surveyStranded(), signal);
   let isRead = true;
   for (const { rows, ...located } of sets) {
@@ -85,7 +88,9 @@ export async function reviewNewSets(core: Core, signal: Signal): Promise<number>
   const isDone = unappliedCount(state) === 0 && (unreachable.length === 0 || news === '');
   state.news = news;
   state.isKnown = isRead;
-  state.dueMonotonic = env.clock.monotonic() + (!isRead ? RETRY_MS : isDone ? Infinity : REPEAT_MS);
+  const now = env.clock.monotonic();
+  const pauseMs = !isRead ? RETRY_MS : isDone ? Infinity : REPEAT_MS;
+  state.dueMonotonic = now + Math.max(pauseMs, (now - begun) * PAUSE_FACTOR);
   return POLL_MS;
 }
 
@@ -166,7 +171,10 @@ async function reviewSet(
       (path) => `any among the writes of the plugin at ${path}`,
     ),
   ];
-  const { keys, hasMore } = await remainder(core, stranded, mounts);
+  const { keys, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
+    if (!(error instanceof Refusal) || error.status !== 413) throw error;
+    return { keys: ['any among more writes than can be compared at once'], hasMore: true };
+  });
   const review = {
     keys: keys.slice(0, NAMED_MAX),
     revocations: isOfRejoin ? revocations.slice(0, NAMED_MAX) : [],
@@ -216,7 +224,9 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
     await core.store.read(async (whole) => {
       const tx = withoutWrites(whole);
       const plan = await planOf(core, tx, write);
-      if (plan === undefined) hasMore ||= !TRANSIENT_KINDS.includes(write.how.kind);
+      // A new lease that cannot be put back is the only record of a secret that may still work.
+      if (plan === undefined)
+        hasMore ||= write.how.kind !== 'lease' || write.changes.some(({ value, was }) => value && !was);
       if (plan === undefined || plan.state === 'same' || plan.state === 'done') return;
       hasMore = true;
       if (mayHoldKey && (await addsKey(tx, write, plan))) keys.push(write.path);
