@@ -77,6 +77,28 @@ test('a restore that says that it replaces the original makes no copy', async ()
   assert.deepEqual([isFenced(a), await copyOf(spare)], [true, undefined]);
 });
 
+test("the original repeats none of a rehearsal's revocations when the copy rejoins it", async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+  const { spare } = await spareOf(sites, a, [a, b]);
+  await sites.settle(spare.write('auth/token/revoke', { token }));
+  await sites.settle(spare.write('kv/data/test', { data: { v: 1 } }));
+  await sites.rejoin(a, spare);
+  await clock.advance(20_000);
+  assert.equal((await spare.vault.core.replication.strandedSets()).length, 1);
+  assert.equal((await a.send('update', 'auth/token/lookup', { token })).status, 200);
+});
+
+for (const [replacesOriginal, branch] of [
+  [false, 'departure'],
+  [true, 'copy'],
+] as const)
+  test(`a restored cluster without replication or backups opens an epoch of the branch ${branch}`, async () => {
+    const sites = new Sites();
+    const { spare } = await spareOf(sites, await sites.add('a'), [], replacesOriginal);
+    assert.equal(spare.vault.core.barrier.ledger.epochs().at(-1)?.branch, branch);
+  });
+
 test('a copy can have a DR secondary, which is a copy too after its promotion', async () => {
   const { sites, a, b } = await Sites.pair();
   const { spare, meet } = await spareOf(sites, a, [a, b]);

@@ -49,6 +49,8 @@ type Original = {
   readonly since: number;
   /** The same for leases. A restore in place moves it, because a newer snapshot has later leases of the original. */
   readonly leasesSince: number;
+  /** The last WAL entry before the copy served. */
+  readonly index: number;
   /** Absent if the original had no DR replication. */
   readonly setId?: string | undefined;
   /** The IDs of the original and of its former primaries. */
@@ -57,20 +59,33 @@ type Original = {
   readonly destinations: readonly string[];
 };
 
-/** `kept`: the original may still serve. `replaces`: the operator has said that it does not. */
-type Note = 'kept' | 'replaces';
+/**
+ * `kept`: the original may still serve. `converted`: the same, for a Vault or OpenBao, with which it shares no history. `replaces`:
+ * the operator has said that the original has stopped.
+ */
+const NOTE_KINDS = ['kept', 'converted', 'replaces'] as const;
+type Note = (typeof NOTE_KINDS)[number];
 
 /** What the code that calls external systems needs to know. */
 export type CopyGuard = Pick<CopyState, 'sharesMount' | 'hasIssued'>;
 
 /** The note for data that comes from another cluster. */
-export function copyNote(replacesOriginal: boolean | undefined): Entry {
-  return { key: `${NOTES}${replacesOriginal ? 'replaces' : 'kept'}`, value: EMPTY };
+export function noteOfCopy(note: Note): Entry {
+  return { key: NOTES + note, value: EMPTY };
 }
 
 /** A cluster that follows a primary gets that one's state with its data. */
 export function deleteCopyNotes(tx: Tx): void {
-  for (const replaces of [false, true]) tx.delete(copyNote(replaces).key);
+  for (const note of NOTE_KINDS) tx.delete(NOTES + note);
+}
+
+/**
+ * Whether the WAL entries after `fork` are those of a rehearsal, which the cluster that lacks them must not repeat. A primary that
+ * has the record is a cluster of the copy itself.
+ */
+export async function isOfRehearsal(tx: ReadTx, fork: number): Promise<boolean> {
+  const record = await getJson<Original>(tx, RECORD_KEY);
+  return record !== undefined && fork <= record.index;
 }
 
 export function copyRefusal(what: string): Refusal {
@@ -95,7 +110,7 @@ export class CopyState {
     const [[note], record, imported] = await this.#deps.barrier.read((tx) =>
       Promise.all([tx.scan(NOTES, 1), getJson<Original>(tx, RECORD_KEY), importedIn(tx)]),
     );
-    this.#note = note === undefined ? undefined : note === copyNote(true).key ? 'replaces' : 'kept';
+    this.#note = NOTE_KINDS.find((kind) => note === NOTES + kind);
     this.#record = record;
     this.#imported = new Set(imported);
   }
@@ -104,6 +119,11 @@ export class CopyState {
   extent(): 'cluster' | 'mounts' | undefined {
     if (this.#shares(() => true)) return 'cluster';
     return this.#imported.size > 0 ? 'mounts' : undefined;
+  }
+
+  /** The branch of a new epoch. The first one of a restored copy begins a history of backups apart from the original's. */
+  branch<B extends 'copy' | 'failover'>(usual: B): B | 'departure' {
+    return this.#note === 'kept' ? 'departure' : usual;
   }
 
   sharesMount({ prefix }: { readonly prefix: string }): boolean {
@@ -133,7 +153,7 @@ export class CopyState {
 
   /**
    * Turns the note into the record, before the active role serves. A cluster without DR replication has opened no epoch of its own
-   * yet. It does so if it has backups, so that their files belong to one history.
+   * yet. It does so now, so that its backup files belong to one history.
    */
   async settle(clusterId: string): Promise<void> {
     const { barrier, env } = this.#deps;
@@ -148,17 +168,18 @@ export class CopyState {
       putJson(tx, RECORD_KEY, {
         since,
         leasesSince: since,
+        index: barrier.ledger.head().index,
         setId,
         clusters: peersIn(row),
         destinations,
       } satisfies Original);
       await storeFirstUse(this.#deps, tx, COPY_FEATURE);
     };
-    if (row.mode === 'disabled' && destinations.length > 0)
-      await barrier.openEpoch(clusterId, write, undefined, false, 'copy');
+    if (row.mode === 'disabled' && note !== 'converted')
+      await barrier.openEpoch(clusterId, write, undefined, false, this.branch('copy'));
     else await barrier.transact(write);
     await this.load();
-    if (note === 'kept') env.log.named('core').write('warn', COPY_TEXT.cluster);
+    if (note !== 'replaces') env.log.named('core').write('warn', COPY_TEXT.cluster);
   }
 
   /** Records that an import has created the mount with this storage prefix. */
@@ -225,7 +246,7 @@ export class CopyState {
   }
 
   #shares(test: (original: Original) => boolean): boolean {
-    if (this.#note !== undefined) return this.#note === 'kept';
+    if (this.#note !== undefined) return this.#note !== 'replaces';
     // On a DR secondary the record ends with a WAL entry of its primary, which also ends the feature.
     const record = this.#record;
     return (

@@ -10,7 +10,7 @@ import type { Tx } from '../../../storage/barrier/store.ts';
 import { accepted } from '../../skeleton/commands.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
-import { COPY_TEXT, copyNote } from '../copy-state.ts';
+import { COPY_TEXT, noteOfCopy } from '../copy-state.ts';
 import type { Dr } from '../dr.ts';
 import { refusalDetailOf } from '../facts/detail.ts';
 import { clusterLabel, type ServingCluster, servingClusterOf, servingFacts } from '../facts/serving.ts';
@@ -55,7 +55,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
           const applied = dr.source.applied();
           if (applied !== undefined) {
             // Only a promotion says that it replaces its source.
-            tx.put(copyNote(false).key, copyNote(false).value);
+            tx.put(noteOfCopy('converted').key, noteOfCopy('converted').value);
             const { leaseGraceMs, tokenGrace } = dr.guard.settings;
             const tokenMaxTtlMs = tokenGrace ? config.maxLeaseTtlMs : undefined;
             await beginGrace(tx, applied.requested, env.clock.now(), leaseGraceMs, tokenMaxTtlMs);

@@ -21,7 +21,7 @@ import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-ke
 import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import { recordAdoptionAtPromotion } from '../adopted-damage.ts';
-import { COPY_TEXT, copyNote } from '../copy-state.ts';
+import { COPY_TEXT, noteOfCopy } from '../copy-state.ts';
 import type { Dr } from '../dr.ts';
 import { refusalDetailOf } from '../facts/detail.ts';
 import { lastCheck } from '../facts/last-check.ts';
@@ -210,7 +210,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
       ...(source && { announcedIndex: undefined, source: sourceEndOf(source, env.clock.now()) }),
     };
     setRole(tx, row);
-    if (prepared.isBesideSource) tx.put(copyNote(false).key, copyNote(false).value);
+    if (prepared.isBesideSource) tx.put(noteOfCopy('converted').key, noteOfCopy('converted').value);
     await deleteAll(tx, SECONDARIES_PREFIX);
     if (enrolled !== undefined) saveSecondary(tx, enrolled);
     for (const secondary of inherited?.secondaries ?? []) saveSecondary(tx, secondary);
@@ -241,7 +241,7 @@ async function becomePrimary(dr: Dr, prepared: Prepared, setRole: SetRole) {
     return promotion;
   };
   // A demoted primary may have several successors, unless it has handed over to this one.
-  const branch = lastHead ? undefined : 'failover';
+  const branch = lastHead ? undefined : dr.copyState.branch('failover');
   const { clusterId } = dr.self.identity(was.setId);
   const opened = await barrier.openEpoch(clusterId, write, highestKnown, planned, branch);
   assert(opened.epoch.counter > highestKnown, 'a promotion outranks every epoch that it knows of');

@@ -41,7 +41,7 @@ import { dropStranded } from '../../skeleton/stranded/set.ts';
 import { hashAt } from '../../sync/fork.ts';
 import { compareHistories } from '../../sync/lineage.ts';
 import { rotatedKeyIdOf, unwrapArchived } from '../archived-seal.ts';
-import { copyNote } from '../copy-state.ts';
+import { noteOfCopy } from '../copy-state.ts';
 import type { Keep } from '../deps.ts';
 import type { Dr } from '../dr.ts';
 import { RESTORED_KEYS, SHARES_ID } from '../keys/notes.ts';
@@ -173,7 +173,7 @@ export class Restorer {
           restoreNote(ledger, time),
           unreported,
           RESTORED_KEYS,
-          copyNote(replacesOriginal),
+          ...(replacesOriginal ? [] : [noteOfCopy('converted')]),
         ]);
         mustAllow(dr.state.role(), 'restore');
         await dr.witness.onlyIfDisarmed(RESTORING, () => seal(adopt));
@@ -483,7 +483,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
   const unreported = unreportedNote({ kind: 'copy', time, head, unresolved: unresolvedIn(own) });
   await putOwn(staged.ledger, [restoreNote(staged.ledger, time), unreported, RESTORED_KEYS]);
   if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
-  await putOwn(staged.ledger, [copyNote(options.replacesOriginal)]);
+  await putOwn(staged.ledger, [noteOfCopy(options.replacesOriginal ? 'replaces' : 'kept')]);
   await stageSeal(dr, staged, options.givenKeys);
   mustAllow(dr.state.role(), 'restore');
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {

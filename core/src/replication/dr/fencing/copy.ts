@@ -94,7 +94,7 @@ export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrP
  * A copy that was not fenced is a new writer, so it opens an epoch as a promotion does. Its announcement fences the original if it
  * returns. The role row changes in the same WAL entry, so a crash leaves a copy that asks again.
  */
-export async function openEpochOfCopy({ deps, log, self, store }: DrParts): Promise<void> {
+export async function openEpochOfCopy({ copyState, deps, log, self, store }: DrParts): Promise<void> {
   const { env, barrier } = deps;
   const row = store.row();
   if (row.mode !== 'primary' || row.copyOf === undefined || row.fence !== undefined) return;
@@ -105,7 +105,7 @@ export async function openEpochOfCopy({ deps, log, self, store }: DrParts): Prom
       store.amendIn(tx, 'primary', (stored) => stored.copyOf && { ...stored, copyOf: undefined, original }),
     0,
     false,
-    'copy',
+    copyState.branch('copy'),
   );
   log.write('warn', 'no other primary answers: this cluster, restored from a snapshot, begins a new epoch', {
     epoch: epoch.counter,

@@ -24,9 +24,10 @@ import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
 import { compareHistories } from '../../sync/lineage.ts';
+import { isOfRehearsal } from '../copy-state.ts';
 
 /** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
-export function saveStrandedEntries(
+export async function saveStrandedEntries(
   barrier: BarrierControl,
   facts: {
     readonly setId: string;
@@ -39,11 +40,14 @@ export function saveStrandedEntries(
   const { ledger } = barrier;
   const { fork, assumed, now: kept, ...origin } = facts;
   const { epoch, index, hash } = ledger.head();
+  // Damaged data must not keep a cluster from the sync or restore that replaces it.
+  const ofCopy = await barrier.read((tx) => isOfRehearsal(tx, fork ?? assumed ?? 0)).catch(() => false);
   const lost: LostWrites = {
     description: {
       id: idOf(ledger.head()),
       kept,
       ...origin,
+      ...(ofCopy && { ofCopy }),
       to: index,
       head: { epoch, index, hash },
       epoch: ledger.epochs().at(-1),

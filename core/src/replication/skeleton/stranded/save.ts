@@ -37,7 +37,7 @@ export type LostWrites = {
   /** The ID must be the same whenever the same history is lost. */
   readonly description: Pick<
     StrandedSet,
-    'id' | 'kept' | 'setId' | 'to' | 'head' | 'epoch' | 'cause' | 'performanceEpoch'
+    'id' | 'kept' | 'setId' | 'to' | 'head' | 'epoch' | 'cause' | 'ofCopy' | 'performanceEpoch'
   >;
   /** The first WAL index that the primary lacks; an estimate unless `isForkKnown`. */
   readonly from: number;

@@ -46,6 +46,8 @@ export type StrandedSet = {
   readonly hasHoles?: true;
   /** Absent when this cluster began to follow another DR primary, and in all sets of release 0.1.0. */
   readonly cause?: 'restore' | 'performance' | 'damage';
+  /** A copy wrote them in a rehearsal, so no restriction among them is applied by itself. */
+  readonly ofCopy?: true;
   /** Only in a quarantined set: the cluster ID of the primary that has yet to verify its data. */
   readonly awaits?: string | undefined;
   /** Only in a set of performance replication, which has just the WAL entries with shared writes: the epoch of its last write. */

@@ -152,7 +152,8 @@ async function reviewSet(
 ): Promise<Review> {
   const { set } = stranded;
   // A restore has decided for itself what stays revoked, and the entries that a repair replaced are no writes of clients.
-  const isOfRejoin = set.cause === undefined || set.cause === 'performance';
+  // A rehearsal's revocations are not meant for the original.
+  const isOfRejoin = !set.ofCopy && (set.cause === undefined || set.cause === 'performance');
   const narrows = isOfRejoin && (last === undefined || last.hasFailures);
   const narrowed = narrows ? await applyRestrictions(core, stranded, undefined, signal) : undefined;
   if (narrowed !== undefined) report(core, set, narrowed);
