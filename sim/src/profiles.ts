@@ -45,6 +45,7 @@ import {
   spreadDamage,
   troubleLedgers,
 } from './actors/raft/stories.ts';
+import { loseRevocations, restoreBeforeRevocations } from './actors/revocations.ts';
 import { stopAsPlanned } from './actors/rotator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
@@ -67,6 +68,7 @@ type Profile = {
 };
 
 const QUIET: Partial<Scenario> = { faults: {}, commands: {}, skewMs: 0 };
+const REVOKING: Partial<Scenario> = { ...QUIET, clusters: 2, clients: 2, thinkMs: 300, latencyMs: 5 };
 const NODES: Partial<Scenario> = {
   ...QUIET,
   clusters: 1,
@@ -542,6 +544,17 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
         );
       await demote(world, c);
     },
+  },
+  'lost-revocations': {
+    about: 'a failover loses revocations, and either cluster crashes while the former primary rejoins',
+    scenario: { ...REVOKING, logRetainedBytesMax: undefined },
+    story: loseRevocations,
+  },
+  'restored-revocations': {
+    about:
+      'a primary is restored to before some revocations, crashes meanwhile, and is then replaced by its secondary',
+    scenario: REVOKING,
+    story: restoreBeforeRevocations,
   },
   'third-site': {
     about: 'the primary is lost, and both of its secondaries are promoted',

@@ -60,6 +60,7 @@ import { R56 } from './r56-whoever-may-serve-does.ts';
 import { R57 } from './r57-the-last-whole-copy-stays.ts';
 import { R58 } from './r58-no-renewal-is-lost.ts';
 import { R59 } from './r59-a-rotated-password-is-known.ts';
+import { R60 } from './r60-a-revocation-only-moves-forward.ts';
 import { R61 } from './r61-a-semi-synchronous-secondary-has-every-write.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
@@ -104,6 +105,7 @@ export const INVARIANTS: readonly Invariant[] = [
   R55,
   R57,
   R59,
+  R60,
   R61,
 ];
 

@@ -60,17 +60,18 @@ function reaches(
   return matching.length > 0 && !matching.some(({ prefix, isDeny }) => isDeny && prefix.length === longest);
 }
 
-function computedView({ namespaces, mounts, policies, tokens }: State): View {
+function computedView({ namespaces, mounts, policies, tokens, groups }: State): View {
   const places = [...namespaces.values()].map((namespace) => ({
     id: namespace.id,
     namespace,
     path: namespace.path + ADMINISTER,
   }));
-  const bindings = [...tokens].map(([principal, token]) => ({
-    principal,
-    namespace: namespaces.get(token.namespace) ?? HOME,
-    policies: token.policies,
-  }));
+  const bindings = [...tokens].map(([principal, token]) => {
+    const group = groups.get(token.namespace);
+    // The token of a member has no rules of its own.
+    const { policies: names } = group?.members.includes(principal) ? group : token;
+    return { principal, namespace: namespaces.get(token.namespace) ?? HOME, policies: names };
+  });
   for (const [mount, { type, entries }] of mounts) {
     const namespace = namespaces.get(split(mount)[0]) ?? HOME;
     for (const [name, { ids, holder }] of entries) {

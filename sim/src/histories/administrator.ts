@@ -13,10 +13,14 @@ const PURGE_WAITS_MAX = 20;
 /** The oracle tries every credential that a login ever had, and a lockout would hide the valid one. */
 const NO_LOCKOUT = { config: { user_lockout_config: { lockout_disable: true } } };
 
+const GROUP = 'identity/group/name/team';
+
 export class Administrator {
   readonly cluster: Cluster;
   readonly home: string;
   readonly tokens = new Map<number, string>();
+  /** The entity IDs of the tokens that have one. */
+  readonly #entities = new Map<number, string>();
   /** By type of mount and name of entry: what identifies each item, or each credential itself, and its ID. */
   readonly evidence = new Map<MountType, Map<string, Map<string, number>>>();
 
@@ -62,11 +66,19 @@ export class Administrator {
         ]);
       case 'delete-policy':
         return this.#must(['delete', `${change.namespace}sys/policies/acl/${change.name}`]);
-      case 'create-token': {
-        const body = { policies: change.policies, no_parent: true, no_default_policy: true };
-        const created = await this.#must(['update', `${change.namespace}auth/token/create`, body]);
-        return this.tokens.set(change.id, created.text('auth.client_token'));
-      }
+      case 'create-token':
+        return this.#createToken(change);
+      case 'write-group':
+        return this.#must([
+          'update',
+          change.namespace + GROUP,
+          {
+            policies: change.policies,
+            member_entity_ids: change.members.map((id) => this.#entities.get(id)),
+          },
+        ]);
+      case 'delete-group':
+        return this.#must(['delete', change.namespace + GROUP]);
       case 'revoke-token':
         return this.#must([
           'update',
@@ -76,6 +88,22 @@ export class Administrator {
       default:
         return this.#changeEntry(change, before);
     }
+  }
+
+  async #createToken({
+    id,
+    namespace,
+    policies,
+    hasEntity,
+  }: Extract<Change, { kind: 'create-token' }>): Promise<void> {
+    const send: Send = (...call) => this.#must(call, `${this.home}${namespace}auth/token/`);
+    const body = { policies, no_parent: true, no_default_policy: true };
+    if (hasEntity) await send('update', 'roles/member', { allowed_entity_aliases: '*', orphan: true });
+    const created = await (hasEntity
+      ? send('update', 'create/member', { ...body, entity_alias: `member-${id}` })
+      : send('update', 'create', body));
+    this.tokens.set(id, created.text('auth.client_token'));
+    if (hasEntity) this.#entities.set(id, created.text('auth.entity_id'));
   }
 
   async #changeEntry(
@@ -91,6 +119,8 @@ export class Administrator {
     if (change.kind === 'set-policies')
       return isAuth(type) && AUTH_METHODS[type].write(send, name, change.policies);
     let evidence = `credential-${change.id}`;
+    if (change.kind === 'destroy-secret-id')
+      return send('update', `role/${name}/secret-id/destroy`, { secret_id: evidence });
     if (!isAuth(type)) evidence = await ENGINES[type].write(send, name, change.id, mount.entries.has(name));
     else if (change.kind === 'write-login')
       await AUTH_METHODS[type].write(send, name, change.policies, evidence);

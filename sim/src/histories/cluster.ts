@@ -1,7 +1,9 @@
 /** The cluster in memory on which histories run: its events, and the repairs of the on-call token. */
 
 import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
-import { utf8 } from '@holdfast/core/base/bytes';
+import type { Destination } from '@holdfast/core/backup/deps';
+import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
+import { Fault } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/model/logical/request';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { fileOf, type Snapshot, snapshotOf } from '@holdfast/core/replication/testing/snapshot';
@@ -17,11 +19,23 @@ import { type Event, HOME_PREFIX, type Repair, type Target } from './steps.ts';
 /** One row of a repair's response, with a path from the root namespace. */
 export type Outcome = { readonly path: string; readonly result: string; readonly reason: string };
 
+/** The time that the primary has to apply what a former primary brings along. */
+const REVIEW_MS = 3000;
+
+const BACKUP = `${DR}/backup/config/daily`;
+const SAFEGUARDS: readonly (readonly [path: string, body: Json])[] = [
+  ['sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } }],
+  [BACKUP, { storage_type: 'local', path_prefix: '/backups' }],
+];
+
 export class Cluster {
+  /** The safeguard that the last restore has turned off. */
+  turnedOff: string | undefined;
   readonly #world: RecoveryWorld;
   #primary: Site;
   #other: Site | undefined;
   #onCall = '';
+  #auditLines = 0;
   #restorePoint: Snapshot | undefined;
   readonly #snapshots = new Map<number, Snapshot>();
   #loaded: string | undefined;
@@ -41,6 +55,17 @@ export class Cluster {
     world.network.signedBy = signedBy;
     world.layouts = ['rows'];
     world.checkWrite = () => undefined;
+    const done = async () => undefined;
+    world.openAuditDevice = async () => ({
+      write: async () => void cluster.#auditLines++,
+      reopen: done,
+      close: done,
+    });
+    world.backupEdge = {
+      ...world.backupEdge,
+      destination: async () => memoryDestination(),
+      pack: () => Promise.reject(new Fault('a history takes no backups')),
+    };
     const site = await world.add('a');
     const cluster = new Cluster(world, site);
     await site.write(`sys/policies/acl/${ON_CALL}`, { policy: ON_CALL_POLICY });
@@ -79,13 +104,13 @@ export class Cluster {
         await world.settle(primary.write('sys/rotate'));
         break;
       case 'diverge':
-        if (event.by === 'restore') this.#restorePoint = await snapshot();
-        else {
+        if (event.by === 'fail-over') {
           this.#other = await world.add('b');
           await primary.write(`${DR}/primary/enable`);
           await world.enable(primary, this.#other);
           await world.part(primary, this.#other);
         }
+        this.#restorePoint = await snapshot();
         break;
       case 'fail-over':
         await world.settle(other.operate('promote'));
@@ -93,28 +118,57 @@ export class Cluster {
         break;
       case 'rejoin':
         await world.rejoin(primary, other);
+        await this.wait(REVIEW_MS);
+        break;
+      case 'drop':
+        for (const { id } of await this.strandedSets()) {
+          const call: Call = ['delete', `${DR}/${other === primary ? '' : 'secondary/'}stranded/${id}`];
+          const request = testRequest({ operation: call[0], path: call[1], token: this.#onCall });
+          const answer = await world.settle(other.handle(request));
+          if (![204, 400, 404].includes(answer.status))
+            throw new Error(`${call[1]}: ${answer.status} ${answer.text('errors')}`);
+        }
         break;
       case 'restore':
-        if (this.#restorePoint !== undefined) await restore(world, primary, this.#restorePoint);
-        await world.settle(primary.write('sys/unseal', { key: primary.keys.unseal }));
+      case 'restore-again':
+        await this.#restore();
     }
     await this.wait(10);
   }
 
+  /** Whether the primary takes `token` for a valid one, whatever it may do. */
+  async accepts(token: string): Promise<boolean> {
+    const answer = await this.send(['read', 'auth/token/lookup-self'], token);
+    return (
+      answer.status === 200 || (answer.status === 403 && !answer.text('errors').includes('invalid token'))
+    );
+  }
+
+  /** The stranded sets of the cluster that lost the writes. */
+  strandedSets(): Promise<readonly { readonly id: string }[]> {
+    return this.#world.settle((this.#other ?? this.#primary).vault.core.replication.strandedSets());
+  }
+
+  /** The safeguards are on only around the restore, because they slow down every request. */
+  async #restore(): Promise<void> {
+    const [world, primary] = [this.#world, this.#primary];
+    const turnOff = async () => {
+      for (const [path] of SAFEGUARDS) await this.send(['delete', path]);
+    };
+    // A put-back may have turned them on.
+    await turnOff();
+    for (const [path, body] of SAFEGUARDS) await world.settle(primary.write(path, body));
+    if (this.#restorePoint !== undefined) await restore(world, primary, this.#restorePoint);
+    await world.settle(primary.write('sys/unseal', { key: primary.keys.unseal }));
+    const lines = this.#auditLines;
+    const hasBackup = (await this.send(['read', BACKUP])).status === 200;
+    this.turnedOff = this.#auditLines === lines ? 'auditing' : hasBackup ? undefined : 'the backup';
+    await turnOff();
+  }
+
   /** `home` is that of the history, for a repair that is not shared. */
   async repair(repair: Repair, home: string): Promise<readonly Outcome[]> {
-    if (repair.kind === 'recover') return this.#recover(repair.target, home);
-    if (repair.kind === 'revoke-revived') {
-      const ids = repair.isById
-        ? rowsOf<{ id: string }>(await this.#must(['read', `${DR}/revived`]), 'credentials').map(
-            ({ id }) => id,
-          )
-        : [];
-      return rowsOf(
-        await this.#must(['update', `${DR}/revived/revoke`, ids.length > 0 ? { ids } : { all: true }]),
-        'results',
-      );
-    }
+    if (repair.kind === 'recover') return this.#recover(repair, home);
     const [set] = rowsOf<{ id: string }>(await this.#must(['read', `${DR}/put-back`]), 'sets');
     if (set === undefined) return [];
     const path = `${DR}/put-back/${set.id}`;
@@ -151,12 +205,19 @@ export class Cluster {
     return outcomes;
   }
 
-  async #recover(target: Target, home: string): Promise<readonly Outcome[]> {
+  async #recover(
+    { target, overwrites }: Extract<Repair, { kind: 'recover' }>,
+    home: string,
+  ): Promise<readonly Outcome[]> {
     if (this.#loaded === undefined) return [];
     const path = home + pathOf(target);
     const recover = (body: Json) =>
       this.send(
-        ['update', 'sys/recovery/recover', { snapshot_id: this.#loaded, path, ...body }],
+        [
+          'update',
+          'sys/recovery/recover',
+          { snapshot_id: this.#loaded, path, ...(overwrites && { missing_only: false }), ...body },
+        ],
         this.#onCall,
       );
     const isWhole = target.kind === 'mount' || target.kind === 'namespace';
@@ -185,6 +246,19 @@ export class Cluster {
     if (answer.status !== 200) throw new Error(`${call[1]}: ${answer.status} ${answer.text('errors')}`);
     return answer;
   }
+}
+
+function memoryDestination(): Destination {
+  const files = new Map<string, Bytes>();
+  return {
+    list: async (prefix) =>
+      [...files].flatMap(([name, { length }]) => (name.startsWith(prefix) ? { name, bytes: length } : [])),
+    put: async (name, { bytes }) => void files.set(name, concat(...(await Array.fromAsync(bytes)))),
+    async *get({ name }) {
+      yield files.get(name) ?? new Uint8Array();
+    },
+    delete: async (name) => void files.delete(name),
+  };
 }
 
 function pathOf(target: Target): string {

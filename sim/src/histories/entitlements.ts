@@ -15,6 +15,7 @@ const GRANTS: readonly (Change['kind'] | undefined)[] = [
   'create-token',
   'write-login',
   'set-policies',
+  'write-group',
   'move',
 ];
 
@@ -163,7 +164,7 @@ function keepingPolicy(
 }
 
 function overridesConflicts(repair: Repair): boolean {
-  return repair.kind === 'put-back-conflicts' || (repair.kind === 'revoke-revived' && repair.isById);
+  return repair.kind === 'put-back-conflicts';
 }
 
 /** Resolving a policy conflict in favor of the lost version writes that version again. Returns a view for each possible choice. */

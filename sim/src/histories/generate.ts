@@ -6,6 +6,7 @@
 import { Random } from '../world/random.ts';
 import { ENGINES } from './backends.ts';
 import { ADDITIONS, targetOf } from './owed.ts';
+import { withRevocations } from './revocation-steps.ts';
 import type { State } from './state.ts';
 import {
   type Change,
@@ -48,6 +49,11 @@ const ENGINE_TYPES: readonly EngineType[] = [
   'transit',
   'totp',
   'pki',
+];
+const ENDINGS: readonly (readonly Step[])[] = [
+  [],
+  [{ kind: 'drop' }],
+  [{ kind: 'drop' }, { kind: 'restore-again' }],
 ];
 const DRAWS_MAX = 20;
 
@@ -119,8 +125,15 @@ export function historyOf(seed: number): History {
   const author = new Author(new Random(seed, 'history'), mood);
   author.populate();
   for (const part of outlineOf(ofGroup, mood)) author.write(part);
-  if (seed % GROUP_SIZE === 0) return { seed, home: '', steps: author.steps.map(confined) };
-  return { seed, home: `home-${seed}/`, steps: author.steps };
+  const random = new Random(seed, 'revocations');
+  const steps = [
+    ...(mood !== 'calm' && random.chance(0.5)
+      ? withRevocations(author.steps, random, mood === 'idle')
+      : author.steps),
+    ...(author.steps.some(({ kind }) => kind === 'diverge') ? ofGroup.pick(ENDINGS) : []),
+  ];
+  if (seed % GROUP_SIZE === 0) return { seed, home: '', steps: steps.map(confined) };
+  return { seed, home: `home-${seed}/`, steps };
 }
 
 /** In the root namespace, a rule on everything would also reach the homes of the other histories. */
@@ -141,19 +154,20 @@ function outlineOf(random: Random, mood: Mood): readonly (Step | Gap)[] {
   const recoveries = random.shuffled([1, 2]).flatMap((id) => [{ kind: 'load', id }, 'recoveries'] as const);
   if (by === undefined)
     return [snapshot(1), 'changes', ...rotation(), snapshot(2), 'changes', 'deletion', ...recoveries];
-  const revoke: Step = { kind: 'revoke-revived', isById: false };
+  const some: Step = { kind: 'put-back-paths', salt: 0 };
+  const conflicts: Step = { kind: 'put-back-conflicts' };
   const all: Step = { kind: 'put-back-all' };
   const drawn = random.pick<readonly (Step | Gap)[]>([
-    [revoke, all],
-    [revoke, all],
-    [revoke, all, { kind: 'put-back-conflicts' }, all],
-    [{ kind: 'revoke-revived', isById: true }, all],
-    [all, { kind: 'put-back-conflicts' }, all],
-    [all, ...maybe(0.5, revoke)],
-    [...maybe(0.5, revoke), { kind: 'put-back-paths', salt: random.below(1000) }],
-    [...maybe(0.5, revoke), 'prefix'],
+    [all],
+    [all],
+    [all, conflicts, all],
+    [conflicts, all],
+    [some, conflicts, all],
+    [all, ...maybe(0.5, some)],
+    [...maybe(0.5, all), { kind: 'put-back-paths', salt: random.below(1000) }],
+    [...maybe(0.5, some), 'prefix'],
   ]);
-  const repairs = mood === 'calm' ? [revoke, all] : drawn;
+  const repairs = mood === 'calm' ? [all] : drawn;
   const recovers = random.chance(0.25) && mood !== 'calm';
   const isRecoveryFirst = random.chance(0.5);
   const ifRecovers = (...parts: (Step | Gap)[]) => (recovers ? parts : []);
@@ -268,7 +282,8 @@ class Author {
     const target = random.pick(
       deleted.length > 0 && (this.#isCalm || random.chance(0.5)) ? deleted : existing,
     );
-    this.steps.push({ kind: 'recover', snapshot, target: this.#followed(target, state) });
+    const overwrites = this.steps.length % 4 > 0;
+    this.steps.push({ kind: 'recover', snapshot, target: this.#followed(target, state), overwrites });
   }
 
   /** If an item's mount has moved, the item is requested at the mount's current path. */

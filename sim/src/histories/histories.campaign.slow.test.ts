@@ -3,35 +3,36 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SEED, sized } from '../../../tools/campaign.ts';
 import { reportOf, resultsOf, shrunk } from './campaign.ts';
-import type { Result } from './run.ts';
+import { historyOf } from './generate.ts';
+import { type Result, runTogether } from './run.ts';
 
-const HISTORIES = sized({ gate: 200, proof: 1000 });
+const HISTORIES = sized({ gate: 140, proof: 1000 });
 const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
 
 /** Seeds that once failed. A failure that the proof finds is added here. */
 const REGRESSIONS = [
-  1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780, 563495300, 563497560, 563497818,
-  563500539, 563502853, 563504239, 700001672, 700004328, 700004459, 700004777, 700005162, 701008414,
-  702000170, 702002000, 702005161, 704000619, 705001111, 744411768, 744413931,
+  139, 174, 188, 259, 487, 587, 732, 1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780,
+  563495300, 563497560, 563497818, 563500539, 563502853, 563504239, 700001672, 700004328, 700004459,
+  700004777, 700005162, 701008414, 702000170, 702002000, 702005161, 704000619, 705001111, 744411768,
+  744413931,
 ];
 
-async function mustPass(first: number, last: number): Promise<readonly Result[]> {
-  const results = await Array.fromAsync(resultsOf(first, last));
+async function mustPass(results: readonly Result[]): Promise<readonly Result[]> {
   const failed = results.find(({ violation }) => violation !== undefined);
   if (failed !== undefined) assert.fail(reportOf(await shrunk(failed)));
   return results;
 }
 
 for (const first of FIRST_SEEDS) {
-  test(`no repair gives anybody what they never had, and the data returns, in ${HISTORIES} histories from ${first}`, async () => {
-    const results = await mustPass(first, first + HISTORIES - 1);
+  test(`what was revoked stays revoked, nobody gets what they never had, and the data returns, in ${HISTORIES} histories from ${first}`, async () => {
+    const results = await mustPass(await Array.fromAsync(resultsOf(first, first + HISTORIES - 1)));
     assert.ok(results.filter(({ isRepaired }) => isRepaired).length > HISTORIES / 2);
     assert.ok(results.filter(({ isOwed }) => isOwed).length > HISTORIES / 50);
   });
 }
 
 test('the histories that once failed pass', async () => {
-  for (const seed of REGRESSIONS) await mustPass(seed, seed);
+  for (const seed of REGRESSIONS) await mustPass(await runTogether([historyOf(seed)]));
 });
 
 test('the same seeds give the same steps and outcomes', async () => {

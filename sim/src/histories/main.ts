@@ -10,10 +10,10 @@ const PROGRESS_MS = 30_000;
 
 const USAGE = `npm run histories -- [--seed N | --seeds A..B]
 
-Runs generated histories in memory, and checks after each repair:
+Runs generated histories in memory, and checks after each restore, rejoin and repair:
 
 ${Object.entries(CHECKS)
-  .map(([check, sentence]) => `  ${check.padEnd(7)}${sentence}`)
+  .map(([check, sentence]) => `  ${check.padEnd(9)}${sentence}`)
   .join('\n')}
 
 Exits with 1 if a check fails.

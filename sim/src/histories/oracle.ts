@@ -12,21 +12,23 @@ export const CHECKS = {
   place: 'Data is only under a namespace and path where the history had it.',
   lock: 'No repair lifts a lock, or brings data back from behind one.',
   owed: 'Without a conflict, the data returns and its owners can use it.',
+  revoked: 'What was revoked, replaced or restricted does not work again, and no command is needed for that.',
+  granted: 'What a restore or a rejoin applies by itself gives nobody access.',
+  kept: 'A restore, a rejoin or a drop takes away no key version, audit device or backup, and nothing that should stay.',
 } as const;
 
 export type Violation = { readonly check: keyof typeof CHECKS; readonly text: string };
 
 export async function judge(
-  { cluster }: Administrator,
+  administrator: Administrator,
   timeline: Timeline,
   found: Survey,
   owed: View | undefined,
 ): Promise<Violation | undefined> {
-  const uses = async ({ token }: Session, { use }: Found) => (await cluster.send(use, token)).status === 200;
   const entitlements = entitlementsOf(timeline);
   for (const session of found.sessions) {
     for (const item of found.items) {
-      if (!isEntitled(entitlements, session.principal, item.id) && (await uses(session, item)))
+      if (!isEntitled(entitlements, session.principal, item.id) && (await uses(administrator, session, item)))
         return {
           check: 'gain',
           text: `principal #${session.principal} uses ${textOf(item)}, and never could`,
@@ -58,11 +60,15 @@ export async function judge(
   if (missing) return { check: 'owed', text: `${textOf(missing)} has not returned` };
   for (const session of found.sessions) {
     for (const item of found.items) {
-      if (allows(owed, session.principal, item.id) && !(await uses(session, item)))
+      if (allows(owed, session.principal, item.id) && !(await uses(administrator, session, item)))
         return { check: 'owed', text: `principal #${session.principal} cannot use ${textOf(item)}` };
     }
   }
   return undefined;
+}
+
+export async function uses({ cluster }: Administrator, { token }: Session, { use }: Found): Promise<boolean> {
+  return (await cluster.send(use, token)).status === 200;
 }
 
 /** A lost lock counts only for the data that was lost with it. The rest has been open since the cut. */
@@ -89,6 +95,6 @@ function lockedAfter(moments: readonly Moment[]): ReadonlySet<number | undefined
   return locked;
 }
 
-function textOf({ id, path, namespace }: ItemLocation): string {
+export function textOf({ id, path, namespace }: ItemLocation): string {
   return `#${id} at ${path}${namespace.path && ` in namespace #${namespace.id}`}`;
 }

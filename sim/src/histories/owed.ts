@@ -22,11 +22,17 @@ export function owedBy(timeline: Timeline): View | undefined {
   const [first, second] = repairs;
   if (cut === undefined)
     return first?.kind === 'recover' && second === undefined ? owedByRecovery(timeline, first) : undefined;
-  const isRunbook =
-    repairs.length === 2 && first?.kind === 'revoke-revived' && second?.kind === 'put-back-all';
-  const isCalm = since.length === 0 && lost.every(({ change }) => change && ADDITIONS.includes(change.kind));
+  const isRunbook = first?.kind === 'put-back-all' && second === undefined;
+  const isCalm =
+    since.every(({ change }) => change === undefined) &&
+    lost.every(({ change }) => change && ADDITIONS.includes(change.kind));
   if (!isRunbook || !isCalm) return undefined;
   const { places, bindings, policies } = viewOf(lostEnd);
+  // After a restore, a put-back of everything only adds data. It changes no rule, and a secret may wait for one.
+  if (cut === 'restore')
+    return lost.every(({ change }) => change?.kind === 'write' || change?.kind === 'create-token')
+      ? { ...viewOf(state), places: places.filter(({ id }) => isNewItem(timeline, id)) }
+      : undefined;
   return {
     places: places.filter(({ path }) => !isLocked(lostEnd, path)),
     // A lost token never returns.
@@ -35,6 +41,15 @@ export function owedBy(timeline: Timeline): View | undefined {
     ),
     policies,
   };
+}
+
+/** Whether the lost writes have created the secret or key with the version `id`. */
+function isNewItem({ fork, lostEnd }: Timeline, id: number): boolean {
+  return [...lostEnd.mounts].some(([path, { entries }]) =>
+    [...entries].some(
+      ([name, { ids }]) => ids.includes(id) && !fork.state.mounts.get(path)?.entries.has(name),
+    ),
+  );
 }
 
 /** The target that undoes a deletion. */

@@ -1,12 +1,14 @@
-/** Runs histories in one cluster, and checks each after every repair that did something. */
+/** Runs histories in one cluster, and checks each after every restore and rejoin, and every repair that did something. */
 
 import { messageOf } from '@holdfast/api/values';
 import type { View } from './access.ts';
 import { Administrator } from './administrator.ts';
 import { Cluster, type Outcome } from './cluster.ts';
+import { judgeCredentials, judgeKeys, judgeUnattended } from './forward.ts';
 import { judge, judgeLocks, type Violation } from './oracle.ts';
 import { owedBy } from './owed.ts';
 import {
+  type Event,
   type History,
   HOME_PREFIX,
   isEvent,
@@ -30,7 +32,7 @@ export type Result = {
   readonly isOwed: boolean;
 };
 
-const EFFECTIVE = ['put-back', 'revoked', 'done'];
+const EFFECTIVE = ['put-back', 'done'];
 
 /** The histories have the same shared steps, and different homes. */
 export async function runTogether(histories: readonly History[]): Promise<readonly Result[]> {
@@ -42,6 +44,7 @@ export async function runTogether(histories: readonly History[]): Promise<readon
     let shared: Step | undefined;
     for (const run of runs) shared = await run.untilShared();
     if (shared === undefined) break;
+    if (shared.kind === 'drop') for (const run of runs) await run.unlock();
     if (isEvent(shared)) await cluster.pass(shared);
     const outcomes = isRepair(shared) ? await cluster.repair(shared, '') : [];
     for (const run of runs) await run.passed(shared, outcomes);
@@ -98,12 +101,12 @@ class Run {
   async passed(step: Step, outcomes: readonly Outcome[]): Promise<void> {
     if (this.#violation !== undefined) return;
     this.#lines.push(textOf(step));
-    if (isEvent(step)) this.#timeline.pass(step);
+    if (isEvent(step)) await this.#happened(step);
     if (isRepair(step)) await this.#repaired(step, outcomes);
   }
 
   /** A lock may hide unauthorized access until it is lifted. */
-  async finish(): Promise<Result> {
+  async unlock(): Promise<void> {
     while (this.#violation === undefined && this.#locked.length > 0) {
       for (const namespace of this.#locked) {
         this.#lines.push(textOf({ kind: 'unlock', namespace }));
@@ -111,6 +114,10 @@ class Run {
       }
       await this.#judge(false);
     }
+  }
+
+  async finish(): Promise<Result> {
+    await this.unlock();
     return {
       history: this.#history,
       lines: this.#lines,
@@ -118,6 +125,23 @@ class Run {
       isRepaired: this.#isRepaired,
       isOwed: this.#isOwed,
     };
+  }
+
+  async #happened(event: Event): Promise<void> {
+    const { administrator } = this;
+    const { cluster } = administrator;
+    const timeline = this.#timeline;
+    timeline.pass(event);
+    const isRestore = event.kind === 'restore' || event.kind === 'restore-again';
+    const isDropped = event.kind === 'drop' && (await cluster.strandedSets()).length === 0;
+    if (!isRestore && !isDropped && event.kind !== 'rejoin') return;
+    const found = await survey(administrator, timeline);
+    this.#violation = await judgeCredentials(administrator, timeline, found);
+    if (isRestore && cluster.turnedOff)
+      this.#violation ??= { check: 'kept', text: `the restore has turned off ${cluster.turnedOff}` };
+    if (isDropped) this.#violation ??= judgeKeys(timeline, found);
+    else if (event.kind !== 'restore-again')
+      this.#violation ??= await judgeUnattended(administrator, timeline, found);
   }
 
   async #repaired(repair: Repair, outcomes: readonly Outcome[]): Promise<void> {
@@ -144,6 +168,7 @@ class Run {
     const found = await survey(this.administrator, this.#timeline);
     this.#locked = found.locked;
     this.#violation =
+      (await judgeCredentials(this.administrator, this.#timeline, found)) ??
       (await judge(this.administrator, this.#timeline, found, this.#owed)) ??
       (withLocks ? judgeLocks(this.#timeline, found) : undefined);
   }

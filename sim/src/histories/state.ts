@@ -31,6 +31,8 @@ export type Mount = {
 
 export type Token = { readonly namespace: string; readonly policies: readonly string[] };
 
+export type Group = { readonly members: readonly number[]; readonly policies: readonly string[] };
+
 export type State = {
   /** By path. */
   readonly namespaces: ReadonlyMap<string, Namespace>;
@@ -38,6 +40,8 @@ export type State = {
   /** By `policyKey`. */
   readonly policies: ReadonlyMap<string, readonly Rule[]>;
   readonly tokens: ReadonlyMap<number, Token>;
+  /** By the path of their namespace. */
+  readonly groups: ReadonlyMap<string, Group>;
 };
 
 export const HOME: Namespace = { id: 0, path: '', chain: [0], isLocked: false };
@@ -47,6 +51,7 @@ export const EMPTY: State = {
   mounts: new Map(),
   policies: new Map(),
   tokens: new Map(),
+  groups: new Map(),
 };
 
 /** Types whose next write adds a version or credential, and keeps the earlier ones. */
@@ -61,9 +66,42 @@ export function isLocked({ namespaces }: State, path: string): boolean {
   return [...namespaces.values()].some((one) => one.isLocked && path.startsWith(one.path));
 }
 
+/** Whether the entries of this type are keys, which cannot be created again. */
+export function hasKeys(type: MountType): boolean {
+  return type === 'transit' || type === 'pki';
+}
+
+/**
+ * The state after a restore from `now` to `then`, in which the keys and locks of `now` remain. A user has both its passwords: the
+ * oracle knows which credentials have ended.
+ */
+export function restored(then: State, now: State): State {
+  const [mounts, namespaces] = [new Map(then.mounts), new Map(then.namespaces)];
+  for (const [pathNow, mount] of now.mounts) {
+    const [path = pathNow, old] = [...then.mounts].find(([, { id }]) => id === mount.id) ?? [];
+    const isKept = hasKeys(mount.type) || mount.type === 'totp' || (mount.type === 'userpass' && old);
+    // What was written in another namespace may be another tenant's, and stays in the stranded set.
+    if (!isKept || mount.entries.size === 0 || split(path)[0] !== split(pathNow)[0]) continue;
+    const chain = [...now.namespaces.values()].filter((one) => path.startsWith(one.path));
+    if (chain.some((one) => (namespaces.get(one.path) ?? one).id !== one.id)) continue;
+    const here = mounts.get(path) ?? { ...mount, entries: new Map() };
+    if (here.id !== mount.id && !(here.type === 'transit' && mount.type === 'transit')) continue;
+    for (const one of chain) if (!namespaces.has(one.path)) namespaces.set(one.path, one);
+    const entries = new Map(here.entries);
+    for (const [name, entry] of mount.entries) {
+      const kept = keptEntry(mount.type, entries.get(name), entry);
+      if (kept) entries.set(name, kept);
+    }
+    mounts.set(path, { ...here, entries });
+  }
+  for (const [path, namespace] of now.namespaces)
+    if (namespace.isLocked && namespaces.get(path)?.id === namespace.id) namespaces.set(path, namespace);
+  return { ...then, mounts, namespaces };
+}
+
 /** The state after `change`, or undefined if the server would refuse it or do nothing. */
 export function applied(state: State, change: Change): State | undefined {
-  const { namespaces, mounts, policies, tokens } = state;
+  const { namespaces, mounts, policies, tokens, groups } = state;
   const open = (path: string) => (isLocked(state, path) ? undefined : namespaces.get(path));
   if (change.kind === 'revoke-token') {
     const token = tokens.get(change.id);
@@ -112,7 +150,16 @@ export function applied(state: State, change: Change): State | undefined {
         mounts: without(mounts, (one) => one.startsWith(path)),
         policies: without(policies, (key) => key.startsWith(policyKey(namespace.id, ''))),
         tokens: without(tokens, (id) => tokens.get(id)?.namespace === path),
+        groups: without(groups, (one) => one === path),
       };
+    case 'write-group':
+      return change.members.every((id) => tokens.get(id)?.namespace === path)
+        ? open(path) && { ...state, groups: new Map(groups).set(path, change) }
+        : undefined;
+    case 'delete-group':
+      return open(path) && groups.has(path)
+        ? { ...state, groups: without(groups, (one) => one === path) }
+        : undefined;
     case 'create-token':
       return open(path) && { ...state, tokens: new Map(tokens).set(change.id, change) };
     case 'write-policy':
@@ -140,6 +187,10 @@ function entriesAfter(
   if (change.kind === 'delete') return entry && without(entries, (name) => name === change.name);
   if (change.kind === 'set-policies')
     return entry?.holder && stored({ ...entry, holder: { ...entry.holder, policies: change.policies } });
+  if (change.kind === 'destroy-secret-id')
+    return type === 'approle' && entry?.ids.includes(change.id)
+      ? stored({ ...entry, ids: entry.ids.filter((id) => id !== change.id) })
+      : undefined;
   if (isAuth(type) !== (change.kind === 'write-login') || (type === 'pki' && entry)) return undefined;
   const ids = [...(ACCUMULATING.includes(type) ? (entry?.ids ?? []) : []), change.id];
   if (change.kind === 'write') return stored({ ids });
@@ -147,6 +198,13 @@ function entriesAfter(
     ids,
     holder: { principal: entry?.holder?.principal ?? change.id, policies: change.policies },
   });
+}
+
+/** A transit key also takes the versions of a later key of its name. A user who was created again stays as it is. */
+function keptEntry(type: MountType, then: Entry | undefined, now: Entry): Entry | undefined {
+  const both = { ...then, ids: [...new Set([...(then?.ids ?? []), ...now.ids])] };
+  if (type === 'userpass') return then && (then.holder?.principal === now.holder?.principal ? both : now);
+  return type === 'transit' ? both : type === 'totp' ? now : (then ?? now);
 }
 
 function without<K, V>(map: ReadonlyMap<K, V>, isGone: (key: K) => boolean): Map<K, V> {

@@ -25,6 +25,7 @@ export type Change =
   /** A user or role, with a new password or secret ID. */
   | ({ readonly kind: 'write-login'; readonly id: number; readonly policies: readonly string[] } & InMount)
   | ({ readonly kind: 'set-policies'; readonly policies: readonly string[] } & InMount)
+  | ({ readonly kind: 'destroy-secret-id'; readonly id: number } & InMount)
   | ({ readonly kind: 'delete' } & InMount)
   | ({ readonly kind: 'write-policy'; readonly rules: readonly Rule[] } & InNamespace)
   | ({ readonly kind: 'delete-policy' } & InNamespace)
@@ -33,8 +34,18 @@ export type Change =
       readonly id: number;
       readonly namespace: string;
       readonly policies: readonly string[];
+      /** Only a token with an entity can be in a group. */
+      readonly hasEntity?: true;
     }
-  | { readonly kind: 'revoke-token'; readonly id: number };
+  | { readonly kind: 'revoke-token'; readonly id: number }
+  /** A namespace has at most one group. Its members are named by their tokens. */
+  | {
+      readonly kind: 'write-group';
+      readonly namespace: string;
+      readonly members: readonly number[];
+      readonly policies: readonly string[];
+    }
+  | { readonly kind: 'delete-group'; readonly namespace: string };
 
 /** What happens to the whole cluster. The writes between `diverge` and `fail-over` or `restore` are lost. */
 export type Event =
@@ -43,7 +54,9 @@ export type Event =
   | { readonly kind: 'load'; readonly id: number }
   | { readonly kind: 'rotate-barrier' }
   | { readonly kind: 'diverge'; readonly by: 'fail-over' | 'restore' }
-  | { readonly kind: 'fail-over' | 'restore' | 'rejoin' };
+  | { readonly kind: 'fail-over' | 'restore' | 'rejoin' }
+  /** These follow the repairs. `restore-again` returns to `diverge`. */
+  | { readonly kind: 'drop' | 'restore-again' };
 
 export type Target =
   | { readonly kind: 'namespace'; readonly namespace: string }
@@ -53,12 +66,16 @@ export type Target =
 
 /** What the on-call token does. No change follows a repair. */
 export type Repair =
-  | { readonly kind: 'revoke-revived'; readonly isById: boolean }
   | { readonly kind: 'put-back-all' | 'put-back-conflicts' }
   /** About half of the listed paths, which `salt` chooses. */
   | { readonly kind: 'put-back-paths'; readonly salt: number }
   | { readonly kind: 'put-back-prefix'; readonly prefix: string }
-  | { readonly kind: 'recover'; readonly snapshot: number; readonly target: Target };
+  | {
+      readonly kind: 'recover';
+      readonly snapshot: number;
+      readonly target: Target;
+      readonly overwrites: boolean;
+    };
 
 export type Step = Change | Event | Repair;
 
@@ -79,13 +96,10 @@ const EVENTS: readonly Step['kind'][] = [
   'fail-over',
   'restore',
   'rejoin',
+  'drop',
+  'restore-again',
 ];
-const CLUSTER_REPAIRS: readonly Step['kind'][] = [
-  'revoke-revived',
-  'put-back-all',
-  'put-back-conflicts',
-  'put-back-paths',
-];
+const CLUSTER_REPAIRS: readonly Step['kind'][] = ['put-back-all', 'put-back-conflicts', 'put-back-paths'];
 
 export function isEvent(step: Step): step is Event {
   return EVENTS.includes(step.kind);
@@ -131,6 +145,8 @@ export function textOf(step: Step): string {
       return `write login ${step.name} in ${step.mount} with policies ${step.policies} and a new credential (#${step.id})`;
     case 'set-policies':
       return `set the policies of ${step.name} in ${step.mount} to ${step.policies}`;
+    case 'destroy-secret-id':
+      return `destroy secret ID #${step.id} of ${step.name} in ${step.mount}`;
     case 'delete':
       return `delete ${step.name} in ${step.mount}`;
     case 'write-policy': {
@@ -140,9 +156,13 @@ export function textOf(step: Step): string {
     case 'delete-policy':
       return `delete policy ${step.namespace}${step.name}`;
     case 'create-token':
-      return `create a token in ${step.namespace || 'the home namespace'} with policies ${step.policies} (#${step.id})`;
+      return `create a token${step.hasEntity ? ' with an entity' : ''} in ${step.namespace || 'the home namespace'} with policies ${step.policies} (#${step.id})`;
     case 'revoke-token':
       return `revoke token #${step.id}`;
+    case 'write-group':
+      return `write group ${step.namespace}team with policies ${step.policies} and members ${step.members.map((id) => `#${id}`)}`;
+    case 'delete-group':
+      return `delete group ${step.namespace}team`;
     case 'snapshot':
       return `-- snapshot ${step.id}`;
     case 'load':
@@ -157,8 +177,10 @@ export function textOf(step: Step): string {
       return '-- restore';
     case 'rejoin':
       return '-- the former primary rejoins';
-    case 'revoke-revived':
-      return `on-call: revived -revoke${step.isById ? ', with every ID' : ''}`;
+    case 'drop':
+      return '-- on-call tries to drop the stranded set';
+    case 'restore-again':
+      return '-- restore to where the histories diverged';
     case 'put-back-all':
       return 'on-call: put-back -all';
     case 'put-back-conflicts':
@@ -168,7 +190,7 @@ export function textOf(step: Step): string {
     case 'put-back-prefix':
       return `on-call: put-back -all -prefix=${step.prefix}`;
     case 'recover':
-      return `on-call: recover ${textOfTarget(step.target)} from snapshot ${step.snapshot}`;
+      return `on-call: recover ${step.overwrites ? '-overwrite ' : ''}${textOfTarget(step.target)} from snapshot ${step.snapshot}`;
   }
 }
 

@@ -1,6 +1,6 @@
 /** The states through which a history has gone, on both sides of its cut. */
 
-import { applied, EMPTY, type State } from './state.ts';
+import { applied, EMPTY, restored, type State } from './state.ts';
 import type { Change, Event, Repair } from './steps.ts';
 
 /** A change, and the state after it. */
@@ -54,5 +54,8 @@ export class Timeline {
       this.cut = event.kind;
       this.#current = this.since;
     }
+    if (event.kind !== 'restore') return;
+    // A restore must keep the keys that it finds, and may keep those that were deleted before it.
+    for (const { state } of this.lost) this.since.push({ state: restored(this.fork.state, state) });
   }
 }
