@@ -36,6 +36,7 @@ import { recover } from './measurements/recover.ts';
 import { filterChange, regionSync, regions } from './measurements/regions.ts';
 import { requests, twoCores, vault } from './measurements/requests.ts';
 import { secondaries } from './measurements/secondaries.ts';
+import { semiSync } from './measurements/semi-sync.ts';
 import { snapshot } from './measurements/snapshot.ts';
 import { stalls } from './measurements/stalls.ts';
 import { standby } from './measurements/standby.ts';
@@ -62,6 +63,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
   },
   targets: {
     failover,
+    'semi-sync': semiSync,
     'old-folder': oldFolder,
     raft,
     'one-node': oneNode,
@@ -108,6 +110,7 @@ export const MANUAL: Readonly<Record<string, Sizes>> = {
   expiry: {},
   'large-raft': { records: 20_000, rounds: 1 },
   'large-dr': {},
+  'semi-sync': {},
   'region-sync': {},
   standby: {},
   'site-losses': { rounds: 6 },

@@ -4,6 +4,7 @@ import type { Figure } from './results/figure.ts';
 /** Every size that a flag can set: its meaning, and its value under `--tiny`. */
 export const SIZES = {
   rounds: { means: 'turns of each side', tiny: 1 },
+  losses: { means: 'sudden losses of a site', tiny: 1 },
   seconds: { means: 'length of one turn under load', tiny: 1 },
   turns: { means: 'most turns of load beside one backup', tiny: 1000 },
   secrets: { means: 'KV v2 secrets of 300 bytes', tiny: 300 },
