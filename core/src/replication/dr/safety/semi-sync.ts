@@ -35,6 +35,8 @@ export type SemiSyncDeps = {
   readonly changed: (id: string, change: 'complete' | 'timeout' | 'disconnected') => void;
 };
 
+type Outcome = DurabilityMode & { readonly holders: number };
+
 type Secondary = {
   readonly id: string;
   stage: 'behind' | 'awaited' | 'complete';
@@ -52,6 +54,8 @@ export class SemiSync {
   readonly #waiters: Wakeup;
   /** By ID, each secondary that has followed since `begin`. */
   readonly #secondaries = new Map<string, Secondary>();
+  /** By WAL index. The writes of a group commit share one wait, and so one timer. */
+  readonly #waits = new Map<number, Promise<Outcome>>();
   #begun: number;
   /** Semi-synchronous while any secondary is complete. */
   #mode: DurabilityMode;
@@ -87,7 +91,13 @@ export class SemiSync {
    * Waits until the secondaries that are caught up have the WAL up to `index` on disk, or are given up. Returns how many have it,
    * and the mode at that moment.
    */
-  async wait(index: number): Promise<DurabilityMode & { readonly holders: number }> {
+  wait(index: number): Promise<Outcome> {
+    return this.#waits.getOrInsertComputed(index, () =>
+      this.#wait(index).finally(() => this.#waits.delete(index)),
+    );
+  }
+
+  async #wait(index: number): Promise<Outcome> {
     const { clock, metrics } = this.#deps.env;
     const awaited = this.#awaited();
     const lacks = ({ stage, durable }: Secondary) => stage !== 'behind' && durable < index;
