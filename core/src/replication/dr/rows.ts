@@ -10,7 +10,7 @@ import type { Certificates } from '../link/enroll/certificates.ts';
 import type { StoredCertificate, StoredKeyPair } from '../link/enroll/credentials.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
 import type { KnownSecondary } from './known-secondaries.ts';
-import type { DurabilityMode } from './safety/semi-sync.ts';
+import type { DurabilityMode } from './safety/settings.ts';
 import type { Source, SourceEnd } from './source/rows.ts';
 import type { FailoverSettings } from './witness/settings.ts';
 

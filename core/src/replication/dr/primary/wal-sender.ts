@@ -42,7 +42,7 @@ import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
 import type { Ack, Follow, Records, Rotation } from '../protocol/stream.ts';
-import type { DurabilityMode } from '../safety/semi-sync.ts';
+import type { DurabilityMode } from '../safety/settings.ts';
 import { TEXT } from '../texts.ts';
 import type { PongRequest } from '../witness/primary-side.ts';
 import { LeaseRequests } from './lease-requests.ts';

@@ -16,6 +16,7 @@ import { Wakeup } from '../../../base/wakeup.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import type { SessionView } from '../primary/session-view.ts';
 import { followingSessions } from './quorum.ts';
+import type { DurabilityMode } from './settings.ts';
 
 /** The longest wait for a secondary: several round trips around the world, with a disk sync. */
 export const SEMI_SYNC_TIMEOUT_MS = 1000;
@@ -23,9 +24,6 @@ export const SEMI_SYNC_TIMEOUT_MS = 1000;
 const PROMPT_MS = 750;
 /** After two timeouts in a row, having everything is not enough until nothing has been written for this long. */
 const IDLE_MS = 10_000;
-
-/** How a primary acknowledges writes, and since when, in ms since 1970. */
-export type DurabilityMode = { readonly mode: 'async' | 'semi-sync' | 'sync'; readonly since: number };
 
 export type SemiSyncDeps = {
   readonly env: Env;

@@ -29,6 +29,9 @@ export type SafetySettings = {
   readonly forwardingMs: number;
 };
 
+/** How a primary acknowledges writes, and since when, in ms since 1970. */
+export type DurabilityMode = { readonly mode: 'async' | 'semi-sync' | 'sync'; readonly since: number };
+
 export const SAFETY_DEFAULTS: SafetySettings = {
   durability: 'semi-sync',
   durabilityTimeoutMs: 5000,

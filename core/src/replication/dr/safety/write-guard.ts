@@ -28,8 +28,13 @@ import { TEXT } from '../texts.ts';
 import { type FailoverSettings, promisesRenewals } from '../witness/settings.ts';
 import type { LeaseWitness } from './lease-witness.ts';
 import { activeGrants, followingSessions, type LeaseGrant, sessionsHolding } from './quorum.ts';
-import { type DurabilityMode, SemiSync } from './semi-sync.ts';
-import { DURABILITY_TIMEOUT_MS_MAX, type SafetySettings, type WriteLeaseSettings } from './settings.ts';
+import { SemiSync } from './semi-sync.ts';
+import {
+  DURABILITY_TIMEOUT_MS_MAX,
+  type DurabilityMode,
+  type SafetySettings,
+  type WriteLeaseSettings,
+} from './settings.ts';
 import { SAFETY_TEXT } from './texts.ts';
 
 /**

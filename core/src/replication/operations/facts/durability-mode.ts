@@ -3,7 +3,7 @@
 import type { DurabilityModeStatus } from '@holdfast/api/dr-status';
 import { rfc3339 } from '../../../base/time.ts';
 import type { ReportedMode } from '../../dr/rows.ts';
-import type { DurabilityMode } from '../../dr/safety/semi-sync.ts';
+import type { DurabilityMode } from '../../dr/safety/settings.ts';
 import { utc } from '../../skeleton/words.ts';
 
 const NAMES: Readonly<Record<DurabilityMode['mode'], string>> = {
