@@ -173,6 +173,9 @@ export class WalSender implements Sender<SessionView> {
 
   readonly strandedRows: StrandedRows = async (prefix, after) => {
     if (this.hello.version < STRANDED_VERSION) throw new Fault('it runs an earlier release');
+    // A command such as `update-primary` connects for one request, sends no heartbeat, and fails on any other frame.
+    if (this.#heartbeat.lastHeartbeat === undefined && this.#stage.kind === 'comparing')
+      throw new Fault('it does not follow this cluster yet');
     return (await this.session.request({ kind: 'stranded-request', prefix, after }, 'stranded-answer')).rows;
   };
 
