@@ -9,6 +9,10 @@ const WAS_204 =
 export const CORRECTIONS: Readonly<Record<string, readonly Correction[]>> = {
   '1f8d84ee': [
     {
+      change: /.*: (?:value of \S+: "?0"? became .*"semi-sync".*|lost field \S+\.durability as number)/,
+      reason: 'By default, a sudden site loss on a healthy link lost acknowledged secrets and revocations.',
+    },
+    {
       change:
         /(?:here-document|loop over hosts|no input) on a terminal, holdfast (?!.* -yes ).*: (?:exit code 0 became (?:exit code 1|waiting for input)|lost Success!|lost next=0)/,
       reason: 'Silence, or any input before the question, confirmed a command that replaces data.',
