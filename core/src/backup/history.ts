@@ -2,7 +2,7 @@
  * Decides whose the files at a destination are. The clusters of a lineage share their files until they part. A *branch*
  * begins with an epoch that another cluster may not follow, and each file names the branch that wrote it. A *history* is the
  * files that lead to one branch. A failover and a copy continue the history of their predecessor, and a departure from the
- * replication set begins a new one.
+ * replication set begins a new one. So does a rehearsal, which can still restore what its original wrote before it began.
  *
  * Invariants
  *   A cluster restores, continues and counts only the files of its own history, unless an operator names another.
@@ -41,7 +41,11 @@ export function currentBranch({ lineage, epochs }: Ancestry): Branch {
   for (const epoch of epochs) {
     if (epoch.branch === undefined) continue;
     const id = branchId(epoch);
-    current = { history: epoch.branch === 'departure' ? id : current.history, id, start: epoch.time };
+    current = {
+      history: epoch.branch === 'departure' || epoch.branch === 'rehearsal' ? id : current.history,
+      id,
+      start: epoch.time,
+    };
   }
   return current;
 }

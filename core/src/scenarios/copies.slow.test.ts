@@ -90,7 +90,7 @@ test("the original repeats none of a rehearsal's revocations when the copy rejoi
 });
 
 for (const [replacesOriginal, branch] of [
-  [false, 'departure'],
+  [false, 'rehearsal'],
   [true, 'copy'],
 ] as const)
   test(`a restored cluster without replication or backups opens an epoch of the branch ${branch}`, async () => {

@@ -122,8 +122,8 @@ export class CopyState {
   }
 
   /** The branch of a new epoch. The first one of a restored copy begins a history of backups apart from the original's. */
-  branch<B extends 'copy' | 'failover'>(usual: B): B | 'departure' {
-    return this.#note === 'kept' ? 'departure' : usual;
+  branch<B extends 'copy' | 'failover'>(usual: B): B | 'rehearsal' {
+    return this.#note === 'kept' ? 'rehearsal' : usual;
   }
 
   sharesMount({ prefix }: { readonly prefix: string }): boolean {

@@ -108,7 +108,8 @@ function epochOf(value: unknown): Epoch | undefined {
     typeof fromHash === 'string' &&
     HEX_HASH.test(fromHash);
   if (!valid) return undefined;
-  const isBranch = branch === 'failover' || branch === 'copy' || branch === 'departure';
+  const isBranch =
+    branch === 'failover' || branch === 'copy' || branch === 'departure' || branch === 'rehearsal';
   return { counter, id, clusterId, fromIndex, fromHash, time, ...(isBranch && { branch }) };
 }
 

@@ -40,9 +40,9 @@ export type Epoch = {
   readonly time: number;
   /**
    * Set if another cluster may go on writing in the epoch before, and says why this one began: its cluster took over, is a copy that
-   * replaces its original, or left the replication set. Backups tell the two clusters apart by it. No frame carries it.
+   * replaces its original or only rehearses, or left the replication set. Backups tell the two clusters apart by it. No frame carries it.
    */
-  readonly branch?: 'failover' | 'copy' | 'departure';
+  readonly branch?: 'failover' | 'copy' | 'departure' | 'rehearsal';
 };
 
 /** A position in the WAL. Equal positions mean equal histories. */
