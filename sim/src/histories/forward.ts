@@ -27,7 +27,15 @@ export async function judgeCredentials(
   { sessions }: Survey,
 ): Promise<Violation | undefined> {
   const hasRecovered = timeline.repairs.some(({ kind }) => kind === 'recover');
+  const hasOverridden = timeline.repairs.some(({ kind }) => kind === 'put-back-conflicts');
   for (const { id, change } of endingsOf(timeline)) {
+    // An operator who overrides a conflict chooses the lost user over this cluster's, with its password.
+    if (
+      hasOverridden &&
+      change?.kind === 'write-login' &&
+      timeline.since.some((one) => one.change === change)
+    )
+      continue;
     if (!REVOCATIONS.includes(change?.kind) && (change?.kind !== 'delete' || hasRecovered)) continue;
     const session = sessions.find(({ principal, login }) => (login?.id ?? principal) === id);
     if (session && (session.login || (await cluster.accepts(session.token))))

@@ -14,6 +14,7 @@ import { PLUGIN_MUTANTS } from '../../mutants/plugins.ts';
 import { PROVENANCE_MUTANTS } from '../../mutants/provenance.ts';
 import { RAFT_MUTANTS } from '../../mutants/raft.ts';
 import { REPLICATION_MUTANTS } from '../../mutants/replication.ts';
+import { REVOCATION_MUTANTS } from '../../mutants/revocations.ts';
 import { SAFETY_MUTANTS } from '../../mutants/safety.ts';
 import { SEAL_MUTANTS } from '../../mutants/seals.ts';
 import { STORE_MUTANTS } from '../../mutants/store.ts';
@@ -40,5 +41,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...SEAL_MUTANTS,
   ...PERFORMANCE_MUTANTS,
   ...PROVENANCE_MUTANTS,
+  ...REVOCATION_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];
