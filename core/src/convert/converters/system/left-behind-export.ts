@@ -60,6 +60,7 @@ const SKIPPED: readonly (readonly [reason: string, ...keys: string[]])[] = [
     'local/core/restores/',
     'local/core/warm-standby/',
     'local/core/mended/',
+    'shared/core/mended/',
     'local/core/wal-purge',
     'local/backup/',
   ],

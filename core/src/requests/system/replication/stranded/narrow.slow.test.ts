@@ -5,6 +5,8 @@ import { joinExternalGroup, leaveExternalGroup } from '../../../../model/identit
 import { revokePrefix } from '../../../../model/leases/revoke-prefix.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { testRequest } from '../../../../model/logical/testing/request.ts';
+import { snapshotOf } from '../../../../replication/testing/snapshot.ts';
+import { restore } from '../../../../testing/performance/steps.ts';
 import { firstSet } from '../../../../testing/put-back.ts';
 import { DR, type Site, Sites } from '../../../../testing/sites.ts';
 import { tokenDeps } from '../../../kernel/core.ts';
@@ -221,6 +223,23 @@ test('the deletion of a policy waits if it is half of a rename, or lifts a limit
   for (const name of ['old', 'limits']) assert.equal((await b.read(`sys/policies/acl/${name}`)).status, 200);
   await b.write(await firstSet(b), { all: true });
   assert.deepEqual(await waiting(b), []);
+});
+
+test('a restore to before the rejoin is not undone by the set', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/policies/acl/app', policy('kv/* "read"'));
+  await sites.part(a, b);
+  await a.send('delete', 'sys/policies/acl/app');
+  await a.write('kv/data/db', { data: { v: 1 } });
+  await b.operate('promote');
+  const early = await sites.settle(snapshotOf(b.vault.core));
+  await rejoin(sites, b, a);
+  assert.equal((await b.read('sys/policies/acl/app')).status, 404);
+  await restore(sites, b, early);
+  await sites.inSync(b, a);
+  await clock.advance(2000);
+  assert.equal((await b.read(`${DR}/put-back`)).rows('data.sets', 'kept_by').length, 2);
+  assert.equal((await b.read('sys/policies/acl/app')).status, 200);
 });
 
 test('the revocation of a prefix that the former primary had not finished is finished here', async () => {

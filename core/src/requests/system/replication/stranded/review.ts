@@ -25,6 +25,7 @@ import { type LostWrite, planOf, type WritePlan } from '../put-back/plan.ts';
 import { KEYS } from '../put-back/prerequisites.ts';
 import { restrictionsIn } from '../put-back/restrictions.ts';
 import { lostChanges, viewOfOwner } from './lost-changes.ts';
+import { hasMark, putMark } from './marks.ts';
 import { applyRestrictions, type Narrowed } from './narrow.ts';
 
 /** A set with its review, or with the reason why it has none. */
@@ -40,6 +41,8 @@ type State = {
   isKnown: boolean;
 };
 
+/** The sets that this cluster has applied. Unlike a review, this survives a restore, which decides for itself what stays revoked. */
+const NARROWED_PREFIX = 'own/replication/narrowed-sets/';
 const POLL_MS = 500;
 /** The pause before the job returns to a set that has a revocation left, and to one that it could not read. */
 const REPEAT_MS = 60_000;
@@ -154,9 +157,12 @@ async function reviewSet(
   // A restore has decided for itself what stays revoked, and the entries that a repair replaced are no writes of clients.
   // A rehearsal's revocations are not meant for the original.
   const isOfRejoin = !set.ofCopy && (set.cause === undefined || set.cause === 'performance');
-  const narrows = isOfRejoin && (last === undefined || last.hasFailures);
+  const note = `${NARROWED_PREFIX}${set.id}/${set.from}`;
+  const isNew = last === undefined && !(await core.store.read((tx) => hasMark(tx, note)));
+  const narrows = isOfRejoin && (isNew || last?.hasFailures);
   const narrowed = narrows ? await applyRestrictions(core, stranded, undefined, signal) : undefined;
   if (narrowed !== undefined) report(core, set, narrowed);
+  if (narrowed?.failed.length === 0) await core.store.transact(async (tx) => putMark(tx, note));
   const mounts = await mountWrites(core, stranded);
   const { noted } = await restrictionsIn(core, stranded, mounts);
   const revocations = [
