@@ -8,6 +8,7 @@ import { testRequest } from '../../../../model/logical/testing/request.ts';
 import { snapshotOf } from '../../../../replication/testing/snapshot.ts';
 import { restore } from '../../../../testing/performance/steps.ts';
 import { firstSet } from '../../../../testing/put-back.ts';
+import { Regions } from '../../../../testing/regions.ts';
 import { DR, type Site, Sites } from '../../../../testing/sites.ts';
 import { tokenDeps } from '../../../kernel/core.ts';
 
@@ -226,7 +227,8 @@ test('the deletion of a policy waits if it is half of a rename, or lifts a limit
 });
 
 test('a restore to before the rejoin is not undone by the set', async () => {
-  const { sites, a, b, clock } = await Sites.pair();
+  const sites = new Regions();
+  const { a, b, clock } = await Sites.pair({}, sites);
   await a.write('sys/policies/acl/app', policy('kv/* "read"'));
   await sites.part(a, b);
   await a.send('delete', 'sys/policies/acl/app');
