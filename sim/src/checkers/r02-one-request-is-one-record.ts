@@ -71,10 +71,11 @@ function checkWhole(world: World, commit: Commit): void {
   const written = new Map(writes.map(({ key, value }) => [key, value]));
   for (const [key, value] of final) {
     const row = `g/${generation}/data/${key}`;
-    const stored = written.get(row);
+    // A restore on Raft copies its staged data as a whole, with the WAL entries of the revocations that it keeps.
+    const stored = commit.current ? written.get(row) : commit.disk.rows.get(row);
     const same =
       value === undefined
-        ? written.has(row) && stored === undefined
+        ? (written.has(row) || !commit.current) && stored === undefined
         : stored !== undefined && equalConstantTime(stored, value);
     if (!same) world.violate('R2', `${commit.disk.name}: record ${last.index} was committed without ${key}`);
   }

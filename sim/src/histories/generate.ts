@@ -57,8 +57,9 @@ const ENDINGS: readonly (readonly Step[])[] = [
 ];
 const DRAWS_MAX = 20;
 
+/** revocation-steps.ts adds the other changes. */
 type Move =
-  | Change['kind']
+  | Exclude<Change['kind'], 'write-group' | 'delete-group' | 'destroy-secret-id'>
   | 'swap'
   | 'there-and-back'
   | 'replace-mount'
