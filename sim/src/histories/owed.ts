@@ -6,7 +6,7 @@ import type { Change, Repair, Target } from './steps.ts';
 import type { Timeline } from './timeline.ts';
 
 /** Changes that neither remove anything nor change what a path means. */
-export const ADDITIONS: readonly Change['kind'][] = [
+export const ADDITIONS = [
   'create-namespace',
   'enable',
   'write',
@@ -14,7 +14,7 @@ export const ADDITIONS: readonly Change['kind'][] = [
   'set-policies',
   'write-policy',
   'create-token',
-];
+] as const satisfies readonly Change['kind'][];
 
 /** Returns the access that the repairs must restore. Undefined if the history has a conflict, or its repair is incomplete. */
 export function owedBy(timeline: Timeline): View | undefined {
@@ -25,7 +25,7 @@ export function owedBy(timeline: Timeline): View | undefined {
   const isRunbook = first?.kind === 'put-back-all' && second === undefined;
   const isCalm =
     since.every(({ change }) => change === undefined) &&
-    lost.every(({ change }) => change && ADDITIONS.includes(change.kind));
+    lost.every(({ change }) => ADDITIONS.some((kind) => kind === change?.kind));
   if (!isRunbook || !isCalm) return undefined;
   const { places, bindings, policies } = viewOf(lostEnd);
   // After a restore, a put-back of everything only adds data. It changes no rule, and a secret may wait for one.
