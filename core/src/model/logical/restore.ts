@@ -72,9 +72,13 @@ export function keepingKey(recover: RecoverKey): RestoreKey {
  * as it is, and does not get the rights of its predecessor.
  */
 export function endingWithDeletion(recover: RecoverKey): RestoreKey {
-  return ifRestored((at, key, value) =>
-    wasDeleted(at, key) ? at.putBack(key, lastWritten(at, key, value)) : asRecovered(recover)(at, key, value),
-  );
+  return ifRestored((at, key, value) => {
+    if (at.later.elsewhere.get(key)?.some((write) => write.value === undefined))
+      return at.putBack(key, undefined);
+    return wasDeleted(at, key)
+      ? at.putBack(key, lastWritten(at, key, value))
+      : asRecovered(recover)(at, key, value);
+  });
 }
 
 /** The rule for something that works once, and is deleted by its use. */

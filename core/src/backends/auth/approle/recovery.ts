@@ -7,6 +7,7 @@
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import {
+  type LaterWrite,
   lastStored,
   type RecoverKey,
   type Recovery,
@@ -64,15 +65,18 @@ export const recoverSecretId: RecoverKey = async ({ view, env, past, later, isCo
   const removal = REMOVED_ROLES + role;
   const last = value && lastStored(later, key, value);
   const hasEnded =
-    later.elsewhere
-      .get(key)
-      ?.some((write) => !write.value || parseJsonEntry<SecretId>(write.value).numUses !== 0) ||
-    later.elsewhere.has(removal) ||
+    hasEndedElsewhere(later, key) ||
     later.writes.get(key)?.some((write) => write.value === undefined) ||
     lastStored(later, removal, await past.view.get(removal)) !== undefined;
   if (last === undefined || hasEnded || isCopy) return;
   await addSecretId(view, env, { uuid: role }, { hash, secretId: parseJsonEntry<SecretId>(last) });
 };
+
+/** Whether a former primary or another copy of the mount has used the secret ID, destroyed it, or deleted its role. */
+function hasEndedElsewhere({ elsewhere }: RestoreContext['later'], key: string): boolean {
+  const isEnd = ({ value }: LaterWrite) => !value || parseJsonEntry<SecretId>(value).numUses !== 0;
+  return elsewhere.get(key)?.some(isEnd) || elsewhere.has(REMOVED_ROLES + SECRET_ID.exec(key)?.[1]);
+}
 
 /**
  * A restore keeps the last role ID. A deleted role returns with a new UUID, and so without its secret IDs. It stays deleted if its
@@ -108,7 +112,8 @@ export const restoreSecretId: RestoreKey = async (at, key, value) => {
   if (value === undefined) return;
   const last = at.live ? await at.live.view.get(key) : lastWritten(at, key, value);
   const accessorOf = (stored: Bytes) => parseJsonEntry<SecretId>(stored).accessor;
-  if (last === undefined || accessorOf(last) !== accessorOf(value)) await at.putBack(key, undefined);
+  if (last === undefined || accessorOf(last) !== accessorOf(value) || hasEndedElsewhere(at.later, key))
+    await at.putBack(key, undefined);
   else if (!sameValue(last, value)) at.view.put(key, last);
 };
 

@@ -248,6 +248,16 @@ export class LaterWrites {
     return tracked && writesFor(tracked, mount, mount).writes;
   }
 
+  /** Reads the revocations that former primaries have stranded. Returns those of each mount. Throws like `of`. */
+  async readLostRevocations(): Promise<(mount: MountEntry) => WritesSinceSnapshot['elsewhere'] | undefined> {
+    await readStranded(
+      this.#comparison.core,
+      (key) => this.#revocationConsumerFor(key),
+      ({ cause }) => cause !== 'restore',
+    );
+    return (mount) => this.#tracked.get(trackingKeyOf(mount))?.stranded;
+  }
+
   /** Describes a restriction that protected the snapshot's data and that a failover or restore has lost, if there is one. */
   lacks(comparison: Comparison): Promise<string | undefined> {
     this.#lacks ??= findLostRestriction(comparison);

@@ -7,6 +7,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { isPurgeStep } from '../../../model/mounts/deletions.ts';
 import { ownStrandedRows, walEntriesFrom } from '../../../replication/skeleton/stranded/rows.ts';
+import type { StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { listStranded } from '../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../kernel/core.ts';
 import { lostChanges } from '../replication/stranded/lost-changes.ts';
@@ -38,10 +39,13 @@ export async function* undoneKeys({ barrier }: Core, index: number): AsyncGenera
 export async function readStranded(
   core: Core,
   consumerFor: (key: string) => WriteConsumer | undefined,
+  isWanted: (set: StrandedSet) => boolean = () => true,
 ): Promise<boolean> {
   const { sets, awaitsFormerPrimary, lacksReportedSet } = await core.replication.surveyStranded();
   if (lacksReportedSet) throw new Refusal(503, HOLDER_UNREACHABLE);
   for (const stranded of sets) {
+    // What was revoked in a rehearsal is not revoked in production.
+    if (stranded.set.ofCopy || !isWanted(stranded.set)) continue;
     let isPurge = false;
     await lostChanges(core, stranded, {
       sees({ ops }) {

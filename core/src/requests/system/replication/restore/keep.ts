@@ -9,7 +9,7 @@
 import { Memory } from '../../../../base/memory.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
-import { createScope } from '../../../../base/scope.ts';
+import { createScope, withDeadline } from '../../../../base/scope.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import type { Keep, KeepOptions } from '../../../../replication/dr/deps.ts';
 import { storeFirstUse } from '../../../../replication/link/first-use.ts';
@@ -19,7 +19,7 @@ import { type ReadTx, type Tx, withoutWrites } from '../../../../storage/barrier
 import type { Feature } from '../../../../storage/ledger/features.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { readsOf } from '../../recovery/comparison.ts';
-import { LaterWrites } from '../../recovery/later-writes.ts';
+import { LaterWrites, trackingKeyOf } from '../../recovery/later-writes.ts';
 import { differingKeys } from './differences.ts';
 import { keepInMounts, mountsWithRules } from './mounts.ts';
 import { keepOversight } from './oversight.ts';
@@ -31,6 +31,8 @@ const HISTORY_MS_MAX = 30_000;
 
 const REVIVE = '-revive-credentials (revive_credentials)';
 const KEPT = `Credentials that were revoked or replaced after the restore point stay so. To undo those revocations too, restore again with ${REVIVE}.`;
+const STRANDED_UNREAD =
+  'A stranded set could not be read. If it has revocations in a mount that this restore brought back, apply them with "holdfast operator dr put-back".';
 const REVIVED =
   'Credentials that were revoked or replaced after the restore point work again. Revoke those that must not.';
 
@@ -48,8 +50,15 @@ export async function prepareKeeping(
   const mounts = await mountsWithRules(core, past, pace);
   const readHistory = historyReader(core, point, past, mounts);
   const earlier = await readHistory();
+  const warnings = new Set<string>();
+  const lostRevocations = revivesCredentials
+    ? undefined
+    : await readLostRevocations(core, point, past, mounts).catch((error: unknown) => {
+        if (!(error instanceof Refusal || error instanceof Fault)) throw error;
+        warnings.add(STRANDED_UNREAD);
+        return undefined;
+      });
   return async () => {
-    const warnings = new Set<string>();
     const restoring: Restoring = {
       core,
       staged: coreOver(core, restored),
@@ -57,6 +66,7 @@ export async function prepareKeeping(
       live: readsOrElse(readsOf(core.store), past),
       differing: await differingKeys(core.barrier.ledger, restored.ledger, pace),
       history: earlier && (await readHistory()),
+      lostRevocations,
       revives: revivesCredentials,
       pace,
       warn: (text) => void warnings.add(text),
@@ -79,6 +89,22 @@ export async function prepareKeeping(
     if (isReadOnly) await restored.transact(async (tx) => restored.followSet(tx));
     return [...warnings, ...(revivesCredentials ? [REVIVED] : [])];
   };
+}
+
+/** A rejoin could apply no lost revocation to a mount that was disabled by then, so the restore that brings it back does. */
+async function readLostRevocations(
+  core: Core,
+  snapshot: KeepOptions['point'],
+  past: Tx,
+  mounts: readonly MountEntry[],
+): Promise<Restoring['lostRevocations']> {
+  const pace = paceOf(core.env);
+  const live = new Set((await mountsWithRules(core, readsOf(core.store), pace)).map(trackingKeyOf));
+  const gone = mounts.filter((mount) => !live.has(trackingKeyOf(mount)));
+  if (gone.length === 0) return undefined;
+  return withDeadline(core.env.timers, HISTORY_MS_MAX, 'a stranded set was not read in time', () =>
+    new LaterWrites({ core, snapshot, past, pace }, gone).readLostRevocations(),
+  );
 }
 
 /**

@@ -165,7 +165,8 @@ async function applyRules(
 ): Promise<boolean> {
   const { core } = restoring;
   const table = keyTableOf(core.backends, pair.past);
-  const ruled = [...new Set([...writes.keys(), ...pair.differing])].sort().flatMap((key) => {
+  const lost = restoring.lostRevocations?.(pair.past)?.keys() ?? [];
+  const ruled = [...new Set([...writes.keys(), ...lost, ...pair.differing])].sort().flatMap((key) => {
     const family = familyOf(table, key);
     return family?.restore && isChosen(family) ? [{ key, family, restore: family.restore }] : [];
   });
@@ -190,7 +191,7 @@ async function applyRules(
 }
 
 async function contextOf(
-  { core, live, revives, history }: Restoring,
+  { core, live, revives, history, lostRevocations }: Restoring,
   tx: Tx,
   source: Pair & { readonly writes: Writes; readonly rules: PutBackRules; readonly isLocal: boolean },
 ): Promise<RestoreContext> {
@@ -202,7 +203,7 @@ async function contextOf(
     view,
     mount,
     past: { view, mount, time: core.env.clock.now() },
-    later: { isKnown: true, writes, elsewhere: new Map(), notes: [] },
+    later: { isKnown: true, writes, elsewhere: lostRevocations?.(mount) ?? new Map(), notes: [] },
     revives,
     caller: undefined,
     sharesCredentials: core.config.sharesCredentials,

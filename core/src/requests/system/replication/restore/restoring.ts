@@ -19,6 +19,8 @@ export type Restoring = {
   readonly differing: readonly string[];
   /** The writes since the restore point, if all are known. */
   readonly history: LaterWrites | undefined;
+  /** What former primaries have revoked in the mounts that the live data lacks. */
+  readonly lostRevocations: Awaited<ReturnType<LaterWrites['readLostRevocations']>> | undefined;
   /** The operator wants the later revocations undone too. */
   readonly revives: boolean;
   readonly pace: Pace;

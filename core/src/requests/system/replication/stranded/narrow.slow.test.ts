@@ -579,3 +579,36 @@ test('a user who left an external group at a lost login leaves it here', async (
   await rejoin(sites, b, a);
   assert.deepEqual((await b.read(`identity/entity/id/${entity}`)).at('data.group_ids'), []);
 });
+
+test('a restore brings a disabled auth method back without the credentials that a former primary has ended', async () => {
+  const sites = new Regions();
+  const { a, b } = await Sites.pair({}, sites);
+  await a.write('sys/auth/people', { type: 'userpass' });
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('auth/apps/role/app', { role_id: 'app' });
+  for (const name of ['ann', 'bob', 'cy']) {
+    await sites.settle(a.write(`auth/people/users/${name}`, { password: 'old' }));
+    await a.write('auth/apps/role/app/custom-secret-id', { secret_id: name });
+  }
+  await sites.part(a, b);
+  await sites.settle(a.write('auth/people/users/ann', { password: 'new' }));
+  await sites.settle(a.send('delete', 'auth/people/users/cy'));
+  for (const secret_id of ['ann', 'cy'])
+    await sites.settle(a.write('auth/apps/role/app/secret-id/destroy', { secret_id }));
+  await b.operate('promote');
+  const early = await sites.settle(snapshotOf(b.vault.core));
+  for (const name of ['people', 'apps']) await sites.settle(b.send('delete', `sys/auth/${name}`));
+  await rejoin(sites, b, a);
+  await restore(sites, b, early);
+  for (const [name, status] of [
+    ['ann', 400],
+    ['cy', 400],
+    ['bob', 200],
+  ] as const) {
+    const byPassword = await sites.settle(b.send('update', `auth/people/login/${name}`, { password: 'old' }));
+    const bySecretId = await sites.settle(
+      b.send('update', 'auth/apps/login', { role_id: 'app', secret_id: name }),
+    );
+    assert.deepEqual([byPassword.status, bySecretId.status], [status, status], name);
+  }
+});
