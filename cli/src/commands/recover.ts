@@ -73,7 +73,8 @@ Usage: {program} recover [options] PATH
     'missing-only': { kind: 'bool', usage: 'Overwrite nothing, not even the item that PATH names.' },
     overwrite: {
       kind: 'bool',
-      usage: 'In a folder, a mount or a namespace, also set back the items that were changed.',
+      usage:
+        'Overrides the protection of changed items in a folder, a mount or a namespace, and sets them back. Risk: their later changes are lost.',
     },
     'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveLogins },
     'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },

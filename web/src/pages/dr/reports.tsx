@@ -17,6 +17,7 @@ import { StepList } from './findings.tsx';
 import { PURPOSES } from './purposes.ts';
 import { HooksCard, TimelineCard } from './report-cards.tsx';
 import { useReports } from './use-reports.ts';
+import '../../forms/forms.css';
 
 const TONES: Readonly<Record<ReportEntry['state'], Tone>> = {
   running: 'info',

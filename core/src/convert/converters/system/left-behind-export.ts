@@ -52,6 +52,7 @@ const SKIPPED: readonly (readonly [reason: string, ...keys: string[]])[] = [
   [
     'they are the state of replication and backups, which the target lacks',
     ...inBoth('synchronous/'),
+    'local/core/copy/',
     'shared/core/epochs',
     'shared/core/performance/',
     'shared/core/performance/filters/',

@@ -50,8 +50,7 @@ test('each next step has its page on the right cluster, and names its command on
     next_steps.map(({ page }) => `${page?.address}/${page?.path}`),
     [
       'https://lisbon:8200/dr/follow',
-      ...Array(3).fill('https://dublin:8200/replication/dr/recovery'),
-      '/dr-secondary/stranded',
+      ...Array(2).fill('https://dublin:8200/replication/dr/recovery'),
       'https://dublin:8200/dr/auto-failover',
       '/dr/switchover',
     ],
