@@ -29,7 +29,7 @@ export class CappedNode {
   readonly #target: Target;
   readonly #agent: Agent;
   #token = '';
-  /** The ID of a request that was served before any flood. */
+  /** The ID of a request from before any flood. It has a mount of its own, because the other client fills the log too, in a long run. */
   #firstRequest = '';
   #tenants = 0;
 
@@ -129,16 +129,17 @@ export class CappedNode {
       policy: 'path "other/*" { capabilities = ["create", "read", "update"] }',
     });
     this.#token = (await call('POST', 'auth/token/create-orphan', { policies: ['other'] })).auth.client_token;
-    this.#firstRequest = await this.#work();
+    await call('POST', 'sys/mounts/quiet', { type: 'kv' });
+    await call('POST', 'quiet/secret', { value: 'x' });
+    this.#firstRequest = (await call('GET', 'quiet/secret')).request_id;
   }
 
-  /** A write and a read of the other client, each on a new connection. Returns the read's request ID. */
-  async #work(): Promise<string> {
+  /** A write and a read of the other client, each on a new connection. */
+  async #work(): Promise<void> {
     const options = { token: this.#token, agent: this.#agent };
     await this.#site.must('POST', 'other/secret', { value: VALUE }, options);
-    const { data, request_id } = await this.#site.must('GET', 'other/secret', undefined, options);
+    const { data } = await this.#site.must('GET', 'other/secret', undefined, options);
     assert.ok(data.value === VALUE, 'the other client reads what it wrote');
-    return request_id;
   }
 
   #assertBounded(): void {
