@@ -30,7 +30,7 @@ import { keepRevocations } from './revocations.ts';
 const HISTORY_MS_MAX = 30_000;
 
 const REVIVE = '-revive-credentials (revive_credentials)';
-const KEPT = `Credentials that were revoked or replaced after the restore point stay so. To undo those revocations too, restore again with ${REVIVE}.`;
+const KEPT = `Credentials that were revoked or replaced after the restore point stay so. To undo those revocations too, restore to the same point again with ${REVIVE}.`;
 const STRANDED_UNREAD =
   'A stranded set could not be read. If it has revocations in a mount that this restore brought back, apply them with "holdfast operator dr put-back".';
 const REVIVED =
