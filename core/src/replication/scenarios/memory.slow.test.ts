@@ -23,6 +23,7 @@ async function standing(cluster: Cluster): Promise<Json> {
     last_hash: __,
     merkle_root: ___,
     seconds_since_contact: contact,
+    durability_mode: durability,
     ...promoted
   } = promotion ?? {};
   return {
@@ -36,7 +37,7 @@ async function standing(cluster: Cluster): Promise<Json> {
     epoch: epoch?.['counter'],
     fenced: fenced !== null && fenced !== undefined,
     serving: serving?.['cluster_name'],
-    last_promotion: { ...promoted, contact: typeof contact },
+    last_promotion: { ...promoted, contact: typeof contact, durability: typeof durability },
     allowed: (commands as unknown as readonly Json[])
       .filter(({ allowed }) => allowed)
       .map(({ command }) => command),
