@@ -58,6 +58,8 @@ export type Request = {
   readonly wrapFormat: 'token' | 'jwt';
   readonly remoteAddress: string;
   readonly remotePort: number;
+  /** Another cluster of the replication set has passed it on over the cluster port, as a step of a workflow. */
+  readonly isFromPeer?: true;
   /** Age of the client's connection, ms. Absent where the HTTP layer could not forward the request to another cluster. */
   readonly connectedMs?: number | undefined;
   /** The serial number, in decimal, of the client certificate that the listener verified. */

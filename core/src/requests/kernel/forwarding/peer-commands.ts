@@ -22,6 +22,7 @@ export function createRelay(
     body,
     query: {},
     token,
+    isFromPeer: true,
     wrapTtlMs: undefined,
     wrapFormat: 'token',
     remoteAddress: from.slice(0, from.lastIndexOf(':')).replace(/^::ffff:/, ''),

@@ -39,12 +39,13 @@ export const drPrimaryRoutes = [
       context.core.replication.secondaryToken(context.tx, { ...tokenOptions(context), isRejoin: true }),
   }),
   systemRoute(sysReplicationDrPrimaryRevokeSecondary, {
-    async update({ core, fields: { id } }) {
+    async update({ core, request, fields: { id } }) {
       const hasRootKey = (await core.store.read(listSecondaries)).some(
         (one) => one.id === id && one.usedBy !== undefined,
       );
       const response = await core.replication.revokeSecondary({ id });
-      return hasRootKey ? warned(await retireRootKey(core)) : response;
+      // A resumed rejoin revokes only its own earlier enrolment, and that cluster is to keep the key.
+      return hasRootKey && !request.isFromPeer ? warned(await retireRootKey(core)) : response;
     },
   }),
   systemRoute(sysReplicationDrPrimarySecondaryToken, {
