@@ -141,7 +141,7 @@ test('two teams under load through a crash failover never see a name or a value 
   }
 });
 
-test('a drill reads a namespace, and a snapshot brings a deleted one back with its tokens', async (t) => {
+test('a drill reads a namespace, and a snapshot brings a deleted one back, with its tokens only on request', async (t) => {
   const { a, b } = await startPair(t);
   const { token } = await createTeam(a, 'amber');
   await settled(a, b);
@@ -160,6 +160,12 @@ test('a drill reads a namespace, and a snapshot brings a deleted one back with i
   await a.must('DELETE', 'sys/namespaces/amber');
   assert.equal((await a.call('GET', 'amber/secret/data/same', undefined, { token })).status, 403);
   assert.equal((await a.cli(['operator', 'raft', 'snapshot', 'restore', file])).status, 0);
+  assert.equal((await a.must('GET', 'amber/secret/data/same')).data.data.value, 'amber');
+  assert.equal((await a.call('GET', 'amber/secret/data/same', undefined, { token })).status, 403);
+  assert.equal(
+    (await a.cli(['operator', 'raft', 'snapshot', 'restore', '-revive-credentials', file])).status,
+    0,
+  );
   assert.equal(
     (await a.must('GET', 'amber/secret/data/same', undefined, { token })).data.data.value,
     'amber',
