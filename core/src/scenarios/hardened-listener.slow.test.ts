@@ -163,6 +163,6 @@ test('the on-call policy recovers in place, and copies nothing to a path that ot
   for (const from of ['payments/', 'bank/', 'auth/userpass/', 'payments/db'])
     await assert.rejects(snapshot.recover(from, from.replace(/\/?$/, '-copy$&')), /permission denied/, from);
   await a.write('payments/db', { password: 'wrong' });
-  await snapshot.recover('payments/', '', { overwrite: true });
+  await snapshot.recover('payments/', '', { missing_only: false });
   assert.equal((await a.read('payments/db')).text('data.password'), 'secret');
 });
