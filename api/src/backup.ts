@@ -74,9 +74,14 @@ export type RestoreTestResult = {
   readonly duration_ms: number;
 };
 
+export const OF_ORIGINAL_TEXT =
+  "This cluster is a copy of another one, and runs none of the original's backups.";
+
 export type BackupRow = {
   readonly name: string;
   readonly url: string;
+  /** This cluster is a copy, and the backup is its original's. It does not run here, and its destination is not read. */
+  readonly of_original?: true;
   /** While this is `unknown`, the fields that describe files are empty. */
   readonly destination_state: DestinationState;
   /** When the destination was last read. */

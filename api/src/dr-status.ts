@@ -253,7 +253,7 @@ export type CommandStatus = {
 export type FencedStatus = {
   readonly time: string;
   readonly reason: string;
-  /** This cluster was restored from a snapshot, and the original still serves. */
+  /** This cluster was restored from a snapshot, and the original or its successor serves. */
   readonly copy: boolean;
   readonly epoch: EpochStatus | null;
   readonly reported_by: string;

@@ -2,7 +2,7 @@
 import type { DrillRecord } from './drill.ts';
 import type { Report } from './failover.ts';
 
-/** A `rebuild` is a restore on another server. */
+/** A `rebuild` is a restore on another server that replaces the original. */
 export type ReportCommand = Report['command'] | 'restore' | 'rebuild' | 'drill';
 
 /** What is signed for every operation but a drill. */

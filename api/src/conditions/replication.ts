@@ -333,7 +333,15 @@ export const REPLICATION_CONDITIONS = {
       site: { next: statusStep('Ask {site} itself, with the on-call token.') },
       nodes: { next: commandStep('doctor', 'Check again in a few seconds. If this lasts, check each node.') },
       pending: { next: statusStep('Ask again in a few seconds.'), section: 'the-old-primary-is-back' },
-      revived: { next: commandStep('put-back', 'List the lost writes with the on-call token.') },
+      revived: {
+        next: commandStep('put-back', 'List the lost writes with the on-call token.'),
+        section: 'the-old-primary-is-back',
+      },
+      incomplete: {
+        risk: 'Lost writes may be missing from the list, and revocations among them.',
+        next: commandStep('put-back', 'List the lost writes. The list says what it lacks.'),
+        section: 'the-old-primary-is-back',
+      },
     },
     alerts: page('NotScraped', '5m', {
       expr: 'absent(up{job="holdfast"})',

@@ -53,5 +53,9 @@ export const BLOCKING: Causes = { 'writes-blocked': 'stopped-consequence' };
 export const WRITES_BLOCKED =
   '(vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1';
 
+/** The next step for a restored copy that is fenced because another cluster serves. */
+export const DETACH_COPY =
+  'To rehearse on this copy, detach it with "holdfast write sys/replication/dr/primary/disable force=true". A rejoin would make it a DR secondary of the original.';
+
 export const AFTER_EXPORT =
   'Move the clients to the target of the export. If that lacks the data, stop it, and run "holdfast operator export -cancel -force" on the primary.';

@@ -5,7 +5,7 @@
  */
 
 import { type Declaration, page, THRESHOLDS, warn } from './condition.ts';
-import { REMEDY } from './shared-advice.ts';
+import { DETACH_COPY, REMEDY } from './shared-advice.ts';
 
 const FREE_SPACE =
   'Free space on the data disk of that host, or make its storage writable. No restart is needed.';
@@ -159,6 +159,13 @@ export const STORAGE_CONDITIONS = {
     text: 'The data {where} is a restored or imported copy of another cluster.',
     risk: "The original's passwords are not rotated, its leases not revoked, and its backups not continued.",
     next: 'If the original has stopped for good, run "holdfast operator dr replace-original".',
+    variants: {
+      fenced: {
+        text: '{site} is a restored copy of another cluster. It is fenced, so that clients cannot mistake it for the original.',
+        risk: 'Nothing of the original. The copy serves no clients.',
+        next: DETACH_COPY,
+      },
+    },
     alerts: page('Copy', '15m', {
       expr: 'vault_core_copy == 1',
       summary: '{node} is a copy that has not replaced its original: it rotates and revokes nothing of it',

@@ -69,8 +69,8 @@ was applied at the rejoin. A write with "restricts" takes access away too, but a
 A write is "ready" when this cluster has not changed its path since the failover, a "conflict" when it has, and
 "same" when this cluster has it. Each write is checked and set in one transaction. A conflict is overwritten only with the
 "cas" that the list shows for it. So is a write that is "done": put back, and changed since. Values are never shown. "left" has
-the paths that cannot be put back, why, and what to do instead. A deletion that a restore undid is a conflict that naming its
-path overwrites. "complete" is false when the stranded set may lack writes, and "reason" then says what to do.
+the paths that cannot be put back, why, and what to do instead. A change that a restore undid is a conflict with "undone": naming its
+path repeats it. "complete" is false when the stranded set may lack writes, and "reason" then says what to do.
 
 A write returns only at the path where it was written, and only after the lost restrictions that governed it. Until then it is a
 conflict with "waits", which no "cas" overrides. A token that may read and update the path in both places can override that with "to".`,

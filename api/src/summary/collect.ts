@@ -157,8 +157,10 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   const sets = (await Promise.all(compared)).flat();
   const lacksSets =
     listed.unreachable?.length || listed.awaits_former_primary || sets.length < listed.sets.length;
+  // A restore has decided what stays revoked, and its set is incomplete whenever it reaches across an earlier restore.
   const isKnown = listed.sets.every(
-    (set) => set.unapplied_revocations && (set.complete || set.cause === 'damage'),
+    (set) =>
+      set.cause === 'restore' || (set.unapplied_revocations && (set.complete || set.cause === 'damage')),
   );
   return { isComplete: isKnown && sets.length > 0 && !lacksSets, sets };
 }

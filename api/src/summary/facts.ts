@@ -85,6 +85,11 @@ export function awaitsFormerPrimary({ status }: Site): boolean {
   return status?.lost_writes?.state === 'unknown' || status?.lost_writes?.awaits_former_primary === true;
 }
 
+/** Whether the site is a restored copy that is fenced because another cluster serves. It is no former primary. */
+export function isFencedCopy({ state, status, nodes }: Site): boolean {
+  return state === 'replaced' && (status ? status.fenced?.copy === true : nodes.some(({ copy }) => copy));
+}
+
 export function hasStrandedWrites({ status }: Site): boolean {
   return status?.lost_writes?.state === 'stranded';
 }

@@ -12,6 +12,7 @@ import {
   clusterLabel,
   type Facts,
   failedCheckOf,
+  isFencedCopy,
   isRunning,
   nodesInState,
   responds,
@@ -48,6 +49,7 @@ export function queriedNodeNeedsShares({ asked, sites }: Facts): boolean {
 export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): readonly Occurrence[] {
   if (!responds(site)) return [];
   return [
+    ...(isFencedCopy(site) ? [occurrenceOf('copy', { site, variant: 'fenced' })] : []),
     ...site.nodes.flatMap((node) => stateProblems(node, site)),
     ...(isRunning(site) ? missingNodes(site) : [stoppedSite(site, facts, isOutage)]),
     ...faultProblems(site),
@@ -71,7 +73,7 @@ function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
   return [
     unfit && occurrenceOf(unfit, at),
     node.isolated && occurrenceOf('isolated-copy', at),
-    node.copy && occurrenceOf('copy', at),
+    isFencedCopy(site) ? undefined : node.copy && occurrenceOf('copy', at),
     node.damaged &&
       occurrenceOf('damage', { ...at, variant: isActive ? undefined : 'standby', values: { path } }),
   ].filter((one) => one !== undefined);

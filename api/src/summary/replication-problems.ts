@@ -6,6 +6,7 @@ import {
   checksOf,
   clusterLabel,
   type Facts,
+  isFencedCopy,
   isRunning,
   type LostWork,
   responds,
@@ -14,7 +15,7 @@ import {
 import { type Occurrence, occurrenceOf } from './problem.ts';
 
 export function replicationProblems(primary: Site, { sites, lost }: Facts): readonly Occurrence[] {
-  const others = sites.filter((site) => site !== primary && isMember(site, primary));
+  const others = sites.filter((site) => site !== primary && isMember(site, primary) && !isFencedCopy(site));
   const problems = others.flatMap((site) => peerProblem(site, primary) ?? []);
   const isExplained = problems.length > 0 || others.some((site) => responds(site) && !isRunning(site));
   return [
@@ -34,15 +35,17 @@ export function isMember(site: Site, primary: Site | undefined): boolean {
   const mayBeRevoked = site.state === 'standby' ? site.epoch >= primary.epoch : !isRunning(site);
   if (!mayBeRevoked || site.state === 'serving' || protection === undefined) return true;
   const isAwaited = protection.known === 0 && awaitsFormerPrimary(primary);
-  return isAwaited || protection.connected !== protection.known || isConnected(site, primary);
+  return isAwaited || protection.connected !== protection.known || linksTo(site, primary).length > 0;
 }
 
-function isConnected(site: Site, { status }: Site): boolean {
-  return (status?.secondaries ?? []).some(
-    (link) =>
-      link.cluster_name === site.cluster_name &&
-      link.connection_status === 'connected' &&
-      !link.lag_unknown_since,
+/** The links that the primary lists for an enrolled secondary, whatever their state. */
+function linksTo(site: Site, { status }: Site) {
+  return (status?.secondaries ?? []).filter((link) => link.cluster_name === site.cluster_name);
+}
+
+function isConnected(site: Site, primary: Site): boolean {
+  return linksTo(site, primary).some(
+    (link) => link.connection_status === 'connected' && !link.lag_unknown_since,
   );
 }
 
@@ -61,9 +64,7 @@ function peerProblem(site: Site, primary: Site): Occurrence | undefined {
   const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
   const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
   // A secondary that has enrolled since the failover is not the former primary.
-  const isEnrolled = (primary.status?.secondaries ?? []).some(
-    ({ cluster_name }) => cluster_name === site.cluster_name,
-  );
+  const isEnrolled = linksTo(site, primary).length > 0;
   return awaitsFormerPrimary(primary) && (!isEnrolled || tookOverAutomatically(primary))
     ? occurrenceOf(away, { site: primary, values: all })
     : occurrenceOf('secondary-down', { site, values: all });

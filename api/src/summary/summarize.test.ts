@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReportedStatus } from '../dr-status.ts';
 import { nodeHealthOf } from '../node-health.ts';
 import { observedClusterOf, whoServes } from '../who-serves.ts';
-import { collectFacts, type Read } from './collect.ts';
+import { collectFacts, type Read, readLostWork } from './collect.ts';
 import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
 import { queriedNodeNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
@@ -88,6 +88,24 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   ],
   'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
   copy: [of(a({}, { copy: true }), b()), 'warning storage', /replace-original/],
+  'a copy that is fenced beside its original': [
+    of(a(), b(), site('c', 'replaced', { fenced: { copy: true } }, { copy: true })),
+    'warning storage',
+    /^To rehearse on this copy, detach it/,
+  ],
+  'a fenced copy whose status is unread': [
+    of(a(), b(), site('c', 'replaced', undefined, { copy: true })),
+    'warning storage',
+    /^To rehearse on this copy, detach it/,
+  ],
+  'the secondary hangs, and its link has not timed out yet': [
+    of(
+      a({ secondaries: [{ cluster_name: 'b', connection_status: 'connected', lag_unknown_since: 'then' }] }),
+      dead('b'),
+    ),
+    'warning secondary-down',
+    /Do not fail over/,
+  ],
   'isolated copy': [of(a({}, { isolated: true }), b()), 'warning storage', /raft.isolated/],
   'primary hidden, link refused': [
     of(dead('a'), b({ ...CUT, link_refusal: 'busy' })),
@@ -413,6 +431,31 @@ test('a revived credential is reported before a heartbeat has counted the strand
   );
   assert.deepEqual([health, ...problems.map(({ code }) => code)], ['critical', 'revived', 'lost-writes']);
   assert.deepEqual(notes, []);
+});
+
+test('an incomplete set is expected of a restore, and leaves the loss of a failover unknown', async () => {
+  const summaryWith = async (cause: string | undefined) => {
+    const responses: Readonly<Record<string, object>> = {
+      'sys/replication/dr/put-back': {
+        sets: [{ id: 's', cause, complete: false, unapplied_revocations: [] }],
+      },
+      'sys/replication/dr/put-back/s': { writes: [] },
+    };
+    return summarize({ ...STRANDED, lost: await readLostWork((async (path) => responses[path]) as Read) });
+  };
+  assert.equal((await summaryWith('restore')).health, 'ok');
+  const { health, problems } = await summaryWith(undefined);
+  assert.deepEqual([health, problems[0]?.section], ['unknown', 'the-old-primary-is-back']);
+  assert.doesNotMatch(problems[0]?.next.text ?? '', /token/);
+});
+
+test('the summary names a fallback to asynchronous replication', () => {
+  const durability_mode = { mode: 'async', summary: 'asynchronous since then' } as const;
+  const protection = { protected: false, known: 1, connected: 1 };
+  const { health, notes } = summarize(of(a({ durability_mode, protection }), site('b', 'standby')));
+  assert.equal(health, 'warning');
+  assert.match(notes.join(), /^Replication is asynchronous since then/);
+  assert.deepEqual(summarize(of(a({ durability_mode }), b())).notes, []);
 });
 
 test('a cause hides its consequence, and takes its severity', () => {

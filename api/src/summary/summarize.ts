@@ -17,6 +17,7 @@ import {
   clusterLabel,
   type Facts,
   hasStrandedWrites,
+  isFencedCopy,
   isRunning,
   nodesInState,
   responds,
@@ -95,7 +96,9 @@ export function summarize(facts: Facts): Summary {
     problems,
     unchecked: gaps.map(({ text }) => text),
     notes: [
-      ...(primary ? [...takeoverNotes(primary, facts), ...notesOf(primary, facts)] : []),
+      ...(primary
+        ? [...fallbackNotes(primary), ...takeoverNotes(primary, facts), ...notesOf(primary, facts)]
+        : []),
       ...sites.flatMap(storageNotes),
     ],
   };
@@ -121,6 +124,7 @@ function siteLine(site: Site, occurrences: readonly Occurrence[]): string {
 function roleOf(site: Site): string {
   if (site.status?.source) return 'warm standby';
   if (site.status?.mode === 'disabled') return 'no DR replication';
+  if (isFencedCopy(site)) return 'fenced copy';
   if (lacksQuorum(site)) return 'no quorum';
   return site.state === 'unreachable' && responds(site) ? 'no active node' : ROLES[site.state];
 }
@@ -181,7 +185,7 @@ function gapsOf(facts: Facts, sites: readonly Site[], primary: Site | undefined)
       ? 'the former primary has not rejoined'
       : 'could not be read in full';
     const text = `Lost writes: stranded writes exist, and ${why}.`;
-    gaps.unshift(gap(text, 'revived', primary));
+    gaps.unshift(gap(text, facts.lost ? 'incomplete' : 'revived', primary));
   }
   return gaps;
 }
@@ -199,6 +203,13 @@ function siteGap(site: Site, { readsOtherSites }: Facts): Gap | undefined {
   const hidden = hiddenNodes(site);
   if (hidden.length === 0) return undefined;
   return gap(`${addressList(hidden)}: no response here, but ${name} reports healthy nodes.`, 'nodes', site);
+}
+
+function fallbackNotes({ status }: Site): readonly string[] {
+  const { protection, durability_mode: mode } = status ?? {};
+  return protection?.known && !protection.protected && mode?.mode === 'async'
+    ? [`Replication is ${mode.summary}: writes are acknowledged without a DR secondary.`]
+    : [];
 }
 
 function takeoverNotes({ status }: Site, { now }: Facts): readonly string[] {

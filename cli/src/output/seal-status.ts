@@ -1,4 +1,6 @@
 /** Reads a server's seal and leader status, and formats them as the rows of `status`. */
+
+import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import type { ReportedStatus } from '@holdfast/api/dr-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
@@ -157,10 +159,16 @@ function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, 
   const place = [name, address].filter((part) => part !== '').join(' at ') || 'no known cluster';
   const lastContact = textOf(serving.last_heard);
   const since = lastContact && ` since ${utcOf(lastContact, Date.now())}`;
+  const [cause, step] = dr.fenced?.copy
+    ? ['the original of this copy serves', DETACH_COPY]
+    : [
+        'another cluster was promoted',
+        'rejoin it to the new primary: "operator dr status" shows the commands',
+      ];
   return [
-    ['Fenced', 'true: another cluster was promoted, and this one serves no client requests'],
+    ['Fenced', `true: ${cause}, and this one serves no client requests`],
     ['Serves Now', serving.silent === true ? `unknown${since}; it was ${place}` : place],
-    ['What To Do', 'rejoin it to the new primary: "operator dr status" shows the commands'],
+    ['What To Do', step],
   ];
 }
 

@@ -5,7 +5,13 @@
  * server's I/O for backups, which the isolated copy of a drill or restore test lacks.
  */
 
-import type { BackupFiles, BackupRestored, BackupStatus, RecoveryWindow } from '@holdfast/api/backup';
+import type {
+  BackupFiles,
+  BackupRestored,
+  BackupRow,
+  BackupStatus,
+  RecoveryWindow,
+} from '@holdfast/api/backup';
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { LoadedSnapshotStatus } from '@holdfast/api/loaded-snapshot';
@@ -249,13 +255,14 @@ export class Backups {
     await Promise.all([...this.#schedules.values()].map((schedule) => schedule.refresh()));
     for (const { window } of this.#schedules.values()) await window.firstReports();
     await this.#probing()?.probeNow();
-    const backups = (await this.#stored()).map(
-      (backup) =>
-        this.#schedules.get(backup.name)?.row() ?? {
-          ...new Schedule(this.#deps, backup).row(),
-          recovery_window: this.#windowOfSecondary(backup),
-        },
-    );
+    const backups = (await this.#stored()).map((backup): BackupRow => {
+      const running = this.#schedules.get(backup.name);
+      if (running !== undefined) return running.row();
+      const { recovery_window: _, ...row } = new Schedule(this.#deps, backup).row();
+      return this.#isOfOriginal(backup.settings)
+        ? { ...row, of_original: true }
+        : { ...row, recovery_window: this.#windowOfSecondary(backup) };
+    });
     return {
       last_backup: newestOf(backups.map((row) => row.last_backup)),
       last_verified: newestOf(backups.map((row) => row.last_verified)),
@@ -346,7 +353,7 @@ export class Backups {
   async restore(
     request: RestoreRequest,
     caller: Caller | undefined,
-    seal: RestoreOptions['seal'],
+    { seal, order }: Pick<RestoreOptions, 'seal' | 'order'>,
   ): Promise<BackupRestored> {
     const { force, dry_run, keep_keys: keepsKeys, revive_credentials: revivesCredentials } = request;
     mustChooseKeys(force, keepsKeys);
@@ -407,6 +414,7 @@ export class Backups {
       revivesCredentials,
       givenKeys,
       replacesOriginal: !isCopy,
+      order: order && { ...order, point: requestedPoint(request, deletions.length > 0) },
       seal,
     });
     const replaced = restored.shares === 'of-another-cluster';
@@ -652,6 +660,14 @@ async function testDestination(destination: Destination, name: string): Promise<
     if (!(error instanceof DeleteDenied)) throw error;
     return [deleteDeniedText(error)];
   }
+}
+
+/** What a restore has asked for, in the words of its report. A report names no deleted item. */
+function requestedPoint({ time, file }: RestoreRequest, isBeforeDeletion: boolean): string {
+  const moment = parseMoment(time);
+  if (isBeforeDeletion) return 'the time before a deletion';
+  if (moment !== undefined) return `the time ${rfc3339(moment)}`;
+  return file ? 'a backup file' : 'the latest backup';
 }
 
 function newestOf(times: readonly string[]): string {

@@ -1,5 +1,5 @@
 /** The doctor's view of the backups: their state on the node that takes them, and access to the files on every other. Pure. */
-import { type BackupRow, NODE_ACCESS_TEXT } from '@holdfast/api/backup';
+import { type BackupRow, NODE_ACCESS_TEXT, OF_ORIGINAL_TEXT } from '@holdfast/api/backup';
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import { utc } from '@holdfast/api/time';
 import { go, warn } from '../replication/operations/readiness/check.ts';
@@ -41,7 +41,9 @@ export function scheduleCheck(
 }
 
 /** Checks that a node that takes no backups can read the files. That node is the first in `recovery_window.nodes`. */
-export function accessCheck({ name, url, recovery_window }: BackupRow): NodeCheck {
+export function accessCheck({ name, url, of_original, recovery_window }: BackupRow): NodeCheck {
+  if (of_original)
+    return warn('backups', name, OF_ORIGINAL_TEXT, 'To back up the copy, use another destination.');
   const access = recovery_window?.nodes[0]?.access ?? 'unknown';
   if (access === 'unknown')
     return {

@@ -46,7 +46,7 @@ test('a lost change is reported, and not put back', async () => {
   await sites.rejoin(b, a);
   const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
   const plan = await sites.settle(b.read(`${DR}/put-back/${id}`));
-  assert.match(JSON.stringify(plan.at('data')), /keeps these autopilot settings/);
+  assert.match(JSON.stringify(plan.at('data')), /Autopilot settings are not put back/);
   await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true }));
   assert.equal((await b.read(PATH)).at('data.cleanup_dead_servers'), false);
 });

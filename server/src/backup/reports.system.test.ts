@@ -111,7 +111,7 @@ test('a rebuild says that lost writes were unresolved, and the backup itself has
   assert.equal(files.length, 1);
   for (const name of files) rmSync(join(world.folder, name));
   world.pass();
-  const { site, response } = await rebuilt(world, a.keys);
+  const { site, response } = await rebuilt(world, a.keys, { replace_original: true });
   const unresolved = /had lost were still unresolved \(an unknown number of WAL entries\)/;
   assert.match(response.warnings.join(), unresolved);
   await listed(['rebuild', 'promote'], site);
@@ -119,6 +119,86 @@ test('a rebuild says that lost writes were unresolved, and the backup itself has
     (await site.call('GET', `${DR}/reports/${(await listOf(site))[0]?.report_id}`)).text,
     unresolved,
   );
+});
+
+test('the report of a restore names who ordered it, the requested time, its stranded set and revived credentials', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  const time = world.pass();
+  const { auth } = await a.call('POST', 'auth/token/create', { display_name: 'alice' });
+  await a.task('run');
+  const lastReport = async (token?: string) =>
+    a.call('GET', `${DR}/reports/${(await listOf(a))[0]?.report_id}`, {}, token);
+  const later = world.pass();
+  await a.call('POST', 'secret/app', { value: 1 });
+  await a.call('POST', `${DR}/backup/restore`, { name: 'main', time: later }, auth.client_token);
+  const plain = await lastReport();
+  const [set] = (await a.call('GET', `${DR}/put-back`)).sets;
+  assert.equal(plain.record.holder, 'token-alice');
+  assert.match(plain.text, /^Started by +a service token, in request \S+, as token-alice$/m);
+  assert.equal(Date.parse(/^Requested +the time (.*)/m.exec(plain.text)?.[1] ?? ''), Date.parse(later));
+  assert.ok(plain.text.includes(`stranded set ${set.id}`));
+  assert.doesNotMatch(JSON.stringify(await lastReport('')), /alice|revived/);
+  world.pass();
+  await restore(a, { name: 'main', time, revive_credentials: true });
+  assert.match((await lastReport()).summary, /credentials were revived/);
+});
+
+test('a rehearsal is no rebuild, and its backup status says that it runs no backups', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  await a.task('run');
+  world.pass();
+  const { site } = await rebuilt(world, a.keys);
+  await listed(['restore'], site);
+  assert.match((await listOf(site))[0]?.summary ?? '', /became a copy/);
+  const [row] = (await site.call('GET', `${DR}/backup/status`)).backups;
+  assert.deepEqual([row.of_original, row.recovery_window], [true, undefined]);
+});
+
+test("a failover's report advises no put-back that would act on the set of a later restore", async (t) => {
+  const world = sites(t);
+  const { a, b, inSync } = await world.pair();
+  await a.configure();
+  await inSync();
+  await a.vault.close();
+  world.pass();
+  await b.call('POST', `${DR}/secondary/promote`, { force: true }, OPERATION_TOKEN);
+  const next = async () => (await b.call('GET', `${DR}/reports/latest`)).next.join();
+  assert.match(await next(), /put-back -all/);
+  await b.task('run');
+  const time = world.pass();
+  world.pass();
+  await b.call('POST', 'secret/app', { value: 1 });
+  await restore(b, { name: 'main', time });
+  assert.doesNotMatch(await next(), /put-back -all/);
+});
+
+test('the set of a restore is explained without a failover, and its changes need no cas', async (t) => {
+  const world = sites(t);
+  const a = await world.start('a');
+  await a.configure();
+  const { auth } = await a.call('POST', 'auth/token/create');
+  for (const name of ['app', 'db']) await a.call('POST', `secret/${name}`, { value: 1 });
+  await a.task('run');
+  const time = world.pass();
+  world.pass();
+  for (const name of ['app', 'db']) await a.call('POST', `secret/${name}`, { value: 2 });
+  await a.call('POST', 'auth/token/revoke', { token: auth.client_token });
+  await a.call('POST', 'sys/rotate');
+  await restore(a, { name: 'main', time, revive_credentials: true });
+  await a.call('POST', 'secret/db', { value: 3 });
+  const [{ id }] = (await a.call('GET', `${DR}/put-back`)).sets;
+  const { writes, left } = await a.call('GET', `${DR}/put-back/${id}`);
+  assert.partialDeepStrictEqual(writes, [
+    { path: 'secret/app', undone: true },
+    { path: 'secret/db', reason: 'this cluster has changed it since the restore' },
+  ]);
+  assert.match(JSON.stringify(left), /-revive-credentials/);
+  assert.doesNotMatch(JSON.stringify(left), /rejoin|promotion|follow/);
 });
 
 test('a drill record of 0.5.0 is listed, verified and replicated, and a changed one is not', async (t) => {

@@ -48,6 +48,12 @@ const RULES: readonly Rule[] = [
   ],
   [
     [400, 503],
+    /^this cluster is fenced: it was restored/,
+    { runbook: 'requests-fail' },
+    'This cluster is a restored copy, and its original still serves. Use the original. To rehearse here, disable replication on the copy.',
+  ],
+  [
+    [400, 503],
     /^this cluster is fenced/,
     { runbook: 'the-old-primary-is-back' },
     'This cluster has stopped serving to avoid split brain. Find the current primary, and rejoin this cluster to it.',

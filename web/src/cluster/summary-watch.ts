@@ -33,6 +33,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
     dr?.connectionState === 'ready',
     dr?.lostWrites,
     dr?.protection?.connected,
+    dr?.protection?.protected,
     seen?.clusters.map(({ serves }) => serves),
   ]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the next step of one role is wrong for another

@@ -17,7 +17,7 @@ const ENTRIES: KeyRow = {
   path: '',
   kind: 'entry',
   staysLost:
-    'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the former primary, and repeat them.',
+    'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the cluster that served them, and repeat them.',
   recover: asLastWritten,
   restore: 'omit',
 };

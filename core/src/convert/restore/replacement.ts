@@ -11,6 +11,7 @@ import { type Bytes, wipe } from '../../base/bytes.ts';
 import { Mutex } from '../../base/mutex.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
+import type { RestoreOrder } from '../../replication/dr/restore-notes.ts';
 import { sealRowsFor } from '../../replication/skeleton/own-seal.ts';
 import { KEY_BYTES } from '../../storage/barrier/keyring.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
@@ -29,6 +30,7 @@ import { TEXT } from './texts.ts';
 
 type Received = {
   readonly replacesOriginal: boolean | undefined;
+  readonly order: RestoreOrder | undefined;
   readonly snapshot: SourceSnapshot;
   readonly keys: SourceKeys;
   convert(): Promise<Conversion>;
@@ -65,6 +67,7 @@ export class Replacement {
       await replication.restoreConverted({
         fill: (staged) => this.#fill(staged, received, sealRows).finally(received.discard),
         replacesOriginal: received.replacesOriginal,
+        order: received.order,
         seal: (adopt) => this.#swap(adopt),
       });
     } catch (error) {

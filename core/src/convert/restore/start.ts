@@ -29,7 +29,7 @@ export function startJob(deps: JobDeps, request: ConversionRequest): Job {
 async function work(
   deps: JobDeps,
   job: Job,
-  { file, exclude, keepsClosed = false, replacesOriginal }: ConversionRequest,
+  { file, exclude, keepsClosed = false, replacesOriginal, order }: ConversionRequest,
 ): Promise<void> {
   const { core, edge } = deps;
   const { env, config } = core;
@@ -81,6 +81,7 @@ async function work(
   }
   await new Replacement(deps, job).run({
     replacesOriginal,
+    order,
     snapshot,
     keys,
     convert: () => convert(CONVERTED_PERCENT),

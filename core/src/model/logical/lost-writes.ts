@@ -184,6 +184,8 @@ export type StaysLost = {
   readonly pathOf: PathOf;
   /** Why, and what the operator does instead. Empty for rows that are derived from other writes. */
   readonly reason: string;
+  /** The reason in the stranded set of a restore, if it is another. */
+  readonly afterRestore?: string;
 };
 
 export type LostRule = PutBack | Collection | StaysLost;

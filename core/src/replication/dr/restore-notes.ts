@@ -7,23 +7,41 @@ import type { Entry } from '../../storage/engine/engine.ts';
 import type { Head } from '../../storage/ledger/ledger.ts';
 import { walEntries } from '../skeleton/words.ts';
 
+/** Who has asked for a restore, and for which data. Only `holder`, the display name of the token, needs a token to read. */
+export type RestoreOrder = {
+  readonly orderedBy: string;
+  readonly holder: string | undefined;
+  /** Absent for an uploaded snapshot. */
+  readonly point?: string;
+};
+
 export type UnreportedRestore = {
-  /** `copy` is a restore of another cluster's data, and `conversion` that of Vault's or OpenBao's. */
-  readonly kind: 'in-place' | 'copy' | 'conversion';
+  /** `foreign` is a restore of another cluster's data, and `conversion` that of Vault's or OpenBao's. */
+  readonly kind: 'in-place' | 'foreign' | 'conversion';
+  readonly order?: RestoreOrder | undefined;
+  /** The data is another cluster's, and this one does not replace it. */
+  readonly isCopy?: boolean;
   readonly time: number;
   /** The last WAL entry of the restored data. */
   readonly head: Pick<Head, 'index' | 'time' | 'root'>;
   /** In place: the WAL index of the data that was replaced. */
   readonly replacedIndex?: number;
-  /** For a copy: what `unresolvedIn` found in the snapshot. */
+  /** In place: the ID of the stranded set with the writes that were undone. */
+  readonly stranded?: string | undefined;
+  /** In place: the later revocations were undone too. */
+  readonly revivesCredentials?: boolean | undefined;
+  /** For another cluster's data: what `unresolvedIn` found in the snapshot. */
   readonly unresolved?: number | undefined;
 };
 
 export const UNREPORTED_PREFIX = 'own/replication/unreported/';
 const UNRESOLVED_PREFIX = 'own/replication/unresolved/';
+const HOLDER_LENGTH_MAX = 256;
 
-export function unreportedNote({ head: { index, time, root }, ...facts }: UnreportedRestore): Entry {
-  return { key: UNREPORTED_PREFIX + JSON.stringify({ ...facts, head: { index, time, root } }), value: EMPTY };
+export function unreportedNote({ head: { index, time, root }, order, ...facts }: UnreportedRestore): Entry {
+  const bounded = order && { ...order, holder: order.holder?.slice(0, HOLDER_LENGTH_MAX) };
+  const restore: UnreportedRestore = { ...facts, order: bounded, head: { index, time, root } };
+  return { key: UNREPORTED_PREFIX + JSON.stringify(restore), value: EMPTY };
 }
 
 export function unreportedRestoreOf(key: string): UnreportedRestore {

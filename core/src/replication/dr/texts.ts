@@ -18,13 +18,13 @@ export const TEXT = {
   fencedBehind:
     'this cluster is fenced: a secondary holds writes that this cluster lacks; promote that secondary, then run "holdfast operator dr follow" here, or demote this cluster and use update-primary, both with a DR operation token',
   fencedCopy:
-    'this cluster is fenced: it was restored from a snapshot, and the primary that the snapshot was taken from still serves; demote this copy and use update-primary to follow that one, or disable replication with "force" to run the copy on its own',
+    'this cluster is fenced: it was restored from a snapshot, and the primary that the snapshot was taken from still serves; disable replication with "force" to run the copy on its own, or demote it and use update-primary to make it a DR secondary of that one',
   ofEarlierEpoch:
     'this secondary is of an earlier epoch of its primary, which has been demoted since: it needs a new activation token',
   replaced:
     'another cluster of this replication set was promoted; rejoin with "holdfast operator dr follow", or provide the "force" argument if it is permanently lost: its unreplicated writes are lost with it, and it is fenced if it returns',
   disableReplaced:
-    'another cluster of this replication set serves; rejoin this one with "holdfast operator dr follow", and nothing is lost. With the "force" argument this one serves again as well: then two clusters accept writes (split brain), and neither has those of the other',
+    'another cluster of this replication set serves; a former primary rejoins it with "holdfast operator dr follow", and nothing is lost. With the "force" argument this one serves as well. That detaches a restored copy for a rehearsal. Otherwise two clusters accept writes (split brain), and neither has those of the other',
   twoClusters: (other: string) =>
     `Two clusters take writes now (split brain): this one and ${other}. Neither gets the writes of the other. When this one becomes a secondary again, its unreplicated writes are first saved as a stranded set.`,
   replacesBranch: (records: number, written: string) =>

@@ -4,6 +4,7 @@
  */
 import type { ConversionStatus } from '@holdfast/api/conversion-status';
 import type { Bytes } from '../../base/bytes.ts';
+import type { RestoreOrder } from '../../replication/dr/restore-notes.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 
@@ -15,6 +16,7 @@ export type ConversionRequest = {
   /** The source has stopped for good, so this cluster does not become a copy of it. */
   readonly replacesOriginal?: boolean | undefined;
   readonly isDryRun: boolean;
+  readonly order?: RestoreOrder | undefined;
 };
 
 export interface ConversionControl {

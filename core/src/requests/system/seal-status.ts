@@ -60,8 +60,10 @@ export function storageFields(core: Core): Json {
 
 /** What is a copy of another cluster. The active node reports it, unless it is that of a DR secondary. */
 export function copyExtent(core: Core): 'cluster' | 'mounts' | undefined {
-  const { state, standby } = nodeStatusOf(core);
-  return state === 'active' && !standby ? core.replication.copyState.extent() : undefined;
+  const { state } = nodeStatusOf(core);
+  const extent = state === 'active' || state === 'fenced' ? core.replication.copyState.extent() : undefined;
+  // Imported mounts need no step while the cluster is fenced.
+  return state === 'fenced' && extent === 'mounts' ? undefined : extent;
 }
 
 /** Returns the `unfit` field, with the first reason why this node is unfit to serve, if there is one. `sys/health` has it too. */

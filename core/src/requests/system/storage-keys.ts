@@ -10,7 +10,7 @@ const KEYRING = {
   kind: 'keyring',
   path: 'rotate',
   staysLost:
-    'The promotion gave this cluster a new encryption key, and the stranded set keeps the lost keyring, so a lost rotation needs no repeat. For a lost rekey, see "holdfast operator dr follow".',
+    'This cluster has had a new encryption key since, and the stranded set keeps the lost keyring, so a lost rotation needs no repeat.',
 };
 
 /**
@@ -106,7 +106,7 @@ export const systemKeys: KeyTable = keyTable([
     kind: 'root-key',
     path: 'rotate/root',
     staysLost:
-      'A root key is never put back. Repeat sys/rotate/root, unless this cluster has replaced its root key since the failover.',
+      'A root key is never put back, and a restore keeps the current one. After a failover, repeat sys/rotate/root, unless this cluster has replaced its root key since.',
   },
   { keys: 'shared/core/keyring', class: 'cluster', ...KEYRING },
   { keys: 'shared/core/set-keyring', class: 'cluster', ...KEYRING },
@@ -135,8 +135,7 @@ export const systemKeys: KeyTable = keyTable([
     class: 'cluster',
     kind: 'autopilot',
     path: 'storage/raft/autopilot/configuration',
-    staysLost:
-      'The former primary keeps these autopilot settings. Write them again if they also suit this cluster.',
+    staysLost: 'Autopilot settings are not put back. Write them again if they suit this cluster.',
   },
   { keys: 'shared/core/setup', class: 'cluster', path: 'init' },
   { keys: 'shared/core/version-history', class: 'cluster', path: 'version-history' },

@@ -270,8 +270,11 @@ test('the backups have the last writes before the restore of a snapshot', async 
   await a.call('POST', 'secret/last', { value: 'acknowledged' });
   const time = pass();
   await restoreFrom(
-    a.vault.core,
-    testRequest({ operation: 'update', path: 'sys/storage/raft/snapshot', upload }),
+    {
+      core: a.vault.core,
+      request: testRequest({ operation: 'update', path: 'sys/storage/raft/snapshot', upload }),
+      caller: undefined,
+    },
     { force: false, keepsKeys: false, revivesCredentials: false },
   );
   await assert.rejects(a.call('GET', 'secret/last'), /404/);

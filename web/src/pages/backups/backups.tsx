@@ -5,6 +5,7 @@ import {
   type BackupTask,
   type DestinationState,
   NODE_ACCESS_TEXT,
+  OF_ORIGINAL_TEXT,
   type RecoveryWindow,
   type RestoreTestResult,
 } from '@holdfast/api/backup';
@@ -105,6 +106,11 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
   const begin = (endpoint: Endpoint): void => void send(() => call(endpoint, 'update', { name }).then(again));
   return (
     <Card title={name} actions={<Tag tone={tone}>{text}</Tag>}>
+      {row.of_original && (
+        <Notice tone="warning" title="This backup does not run.">
+          {OF_ORIGINAL_TEXT}
+        </Notice>
+      )}
       {row.last_error !== '' && (
         <Notice tone="danger" title={FAILURES[row.destination_state]} runbook="backups-are-failing">
           <p>Correct the cause below. The server retries by itself.</p>

@@ -12,9 +12,10 @@ export const WINDOW_WARNINGS: Readonly<Record<WindowWarning['kind'], string>> = 
   keys: 'Needs the old key shares',
 };
 
-/** The worst status among `rows`. */
-export function backupStatusLabel(rows: readonly BackupRow[], now: number): StatusLabel {
-  if (rows.length === 0) return { text: 'None', tone: 'warning' };
+/** The worst status among the backups that run here. */
+export function backupStatusLabel(all: readonly BackupRow[], now: number): StatusLabel {
+  const rows = all.filter(({ of_original }) => !of_original);
+  if (rows.length === 0) return { text: all.length === 0 ? 'None' : 'Not run on a copy', tone: 'warning' };
   const has = (state: DestinationState) => rows.some((row) => row.destination_state === state);
   if (has('incomplete')) return { text: 'Files missing', tone: 'danger' };
   if (has('unknown')) return { text: 'Unknown', tone: 'danger' };

@@ -46,13 +46,14 @@ export default function Fenced() {
   );
 }
 
-function Manage() {
+function Manage({ dr }: Props) {
   const askToken = useSession().session === undefined;
   return (
     <Card title="Role of this cluster">
       <p className="help">
-        Rejoin does all of this in one step. To rejoin manually, demote this cluster, add a secondary on the
-        primary, and enter its activation token here under Update Primary.
+        {dr.fenced?.isCopy
+          ? 'To rehearse on this copy, disable replication. Demote it only to make it a DR secondary of the original.'
+          : 'Rejoin does all of this in one step. To rejoin manually, demote this cluster, add a secondary on the primary, and enter its activation token here under Update Primary.'}
       </p>
       <div className="actions-list">
         <DemoteAction askToken={askToken} />
@@ -66,6 +67,14 @@ function LostWrites({ dr }: Props) {
   const here = useThisCluster().label;
   const there = shortLabel(dr.serving, 'the primary');
   const address = dr.serving?.apiAddress ?? '';
+  if (dr.fenced?.isCopy)
+    return (
+      <Card title="No writes are lost">
+        <p>
+          {here} is a restored copy. Its writes are not meant for {there}.
+        </p>
+      </Card>
+    );
   return (
     <Card title="Lost writes are listed after the rejoin">
       <p>
@@ -88,7 +97,7 @@ function LostWrites({ dr }: Props) {
 
 function Details({ dr }: Props) {
   const { fenced } = dr;
-  const epoch = fenced?.epoch === undefined ? '' : ` (epoch ${fenced.epoch})`;
+  const epoch = fenced?.epoch === undefined || fenced.isCopy ? '' : ` (epoch ${fenced.epoch})`;
   const value = fenced && `At ${clockText(fenced.time)}. Reason: ${fenced.reason}${epoch}.`;
   return (
     <Deployment>

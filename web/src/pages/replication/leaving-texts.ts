@@ -56,7 +56,9 @@ export function disablingTexts(dr: DrStatus, here: string): DisablingTexts {
   if (dr.role === 'fenced') {
     const there = shortLabel(dr.serving, 'the new primary');
     return {
-      text: `Makes this cluster serve clients again, alongside ${there}. Both start with the same secrets and then diverge (split brain).`,
+      text: dr.fenced?.isCopy
+        ? `Detaches this copy for a rehearsal. It serves clients, and leaves ${there} alone.`
+        : `Makes this cluster serve clients again, alongside ${there}. Both start with the same secrets and then diverge (split brain).`,
       warning: `${atStart(servingLabel(dr.serving, 'the new primary'))} is the active primary of this replication set.`,
       lines: [
         `${here} accepts writes again. Clients that still use it will not notice that ${there} has different data.`,

@@ -35,6 +35,8 @@ type Write = {
   readonly cas: string;
   /** It takes access away, but needs a decision. */
   readonly restricts?: boolean;
+  /** A restore undid it, and nothing else is in its way. */
+  readonly undone?: boolean;
 };
 type Unrestorable = {
   readonly kind: string;
@@ -47,6 +49,7 @@ type Results = {
 };
 
 const NAMES_MAX = 5;
+const UNDONE = 'a restore undid this, perhaps on purpose: select it to repeat it';
 
 const STATES: Readonly<Record<Write['state'], StatusLabel>> = {
   ready: { text: 'Ready', tone: 'info' },
@@ -246,7 +249,7 @@ function rowOf(path: string, writes: readonly Write[]): PickRow {
     .map((write) => write.time ?? '')
     .toSorted()
     .at(-1);
-  const states = new Map(writes.map(({ state, reason }) => [state, reason]));
+  const states = new Map(writes.map(({ state, reason, undone }) => [state, undone ? UNDONE : reason]));
   const cells = (
     <>
       <td>{[...new Set(writes.map(({ action }) => action))].join(', ')}</td>

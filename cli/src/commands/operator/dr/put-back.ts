@@ -14,6 +14,7 @@ import { awaitWithProgress, printResponse, type ReplicationType, rowsOf, rowsTab
 
 const SETS_FAILED = 'Error reading stranded sets';
 const OVERWRITE = 'To overwrite a conflict, specify its path and pass its listed value in -cas.';
+const REPEAT = 'To repeat a change that the restore undid, specify its path.';
 
 export const PUT_BACK_FLAGS = flags({
   all: { kind: 'bool', usage: 'Put back every write that is ready.' },
@@ -58,8 +59,8 @@ Usage: {program} operator dr put-back [options] [PATH...]
 
       $ {program} operator dr put-back -cas=5f1c0e9a7b3d2c48 secret/data/db
 
-  A deletion that was undone by a restore is put back only if you name its
-  path.
+  After a restore, -all only adds what is missing. Name the path of any other
+  change to repeat it.
 
   A write waits for the lost moves and restrictions that preceded it. To put
   it back where its mount is now, an administrator names that mount:
@@ -103,14 +104,17 @@ export async function runPutBack(
 function setsText(data: TreeMap): readonly (string | false)[] {
   const sets = rowsOf(data.get('sets'));
   return [
-    rowsTable(sets, {
-      id: 'ID',
-      kept_by: 'Kept By',
-      records: 'Entries',
-      first_time: 'First',
-      last_time: 'Last',
-      complete: 'Complete',
-    }),
+    rowsTable(
+      sets.map((set) => new Map(set).set('kept_by', keeperOf(set))),
+      {
+        id: 'ID',
+        kept_by: 'Kept By',
+        records: 'Entries',
+        first_time: 'First',
+        last_time: 'Last',
+        complete: 'Complete',
+      },
+    ),
     ...sets.map(
       (set) =>
         set.get('cause') === 'restore' &&
@@ -141,7 +145,7 @@ async function list(
     const count = (state: string) => writes.filter((write) => write.get('state') === state).length;
     const has = (field: string) => writes.some((write) => write.get(field));
     const others = numberOf(data.get('other_changes'));
-    const keeper = textOf(data.get('kept_by')) || 'this cluster';
+    const keeper = keeperOf(data);
     return [
       `Stranded set ${textOf(data.get('id'))}, kept by ${keeper}: ${count('ready')} ready, ${count('conflict')} in conflict, ${count('same') + count('done')} settled.`,
       rowsTable(writes, {
@@ -163,7 +167,7 @@ async function list(
       namesText(data, 'unapplied_revocations', 'Revocations that are not applied'),
       namesText(data, 'sole_keys', 'Keys that exist only in this set'),
       incompleteText(data),
-      writes.some((write) => write.get('state') === 'conflict' && canOverwrite(write)) && OVERWRITE,
+      ...conflictAdvice(writes.filter((write) => write.get('state') === 'conflict')),
       count('ready') + count('conflict') > 0 &&
         `This is only a list: it has put nothing back.${count('ready') > 0 ? ' Specify the paths to put back, or use -all.' : ''}`,
     ];
@@ -171,9 +175,16 @@ async function list(
   return 0;
 }
 
-/** Whether -cas can resolve the conflict. A write that waits for an earlier lost change has its own advice. */
-function canOverwrite(conflict: TreeMap): boolean {
-  return conflict.get('waits') !== true;
+function keeperOf(set: TreeMap): string {
+  return textOf(set.get('kept_by')) || 'this cluster';
+}
+
+/** How to resolve the conflicts. A write that waits for an earlier lost change has its own advice. */
+function conflictAdvice(conflicts: readonly TreeMap[]): readonly (string | false)[] {
+  return [
+    conflicts.some((one) => one.has('undone')) && REPEAT,
+    conflicts.some((one) => !one.has('undone') && one.get('waits') !== true) && OVERWRITE,
+  ];
 }
 
 function namesText(data: TreeMap, field: string, title: string): string | false {
@@ -222,7 +233,7 @@ async function putBack(
   const done = await printResponse(call, 'Error putting writes back', answer, (data) => [
     rowsTable(rowsOf(data.get('results')), { path: 'Path', result: 'Result', reason: 'Reason' }),
     `Writes put back: ${numberOf(data.get('put_back'))}.`,
-    results(data, 'conflict').some(canOverwrite) && OVERWRITE,
+    ...conflictAdvice(results(data, 'conflict')),
     incompleteText(data),
   ]);
   if (call.terminal.format === 'table')

@@ -119,7 +119,7 @@ test('a new primary never says that nothing was lost before the old one is back,
   );
   assert.match(
     back,
-    /^Stranded Writes +3 WAL entries kept on site-a at https:\/\/a:8200: run "operator dr stranded/m,
+    /^Stranded Writes +3 WAL entries kept on site-a at https:\/\/a:8200: run "operator dr put-back" here/m,
   );
   const dropped = await promotedWith({ stranded_records: 3, stranded_records_kept: 0 });
   assert.match(dropped, /its stranded writes \(3 WAL entries\) have since been dropped$/m);
@@ -127,7 +127,7 @@ test('a new primary never says that nothing was lost before the old one is back,
   assert.match(none, /no data loss: the former primary is back/);
   assert.match(
     await shown(server, { mode: 'secondary', stranded_sets: 1 }),
-    /^Stranded Sets +1, with unreplicated writes: run "operator dr stranded -dr-token/m,
+    /^Stranded Sets +1, with lost writes: run "operator dr put-back" on the primary/m,
   );
 });
 
@@ -162,6 +162,13 @@ test('a fenced primary is shown the commands with which it comes back', async ()
     at.every((place, i) => place > (at[i - 1] ?? 0)),
     text,
   );
+});
+
+test('a fenced copy is told how to detach, and not to rejoin', async () => {
+  await using server = await fakeServer();
+  const text = await shown(server, { mode: 'primary', role: 'fenced', fenced: { reason: 'r', copy: true } });
+  assert.match(text, /^What To Do +To rehearse on this copy, detach it/m);
+  assert.doesNotMatch(text, /dr follow|new primary/);
 });
 
 test('the rejoin command of a replaced primary names the CA that its caller needed', async () => {

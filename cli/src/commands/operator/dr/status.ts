@@ -1,5 +1,6 @@
 /** `operator dr status`: the state of this cluster, then the deployment summary, which comes last so that it stays on the screen. */
 
+import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import { walEntries } from '@holdfast/api/counted';
 import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
 import type { Check, Cluster } from '@holdfast/api/failover';
@@ -155,7 +156,10 @@ async function tablesText(client: Client, data: ReportedStatus, program: string)
     secondaries.length > 0 && table([SECONDARY_HEADER, ...secondaries.map(secondaryRow)]),
     checks.length > 0 && table([CHECK_HEADER, ...checks.map(checkRow)]),
     await commandsText(client, data),
-    data.fenced && !rejoinsByItself(data) && rejoinSteps(program, client.settings.transport.tls.names),
+    data.fenced &&
+      !data.fenced.copy &&
+      !rejoinsByItself(data) &&
+      rejoinSteps(program, client.settings.transport.tls.names),
   ]
     .filter(Boolean)
     .join('\n\n');
@@ -305,11 +309,9 @@ function keptOnSecondaries(data: ReportedStatus): readonly string[] {
     if (records === null || records === 0) return [];
     const at = textOf(row.api_address);
     const place = `${textOf(row.node_id)}${at === '' ? '' : ` at ${at}`}`;
-    return [`${walEntries(records)} kept on ${place}: run "${STRANDED_WITH_TOKEN}" there`];
+    return [`${walEntries(records)} kept on ${place}: run "operator dr put-back" here`];
   });
 }
-
-const STRANDED_WITH_TOKEN = 'operator dr stranded -dr-token=...';
 
 function withoutPrimaryRows(data: ReportedStatus): Rows {
   if (data.role !== 'idle' && data.role !== 'replaced') return [];
@@ -381,12 +383,11 @@ function unknownSince(time: string): string {
   return `unknown since ${utcOf(time, Date.now())}`;
 }
 
-/** Nobody can log in on a DR secondary, so its stranded sets need a DR operation token. */
 function strandedRows(data: ReportedStatus): Rows {
   const sets = data.stranded_sets ?? null;
   if (sets === null || sets === 0) return optionalRow('Stranded Sets', sets);
-  const shown = data.role === 'primary' ? 'operator dr stranded' : STRANDED_WITH_TOKEN;
-  return [['Stranded Sets', `${String(sets)}, with unreplicated writes: run "${shown}"`]];
+  const where = data.role === 'primary' ? 'here' : 'on the primary';
+  return [['Stranded Sets', `${String(sets)}, with lost writes: run "operator dr put-back" ${where}`]];
 }
 
 function epochRows(epoch: ReportedStatus['epoch']): Rows {
@@ -401,6 +402,11 @@ function rejoinsByItself({ auto_failover }: ReportedStatus): boolean {
 function fenceRows(data: ReportedStatus): Rows {
   const fence = data.fenced;
   if (!fence) return [];
+  if (fence.copy)
+    return [
+      ['Fenced', textOf(fence.reason)],
+      ['What To Do', DETACH_COPY],
+    ];
   const epoch = fence.epoch;
   const of = epoch ? ` (epoch ${epoch.counter ?? 0})` : '';
   return [

@@ -145,8 +145,9 @@ test('a copy that is restored at another address does not serve beside the livin
   await c.unseal(a.rootKey);
   assert.equal(c.replication.fenced(), true);
   await assert.rejects(c.write('beside', 'x'));
-  const { fenced, serving } = await c.status();
-  assert.match(String((fenced as { reason: string }).reason), /still runs; .*update-primary.*"force"/);
+  const { fenced, serving, verdict } = await c.status();
+  assert.match(JSON.stringify(verdict), /detach it with .*disable force=true/);
+  assert.match(String((fenced as { reason: string }).reason), /still runs/);
   assert.equal((serving as { api_address: string }).api_address, 'https://a.test:8200');
   assert.ok(a.log.lines.some(({ message }) => message.includes('asked whether it still runs')));
   await a.write('on', 'x');

@@ -55,7 +55,7 @@ import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, RoleChangePlan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { lossesWith, type RestoreLosses, storeLosses } from '../restore-losses.ts';
-import { unreportedNote, unresolvedIn, unresolvedText } from '../restore-notes.ts';
+import { type RestoreOrder, unreportedNote, unresolvedIn, unresolvedText } from '../restore-notes.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
@@ -77,6 +77,7 @@ export type RestoreOptions = {
   /** The cluster that the data is from has stopped for good, so this one does not become a copy of it. */
   readonly replacesOriginal?: boolean | undefined;
   readonly givenKeys?: GivenKeys | undefined;
+  readonly order?: RestoreOrder | undefined;
   /** Seals the node and runs `behind` before it can be unsealed again. */
   readonly seal: (behind: () => Promise<void>) => Promise<void>;
 };
@@ -101,7 +102,7 @@ export type Restored = {
 };
 
 /** The data of a Vault or OpenBao snapshot. `fill` makes the staged ledger complete, with its seal entries. */
-export type ConvertedOptions = Pick<RestoreOptions, 'seal' | 'replacesOriginal'> & {
+export type ConvertedOptions = Pick<RestoreOptions, 'seal' | 'replacesOriginal' | 'order'> & {
   readonly fill: (staged: Ledger) => Promise<void>;
 };
 
@@ -162,13 +163,19 @@ export class Restorer {
    * Restores data that was converted from a Vault or OpenBao snapshot. It has no replication role, so this cluster leaves its
    * replication set. Its secondaries keep the former data.
    */
-  restoreConverted({ fill, seal, replacesOriginal }: ConvertedOptions): Promise<void> {
+  restoreConverted({ fill, seal, replacesOriginal, order }: ConvertedOptions): Promise<void> {
     const dr = this.#dr;
     return this.#runExclusively(() =>
       withStaged(dr, async (ledger, adopt) => {
         await fill(ledger);
         const time = dr.deps.env.clock.now();
-        const unreported = unreportedNote({ kind: 'conversion', time, head: ledger.head() });
+        const unreported = unreportedNote({
+          kind: 'conversion',
+          time,
+          head: ledger.head(),
+          order,
+          isCopy: !replacesOriginal,
+        });
         await putOwn(ledger, [
           restoreNote(ledger, time),
           unreported,
@@ -336,12 +343,20 @@ async function restoreInPlace(
       shares = await sharesAfter(barrier, staged.ledger, options);
       const isRekeyed = await wasRekeyed(ledger, staged.ledger);
       const missing = await strandMissingWrites(dr, staged, setId);
-      stranded = missing.newSetId;
+      stranded = missing.isNew ? missing.id : undefined;
       await continueAfter(env, ledger, staged.ledger);
       await reencryptUnderCurrentKey(env, barrier, stagedBarrier, shares);
       await copyOwnEntries(ledger, staged.ledger);
       const time = env.clock.now();
-      const unreported = unreportedNote({ kind: 'in-place', time, head, replacedIndex: ledger.head().index });
+      const unreported = unreportedNote({
+        kind: 'in-place',
+        time,
+        head,
+        order: options.order,
+        replacedIndex: ledger.head().index,
+        stranded: missing.id,
+        revivesCredentials: options.revivesCredentials,
+      });
       await putOwn(staged.ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
       await options.hooks.preserve(stagedBarrier);
       await dr.copyState.keepIn(stagedBarrier, options.replacesOriginal);
@@ -405,7 +420,7 @@ async function strandMissingWrites(
   dr: Dr,
   staged: Staged,
   setId: string,
-): Promise<{ readonly losses: RestoreLosses; readonly newSetId?: string | undefined }> {
+): Promise<{ readonly losses: RestoreLosses; readonly id?: string; readonly isNew?: boolean }> {
   const { barrier, env } = dr.deps;
   const { ledger } = barrier;
   const { index, hash } = staged.read.head;
@@ -428,7 +443,7 @@ async function strandMissingWrites(
       complete: set.complete,
     },
   );
-  return { losses: await lossesWith(barrier, set), newSetId: before === undefined ? set.id : undefined };
+  return { losses: await lossesWith(barrier, set), id: set.id, isNew: before === undefined };
 }
 
 /**
@@ -480,7 +495,14 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
     own.filter(({ key }) => !(isMember && key === CLUSTER_KEY)),
   );
   const time = dr.deps.env.clock.now();
-  const unreported = unreportedNote({ kind: 'copy', time, head, unresolved: unresolvedIn(own) });
+  const unreported = unreportedNote({
+    kind: 'foreign',
+    time,
+    head,
+    order: options.order,
+    isCopy: !options.replacesOriginal,
+    unresolved: unresolvedIn(own),
+  });
   await putOwn(staged.ledger, [restoreNote(staged.ledger, time), unreported, RESTORED_KEYS]);
   if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
   await putOwn(staged.ledger, [noteOfCopy(options.replacesOriginal ? 'replaces' : 'kept')]);

@@ -80,6 +80,11 @@ export class SemiSync {
     return { mode: stage === 'complete' ? 'semi-sync' : 'async', since };
   }
 
+  /** The IDs of the secondaries that have every write which has waited. */
+  complete(): readonly string[] {
+    return this.#awaited().flatMap(({ id, stage }) => (stage === 'complete' ? id : []));
+  }
+
   /** Whether `wait` would wait for any secondary. */
   get isAwaiting(): boolean {
     return this.#awaited().length > 0;
@@ -157,7 +162,7 @@ export class SemiSync {
 
   #announce(secondary: Secondary, change: Parameters<SemiSyncDeps['changed']>[1]): void {
     secondary.since = this.#deps.env.clock.now();
-    const mode = this.#awaited().some(({ stage }) => stage === 'complete') ? 'semi-sync' : 'async';
+    const mode = this.complete().length > 0 ? 'semi-sync' : 'async';
     if (mode !== this.#mode.mode) this.#mode = { mode, since: secondary.since };
     this.#deps.changed(secondary.id, change);
   }

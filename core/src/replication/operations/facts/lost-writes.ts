@@ -43,6 +43,13 @@ export function lostWritesOf(snapshot: DrSnapshot, last: Promotion | undefined):
   };
 }
 
+/** Whether the former primary still keeps writes that `promotion` has lost, or has yet to say so. */
+export function isLossOpen({ row, sessions }: DrSnapshot, promotion: Promotion | undefined): boolean {
+  if (promotion === undefined || promotion.source !== undefined) return false;
+  const kept = reportedStranded(promotion, row, sessions) ?? strandedKept(promotion);
+  return kept === undefined ? !promotion.planned : kept > 0;
+}
+
 function leastLost(promotion: Promotion): number {
   return promotion.forced ? 0 : promotion.knownLost;
 }

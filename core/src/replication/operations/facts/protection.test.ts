@@ -47,8 +47,8 @@ function sessionAt(changes: Partial<SessionView> = {}): SessionView {
   };
 }
 
-function shownAt(second: number, index: number, session: SessionView) {
-  const facts = { ledger: { head: () => headAt(index) }, sessions: [session] };
+function shownAt(second: number, index: number, session: SessionView, semiSynchronous?: readonly string[]) {
+  const facts = { ledger: { head: () => headAt(index) }, sessions: [session], semiSynchronous };
   return protectionView(protectionOf({ ...facts, monotonic: second * SECOND_MS }, ['b']), false);
 }
 
@@ -62,14 +62,24 @@ test('the reason names the WAL entries that the status counts', () => {
   assert.equal(shownAt(101, 100, sessionAt())['reason'], '1 secondary is connected and caught up.');
 });
 
-test('a hanging secondary protects no unconfirmed writes, long before its link times out', () => {
+test('a hanging secondary protects nothing, long before its link times out', () => {
   const hung = shownAt(104, 103, sessionAt());
   assert.deepEqual([hung['protected'], hung['connected'], hung['unconfirmed_records']], [false, 1, 3]);
   assert.equal(
     hung['reason'],
-    '1 secondary is connected, and still catching up: the last 3 WAL entries are not confirmed.',
+    '1 secondary is connected, but not responding: the last 3 WAL entries are not confirmed.',
   );
-  assert.equal(shownAt(104, 100, sessionAt())['protected'], true, 'it has everything');
+  assert.equal(shownAt(104, 100, sessionAt())['protected'], false, 'it has everything, but may be down');
+});
+
+test('a secondary protects nothing from the moment at which writes stop waiting for it', () => {
+  assert.equal(shownAt(102, 102, sessionAt(), ['b'])['protected'], true);
+  assert.partialDeepStrictEqual(shownAt(102, 102, sessionAt(), []), {
+    protected: false,
+    reason:
+      '1 secondary is connected, and still catching up: the last 2 WAL entries are not confirmed. Replication is asynchronous meanwhile.',
+  });
+  assert.equal(shownAt(102, 100, sessionAt(), [])['protected'], true, 'it has everything');
 });
 
 test('WAL entries protect once they are on the disk of a secondary, applied or not', () => {

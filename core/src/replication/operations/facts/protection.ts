@@ -7,48 +7,62 @@ import { SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import type { DrSnapshot } from './snapshot.ts';
 
-/** A busy secondary counts as caught up while it lags by at most this much of the primary's writes. */
+/** Unless replication is semi-synchronous, a busy secondary counts as caught up while it lags by at most this much of the primary's writes. */
 const BEHIND_MS_MAX = 5000;
 
 export type Protection = {
   readonly known: number;
   readonly connected: number;
+  /** Of the connected ones, those that have sent a heartbeat lately. */
+  readonly responding: number;
   readonly caughtUp: number;
+  /** Semi-synchronous replication has fallen back to asynchronous. */
+  readonly hasFallenBack: boolean;
   /** WAL entries that no secondary has confirmed, connected or not. Undefined when none has reported. */
   readonly unconfirmed: number | undefined;
 };
 
 /** Counts the known, connected and caught-up secondaries. */
 export function protectionOf(
-  snapshot: Pick<DrSnapshot, 'sessions' | 'monotonic'> & { readonly ledger: Pick<Ledger, 'head'> },
+  snapshot: Pick<DrSnapshot, 'sessions' | 'monotonic' | 'semiSynchronous'> & {
+    readonly ledger: Pick<Ledger, 'head'>;
+  },
   knownSecondaries: readonly string[],
 ): Protection {
-  const { monotonic } = snapshot;
+  const { monotonic, semiSynchronous } = snapshot;
   const head = snapshot.ledger.head();
   const sessions = snapshot.sessions.filter(({ id }) => knownSecondaries.includes(id));
   const connected = sessions.filter(
     (session) => session.connected && monotonic - session.lastHeardMonotonic <= LINK_SILENCE_MS_MAX,
   );
+  const responding = connected.filter((session) => monotonic - session.lastHeardMonotonic <= SILENT_MS_MAX);
   const lags = sessions.flatMap(({ durable }) =>
     durable === undefined ? [] : [Math.max(0, head.index - durable)],
   );
   return {
     known: knownSecondaries.length,
     connected: connected.length,
-    caughtUp: connected.filter((session) => isCaughtUp(session, head, monotonic)).length,
+    responding: responding.length,
+    caughtUp: responding.filter((session) => isCaughtUp(session, head, semiSynchronous)).length,
+    hasFallenBack: semiSynchronous?.length === 0,
     unconfirmed: lags.length === 0 ? undefined : Math.min(...lags),
   };
 }
 
 /**
- * Whether a secondary has every WAL entry, or is streaming with little lag. `held` is its newest entry, and `canaryAgeMs` its own
- * measure of the lag.
+ * Whether a secondary has every WAL entry, or every write that waits for it. Under another durability, streaming with little lag is
+ * enough. `held` is its newest entry, and `canaryAgeMs` its own measure of the lag.
  */
-function isCaughtUp(session: SessionView, head: Head, monotonic: number): boolean {
+function isCaughtUp(
+  session: SessionView,
+  head: Head,
+  semiSynchronous: readonly string[] | undefined,
+): boolean {
   if (session.durable === undefined) return false;
   if (session.durable >= head.index) return true;
+  if (semiSynchronous !== undefined) return semiSynchronous.includes(session.id);
   const { held } = session;
-  if (held === undefined || monotonic - session.lastHeardMonotonic > SILENT_MS_MAX) return false;
+  if (held === undefined) return false;
   // Both times are by the primary's clock. After a long idle period, the first write is far from the previous one.
   const behindMs = head.time - held.time;
   const ageMs = session.canaryAgeMs + session.clockSkewMs;
@@ -63,11 +77,12 @@ export function protectionView(protection: Protection, fenced: boolean): Protect
     connected,
     caught_up: caughtUp,
     unconfirmed_records: unconfirmed ?? null,
-    reason: fenced ? 'This cluster is fenced: another one took over.' : protectionText(protection),
+    reason: fenced ? 'This cluster is fenced, and replicates nothing.' : protectionText(protection),
   };
 }
 
-export function protectionText({ known, connected, caughtUp, unconfirmed = 0 }: Protection): string {
+export function protectionText(protection: Protection): string {
+  const { known, connected, responding, caughtUp, hasFallenBack, unconfirmed = 0 } = protection;
   if (known === 0)
     return 'No secondary is set up: no cluster is ready to take over until one joins or rejoins.';
   if (connected === 0)
@@ -75,7 +90,9 @@ export function protectionText({ known, connected, caughtUp, unconfirmed = 0 }: 
   const behind = unconfirmed === 1 ? 'the last WAL entry is' : `the last ${unconfirmed} WAL entries are`;
   if (caughtUp === 0) {
     const missing = unconfirmed === 0 ? '' : `: ${behind} not confirmed`;
-    return `${secondariesAre(connected)} connected, and still catching up${missing}.`;
+    const state = responding === 0 ? 'but not responding' : 'and still catching up';
+    const fallback = hasFallenBack ? ' Replication is asynchronous meanwhile.' : '';
+    return `${secondariesAre(responding || connected)} connected, ${state}${missing}.${fallback}`;
   }
   const inFlightText = unconfirmed === 0 ? '' : `; ${behind} in flight`;
   return `${secondariesAre(caughtUp)} connected and caught up${inFlightText}.`;

@@ -8,18 +8,18 @@
 import type { Check } from '@holdfast/api/failover';
 import { publicPath } from '../../../model/mounts/public-path.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
-import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { canCarryOver, currentConflict, loadConflict } from '../../dr/keys/lost-rekey.ts';
 import { RESTORED_NAME, ROOT_KEY_ID, SHARES_ID } from '../../dr/keys/notes.ts';
 import { KEY_TEXT, lostRekeyText, settledText } from '../../dr/keys/texts.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
+import { drSnapshotOf, isFencedCopy, type SnapshotSource } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { ROOT_KEY_SUBJECT, rootKeyChecks } from './root-key-check.ts';
 import { type StrandedRekeySearch, upgradeNotice } from './stranded-rekey.ts';
 
-type KeyCheckContext = DrContext & Pick<Dr, 'guard' | 'keys'>;
+type KeyCheckContext = SnapshotSource & Pick<Dr, 'keys'>;
 
 const CHECKS_MAX = 20;
 
@@ -27,6 +27,8 @@ export async function keyMaterialChecks(
   dr: KeyCheckContext,
   rekeys: StrandedRekeySearch,
 ): Promise<readonly Check[]> {
+  // The keys of a copy came from its original.
+  if (isFencedCopy(drSnapshotOf(dr))) return [];
   return [
     ...(await sharesChecks(dr)),
     ...(await rekeys.checks()),

@@ -3,11 +3,12 @@
  * file does no I/O.
  */
 
+import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
 import { isPrimaryReachable, servingClusterOf, silentMs } from '../../dr/facts/serving.ts';
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
-import type { DrSnapshot } from '../facts/snapshot.ts';
+import { type DrSnapshot, isFencedCopy } from '../facts/snapshot.ts';
 import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
 import { go, stop, warn } from './check.ts';
 import { sourceChecks } from './source-checks.ts';
@@ -30,6 +31,10 @@ const LINK_REMEDIES = {
 
 export function secondaryChecks(facts: DrSnapshot): readonly Check[] {
   if (facts.view.source !== undefined) return sourceChecks(facts.view.source, facts.now);
+  if (isFencedCopy(facts)) {
+    const reason = `This cluster is a restored copy, and was fenced because ${clusterNameOf(servingClusterOf(facts))} served.`;
+    return [stop('epoch', '', reason, DETACH_COPY)];
+  }
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
 }
 

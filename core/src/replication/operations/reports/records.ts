@@ -46,23 +46,47 @@ export function recordOfRun(run: WorkflowRun, software: string): OperationRecord
 }
 
 export function recordOfRestore(restore: UnreportedRestore, self: Peer, software: string): OperationRecord {
-  const { kind, time, head, replacedIndex, unresolved } = restore;
-  const command = kind === 'copy' ? 'rebuild' : 'restore';
+  const { kind, time, head, order, isCopy, replacedIndex, stranded, revivesCredentials, unresolved } =
+    restore;
+  const command = kind === 'foreign' && !isCopy ? 'rebuild' : 'restore';
   const data = `the data as of its last write at ${utc(head.time)}`;
   const what = {
     'in-place': `was restored at ${utc(time)} to ${data}`,
-    copy: `was rebuilt at ${utc(time)} from the backup of another cluster, with ${data}`,
+    foreign: `was ${isCopy ? 'restored' : 'rebuilt'} at ${utc(time)} from the backup of another cluster, with ${data}`,
     conversion: `was restored at ${utc(time)} from the data of Vault or OpenBao`,
   }[kind];
-  const summary = `${clusterNameOf(self)} ${what}.${unresolved === undefined ? '' : ' Lost writes were unresolved then.'}`;
+  const summary = [
+    `${clusterNameOf(self)} ${what}.`,
+    isCopy && 'It became a copy, and did not replace the original.',
+    revivesCredentials && 'Revoked credentials were revived on request.',
+    unresolved !== undefined && 'Lost writes were unresolved then.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+  const undone = [
+    ['Undone', stranded ? `the writes in the stranded set ${stranded}` : 'no writes'],
+    [
+      'Revocations',
+      revivesCredentials
+        ? 'those after the restore point were undone'
+        : 'those after the restore point were kept',
+    ],
+  ];
   const rows = [
     ['Cluster', nameAndAddressOf(self)],
+    ...(order
+      ? [
+          ['Started by', order.orderedBy],
+          ['Requested', order.point ?? 'an uploaded snapshot'],
+        ]
+      : []),
     ['Restored', `up to WAL index ${head.index}`],
     ['Merkle root', head.root],
     [
       'Replaced',
       replacedIndex === undefined ? 'all data of this server' : `the data up to WAL index ${replacedIndex}`,
     ],
+    ...(kind === 'in-place' ? undone : []),
     ...(unresolved === undefined ? [] : [['Missing', unresolvedText(unresolved)]]),
   ];
   return {
@@ -77,7 +101,7 @@ export function recordOfRestore(restore: UnreportedRestore, self: Peer, software
     software,
     started: rfc3339(time),
     finished: rfc3339(time),
-    holder: '',
+    holder: order?.holder ?? '',
     summary,
     text: [summary, '', ...rows.map(([title = '', value]) => title.padEnd(13) + value)].join('\n'),
   };
@@ -121,7 +145,11 @@ export function entryOf(record: SignedReport['record']): ReportEntry {
 export function viewOf(signed: SignedReport, hasToken: boolean): StoredReport {
   const { record } = signed;
   const entry = entryOf(record);
-  if ('command' in record) return { ...entry, text: record.text, ...(hasToken && signed) };
+  if ('command' in record) {
+    if (!hasToken) return { ...entry, text: record.text };
+    const named = (row: string) => (record.holder ? `${row}, as ${record.holder}` : row);
+    return { ...entry, text: record.text.replace(/^Started by .*/m, named), ...signed };
+  }
   return {
     ...entry,
     text: `${entry.summary}\n\nShow its signed record with "holdfast operator dr drill list ${record.id}".`,

@@ -71,7 +71,7 @@ import { canaryAgeMs, lagSeconds, shownSeconds } from '../facts/lag.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
 import { clusterView } from '../facts/peers.ts';
 import { protectionOf, protectionView } from '../facts/protection.ts';
-import type { DrSnapshot } from '../facts/snapshot.ts';
+import { type DrSnapshot, isFencedCopy } from '../facts/snapshot.ts';
 import { sourcePromotion, sourceStatus } from '../facts/source.ts';
 import { treeStatus } from '../facts/tree-status.ts';
 import { auditFailure, hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
@@ -173,15 +173,15 @@ const FENCE_REASONS: { readonly [reason in FencedState['reason']]: string } = {
   epoch: 'another cluster of this replication set was promoted',
   log: 'a secondary holds WAL entries of this epoch that this cluster does not have',
   restored:
-    'this cluster was restored from a snapshot, and the primary that the snapshot was taken from still runs; to follow that one, demote this cluster and use update-primary; for a copy on its own, disable replication with "force"',
+    'this cluster was restored from a snapshot, and the primary that the snapshot was taken from still runs',
 };
 
-function fenceView(fence: FencedState | undefined): FencedStatus | null {
+function fenceView(fence: FencedState | undefined, copy: boolean): FencedStatus | null {
   if (fence === undefined) return null;
   return {
     time: rfc3339(fence.time),
     reason: FENCE_REASONS[fence.reason],
-    copy: fence.reason === 'restored',
+    copy,
     epoch: epochView(fence.epoch),
     reported_by: fence.from,
   };
@@ -201,7 +201,7 @@ function primaryStatus(facts: StatusFacts, row: PrimaryRow): PrimaryStatus {
     last_wal: head.index,
     last_dr_wal: head.index,
     ...vaultFields(facts),
-    fenced: fenceView(row.fence),
+    fenced: fenceView(row.fence, isFencedCopy(facts)),
     protection: protectionView(protectionOf(facts, facts.knownSecondaries), row.fence !== undefined),
     lost_writes: lostWritesOf({ ...facts, sessions }, facts.promotion),
     ...facts.safety,

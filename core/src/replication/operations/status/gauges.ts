@@ -25,7 +25,7 @@ import type { Hooks } from '../hooks/hooks.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { hostChecks, type ProbeResults } from '../readiness/host-checks.ts';
 
-type GaugeContext = SnapshotSource & Pick<Dr, 'guard' | 'witness'>;
+type GaugeContext = SnapshotSource & Pick<Dr, 'witness'>;
 type PublicAddressHooks = Pick<Hooks, 'isReachedByClients'>;
 
 /** A load balancer needs a moment to follow a role change, and a busy host can miss one deadline. */

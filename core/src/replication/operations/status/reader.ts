@@ -17,7 +17,7 @@ import type { ReadinessChecker } from '../readiness/checker.ts';
 import { drStatus } from './dr-status.ts';
 import { safetyStatus } from './safety-status.ts';
 
-type StatusContext = SnapshotSource & Pick<Dr, 'guard' | 'grantor' | 'witness'>;
+type StatusContext = SnapshotSource & Pick<Dr, 'grantor' | 'witness'>;
 type Parts = {
   readonly peers: PeerRegistry;
   readonly readiness: ReadinessChecker;

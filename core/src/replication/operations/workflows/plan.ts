@@ -18,7 +18,7 @@ import { failoverWarning } from '../../performance/dr-commands.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { durationText } from '../../skeleton/words.ts';
 import { clusterView, otherPrimaryOf, peerOf } from '../facts/peers.ts';
-import { type DrSnapshot, drSnapshotOf } from '../facts/snapshot.ts';
+import { type DrSnapshot, drSnapshotOf, isFencedCopy } from '../facts/snapshot.ts';
 import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
 import { failuresIn } from '../readiness/check.ts';
 import { resumableRun, type WorkflowRun } from './journal.ts';
@@ -167,6 +167,8 @@ function refusalOf(situation: Situation): string | undefined {
   if (role === 'primary') return alreadyPrimary(situation);
   if (role === 'warm-standby') return refusalOfWarmStandby(situation);
   if (STEPS_OF[workflow].includes('join')) return undefined;
+  if (isFencedCopy(situation))
+    return `${selfName} is a restored copy, and cannot take over from ${primaryName}.`;
   if (role === 'fenced' || (role === 'replaced' && workflow === 'switchover')) {
     const lost = role === 'fenced' ? 'demote this cluster and force a failover' : 'force a failover';
     return `${selfName} does not follow ${primaryName}, which is the primary now. Run "follow" and then "switchover" to take over without data loss. If ${primaryName} is lost, ${lost}.`;

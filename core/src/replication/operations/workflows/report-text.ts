@@ -36,8 +36,10 @@ export type CurrentState = {
   readonly interruption?: { readonly reason: string; readonly remedy: string } | undefined;
   /** The last contact with the primary, if it is unreachable now. */
   readonly unreachableSince: number | undefined;
-  /** Whether stranded writes exist, or may still be reported. */
+  /** Whether stranded writes of this run exist, or may still be reported. */
   readonly lostWrites: boolean;
+  /** This cluster keeps a stranded set of another event, such as a restore, which `put-back -all` might act on. */
+  readonly hasOtherSets?: boolean;
   /** Why the write lease or synchronous replication is blocked or suspended on this cluster now. */
   readonly shortfall: string | undefined;
   /** A notice that one cluster lacks a rekey, or that says which key shares are valid after one. */
@@ -295,6 +297,7 @@ function nextStepsOf(
         `List the missing writes with ${command('put-back')} on ${clusterNameOf(primary)}.`,
       ),
     lost &&
+      !present.hasOtherSets &&
       linkedStep(
         primary,
         LOST_WRITES_PAGE,

@@ -14,8 +14,9 @@ import { WITNESS_TEXT } from '../../dr/witness/texts.ts';
 import { undecidedFilters } from '../../performance/filters/lost-filters.ts';
 import { loadRole } from '../../performance/rows.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
+import { listStranded } from '../../skeleton/stranded/set.ts';
 import { lastPromotion } from '../facts/former-primary.ts';
-import { lostWritesOf } from '../facts/lost-writes.ts';
+import { isLossOpen } from '../facts/lost-writes.ts';
 import type { PeerRegistry } from '../facts/peer-registry.ts';
 import { otherPrimaryOf } from '../facts/peers.ts';
 import { type DrSnapshot, drSnapshotOf } from '../facts/snapshot.ts';
@@ -48,7 +49,9 @@ export async function readReports(
   const performanceSteps = await pausedLinks(dr);
   const snapshot = drSnapshotOf(dr);
   const awaitsFormer = snapshot.row.mode === 'primary' && snapshot.row.announceTo !== undefined;
-  const lostWrites = snapshot.stranded.sets > 0 || lostWritesOf(snapshot, promotion) !== null;
+  const kept = (await dr.deps.barrier.read(listStranded)).map(({ id }) => id);
+  const own = (latest.stranded ?? []).filter(({ id }) => kept.includes(id));
+  const lostWrites = latest.promotion ? isLossOpen(snapshot, promotion) : own.length > 0;
   const { settings, cooldownUntil } = dr.witness.view();
   const present = {
     cooldownUntil: settings.mode === 'on' ? cooldownUntil : undefined,
@@ -61,6 +64,7 @@ export async function readReports(
     shortfall,
     shares,
     lostWrites,
+    hasOtherSets: snapshot.stranded.sets > own.length,
     publicUrl: hooks.publicUrl,
     unreachableSince: lagUnknownSince(snapshot),
   };

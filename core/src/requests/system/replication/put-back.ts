@@ -31,7 +31,7 @@ import { inWalOrder } from './put-back/prerequisites.ts';
 import { lostRestrictions } from './put-back/restrictions.ts';
 import type { LostRestriction } from './put-back/revived-access.ts';
 import { SkippedChanges } from './put-back/skipped.ts';
-import { whyUndone } from './put-back/undone.ts';
+import { reasonIn, whyUndone } from './put-back/undone.ts';
 import { type ApplyOutcome, applyEach, deniedTo, inBatches, mustChoose } from './stranded/apply.ts';
 import { type Reviewed, reviewed } from './stranded/review.ts';
 import { expandId, setJson } from './stranded.ts';
@@ -101,9 +101,9 @@ async function describeWrite(
     action,
     time: time === undefined ? null : rfc3339(time),
     state: obstacle === undefined ? state : 'conflict',
-    reason: obstacle ?? reasonOf(plan),
+    reason: reasonIn(set, obstacle ?? reasonOf(plan)),
     cas,
-    ...(waitsFor !== undefined && { waits: true }),
+    ...(obstacle !== undefined && (waitsFor === undefined ? { undone: true } : { waits: true })),
   };
 }
 
@@ -142,7 +142,9 @@ async function compareSet({ core, fields }: Call): Promise<Response> {
     path: (path) => path.startsWith(fields.prefix),
     sees({ owner }, ruling) {
       // A change without a put-back rule of its own is put back only as part of a mount that the lost writes created.
-      if (ruling.way === 'none' && !owner?.isLost) skipped.count(ruling.rule, ruling.path);
+      if (ruling.way !== 'none' || owner?.isLost) return;
+      const { kind, reason, afterRestore = reason } = ruling.rule;
+      skipped.count({ kind, reason: stranded.set.cause === 'restore' ? afterRestore : reason }, ruling.path);
     },
   });
   const missing = await lostRestrictions(core, stranded, mounts);
@@ -208,7 +210,7 @@ async function checkAndSet(
   if (refusal !== undefined) return refusal;
   if (!hasCas && plan.state !== 'ready') return { result: plan.state, reason: reasonOf(plan) };
   const undone = hasCas || isNamed ? undefined : await whyUndone(set, write, plan, hasPrefix);
-  if (undone !== undefined) return { result: 'conflict', reason: undone };
+  if (undone !== undefined) return { result: 'conflict', reason: undone, undone: true };
   if (hasCas && !casMatches)
     return { result: 'conflict', reason: 'this cluster has changed it since the list that this cas is from' };
   await plan.apply();
@@ -280,6 +282,7 @@ async function putBack({ core, fields, caller }: Call): Promise<Response> {
   const results = await mapPaced(reported, paceOf(core.env), ({ item, ...outcome }) => ({
     path: item.path,
     ...outcome,
+    reason: reasonIn(stranded.set, outcome.reason),
   }));
   const mayHaveLocalData =
     core.replication.performance.mode() !== 'disabled' &&

@@ -1,6 +1,11 @@
 /** `operator dr backup status`: shows how recent the backups and their restore tests are. */
 
-import { type BackupRow, NODE_ACCESS_TEXT, type RecoveryWindow } from '@holdfast/api/backup';
+import {
+  type BackupRow,
+  NODE_ACCESS_TEXT,
+  OF_ORIGINAL_TEXT,
+  type RecoveryWindow,
+} from '@holdfast/api/backup';
 import { exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { printTree } from '../../../../output/print.ts';
@@ -47,13 +52,19 @@ function windowRows({ from, from_any_node, from_current_keys, nodes, warnings }:
     ['Recoverable from', from || 'none'],
     ...(nodes.length > 0 ? [['On any node, from', from_any_node || 'none']] : []),
     ...(from_current_keys === from ? [] : [['Current keys from', from_current_keys || 'none']]),
-    ...nodes.map(({ node, access }) => ['Standby node', `${node} ${NODE_ACCESS_TEXT[access]}`]),
+    ...nodes.map(({ node, access }) => ['Node', `${node} ${NODE_ACCESS_TEXT[access]}`]),
     ...warnings.map(({ message, remedy }) => ['WARNING', `${message} ${remedy}`]),
   ];
 }
 
 function rowText(row: BackupRow): string {
   const { running, proof } = row;
+  if (row.of_original)
+    return columns([
+      ['Backup', row.name],
+      ['Destination', row.url],
+      ['Not running', OF_ORIGINAL_TEXT],
+    ]);
   const isUnknown = row.destination_state === 'unknown';
   const held = (text: string, none: string) => (isUnknown ? 'unknown' : text || none);
   return columns([

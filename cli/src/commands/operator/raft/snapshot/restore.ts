@@ -26,7 +26,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
 
   Restores a server from a snapshot. The server verifies the whole file before
   it replaces any data. Writes after the snapshot are kept as stranded writes
-  ("{program} operator dr stranded"). At a terminal it asks first.
+  ("{program} operator dr put-back"). At a terminal it asks first.
 
       $ {program} operator raft snapshot restore backup.snap
 

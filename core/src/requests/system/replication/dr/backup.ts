@@ -15,6 +15,7 @@ import { DEFAULTS } from '../../../../backup/settings.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { listBackups, settingsHandlers } from './backup-settings.ts';
 import { checkExactParameters } from './exact-parameters.ts';
+import { originOf } from './workflow.ts';
 
 export const backupRoutes = [
   systemRoute(sysBackupConfigs, { list: listBackups }),
@@ -31,7 +32,10 @@ export const backupRoutes = [
   systemRoute(sysBackupRestore, {
     update: async ({ core, fields, request, caller }) => {
       checkExactParameters('a restore', sysBackupRestore, request);
-      return { data: await core.backups.restore(fields, caller, (behind) => core.seal.seal(behind)) };
+      const order = originOf({ caller, request });
+      return {
+        data: await core.backups.restore(fields, caller, { order, seal: (behind) => core.seal.seal(behind) }),
+      };
     },
   }),
   systemRoute(sysBackupRun, {

@@ -19,7 +19,7 @@ export const REKEY: PutBack = {
   kind: 'rekey',
   pathOf: (key) => (ROWS.test(key) ? 'rekey/update' : undefined),
   otherwise:
-    'A rekey needs the key holders, so put-back cannot repeat it. "holdfast operator dr follow" on the former primary stops until you have carried it over or confirmed the shares that count.',
+    'A rekey needs the key holders, so put-back cannot repeat it. After a failover, "holdfast operator dr follow" on the former primary stops until you have carried it over or confirmed the shares that count.',
   async plan(at, rows) {
     const stored = rows.get(SEAL_CONFIG_KEY);
     const theirs = await getJson<SealConfig>(at.view, SEAL_CONFIG_KEY);

@@ -40,7 +40,10 @@ import { type Core, tokenDeps } from '../../../kernel/core.ts';
 
 const TOKENS =
   'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again.';
-const REVOCATIONS = 'These tokens were revoked or ran out. A rejoin repeats the revocations by itself.';
+const REVOCATIONS =
+  'These tokens were revoked or ran out. A rejoin repeats the revocations by itself, except those of a rehearsal.';
+const UNDONE_REVOCATIONS =
+  'These tokens were revoked or ran out. They stay so, unless a restore had -revive-credentials: then revoke those that must not work.';
 
 const REVOKED = 'this cluster has revoked the secret of this lease';
 const PERHAPS_REVOKED =
@@ -59,6 +62,7 @@ export function tokenRules(core: Core): readonly LostRule[] {
     {
       kind: 'token',
       reason: REVOCATIONS,
+      afterRestore: UNDONE_REVOCATIONS,
       pathOf: (key) => (key.startsWith(TOKEN_PREFIX) ? '/auth/token/revoke' : undefined),
     },
     {

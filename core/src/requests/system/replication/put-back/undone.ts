@@ -26,6 +26,11 @@ export async function whyUndone(
   return hasPrefix || addsData(write) ? undefined : CHANGE;
 }
 
+/** The rules word their reasons for a failover. In the set of a restore, the histories have parted at that restore. */
+export function reasonIn({ cause }: Pick<StrandedSet, 'cause'>, reason: string): string {
+  return cause === 'restore' ? reason.replace('since the failover', 'since the restore') : reason;
+}
+
 async function deletes({ how }: LostWrite, plan: WritePlan): Promise<boolean> {
   if (plan.action === 'delete' || plan.action === 'destroy') return true;
   if (how.kind !== 'secret' && how.kind !== 'key') return false;

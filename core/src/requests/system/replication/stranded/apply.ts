@@ -18,6 +18,8 @@ export type ApplyOutcome = {
   readonly reason: string;
   /** It waits for another change, which the same request may make. No `cas` overrides that. */
   readonly waits?: true;
+  /** A restore undid it, so it is applied only if its path is named. That needs no `cas`. */
+  readonly undone?: true;
 };
 
 /** The marks of the writes that are applied in the same transaction. */

@@ -8,7 +8,10 @@ import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../..
 import { mustChooseKeys, type RestoreOptions } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
 import type { ConversionControl, ConversionRequest } from '../../../kernel/conversions.ts';
-import type { Core } from '../../../kernel/core.ts';
+import type { Core, SystemContext } from '../../../kernel/core.ts';
+import { originOf } from '../../replication/dr/workflow.ts';
+
+type Call = Pick<SystemContext, 'core' | 'request' | 'caller'>;
 
 const NEEDS_FORCE =
   'the snapshot is of Vault or OpenBao, and replaces all data and keys of this cluster: restore it with -force (sys/storage/raft/snapshot-force). -dry-run reports what would arrive';
@@ -17,8 +20,7 @@ const NOT_FOREIGN =
 
 /** Restores the uploaded snapshot. A foreign one needs `force`. With `keepsKeys` the cluster keeps its current key shares. */
 export async function restoreFrom(
-  core: Core,
-  request: Request,
+  { core, request, caller }: Call,
   {
     force,
     keepsKeys,
@@ -30,6 +32,7 @@ export async function restoreFrom(
   mustChooseKeys(force, keepsKeys);
   refuseParameter(request, /^(?:dry.?run|exclude|keep.?closed)/i);
   const file = uploadOf(request);
+  const order = originOf({ caller, request });
   if ((await file.foreign?.()) === undefined) {
     const { warnings, risks } = await core.replication.restore({
       file: {
@@ -43,27 +46,32 @@ export async function restoreFrom(
       keepsKeys,
       revivesCredentials,
       replacesOriginal,
+      order,
       seal: (behind) => core.seal.seal(behind),
     });
     // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.
     return keepsKeys ? warnedWith200([...warnings, ...risks]) : warnedWith200(warnings, risks);
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
-  await conversionsOf(core).start({ file, exclude: [], isDryRun: false, replacesOriginal });
+  await conversionsOf(core).start({ file, exclude: [], isDryRun: false, replacesOriginal, order });
   return NO_CONTENT;
 }
 
 /** Starts the conversion of an uploaded Vault or OpenBao snapshot, or its dry run. */
 export async function convertFrom(
-  core: Core,
-  request: Request,
+  { core, request, caller }: Call,
   options: Pick<ConversionRequest, 'isDryRun' | 'keepsClosed' | 'replacesOriginal'>,
 ): Promise<ConversionStatus> {
   refuseParameter(request, /^(?!(?:exclude|keep_closed|replace_original)$)/);
   const file = uploadOf(request);
   if ((await file.foreign?.()) === undefined) throw badRequest(NOT_FOREIGN);
   // The validated field would split a path at its commas.
-  return conversionsOf(core).start({ file, exclude: request.query['exclude'] ?? [], ...options });
+  return conversionsOf(core).start({
+    file,
+    exclude: request.query['exclude'] ?? [],
+    order: originOf({ caller, request }),
+    ...options,
+  });
 }
 
 /** Returns the node's snapshot converter. Throws Refusal 400 on an isolated copy, which has none. */

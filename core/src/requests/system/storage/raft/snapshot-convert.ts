@@ -8,12 +8,15 @@ import { systemRoute } from '../../../kernel/core.ts';
 import { convertFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotConvertRoute = systemRoute(sysStorageRaftSnapshotConvert, {
-  async update({ core, request, fields }) {
-    await convertFrom(core, request, {
-      isDryRun: false,
-      keepsClosed: fields.keep_closed,
-      replacesOriginal: fields.replace_original,
-    });
+  async update({ core, request, caller, fields }) {
+    await convertFrom(
+      { core, request, caller },
+      {
+        isDryRun: false,
+        keepsClosed: fields.keep_closed,
+        replacesOriginal: fields.replace_original,
+      },
+    );
     return NO_CONTENT;
   },
 });

@@ -4,7 +4,7 @@ import { systemRoute } from '../../../kernel/core.ts';
 import { convertFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotDryRunRoute = systemRoute(sysStorageRaftSnapshotDryRun, {
-  update: async ({ core, request, fields }) => ({
-    data: await convertFrom(core, request, { isDryRun: true, keepsClosed: fields.keep_closed }),
+  update: async ({ core, request, caller, fields }) => ({
+    data: await convertFrom({ core, request, caller }, { isDryRun: true, keepsClosed: fields.keep_closed }),
   }),
 });

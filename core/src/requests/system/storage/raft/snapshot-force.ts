@@ -4,11 +4,14 @@ import { systemRoute } from '../../../kernel/core.ts';
 import { restoreFrom } from './restore-from.ts';
 
 export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotForce, {
-  update: ({ core, request, fields }) =>
-    restoreFrom(core, request, {
-      force: true,
-      keepsKeys: 'keep_keys' in request.query,
-      revivesCredentials: fields.revive_credentials,
-      replacesOriginal: fields.replace_original,
-    }),
+  update: ({ core, request, caller, fields }) =>
+    restoreFrom(
+      { core, request, caller },
+      {
+        force: true,
+        keepsKeys: 'keep_keys' in request.query,
+        revivesCredentials: fields.revive_credentials,
+        replacesOriginal: fields.replace_original,
+      },
+    ),
 });

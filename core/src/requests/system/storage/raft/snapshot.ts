@@ -30,10 +30,13 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
-  update: ({ core, request, fields }) =>
-    restoreFrom(core, request, {
-      force: false,
-      keepsKeys: fields.keep_keys,
-      revivesCredentials: fields.revive_credentials,
-    }),
+  update: ({ core, request, caller, fields }) =>
+    restoreFrom(
+      { core, request, caller },
+      {
+        force: false,
+        keepsKeys: fields.keep_keys,
+        revivesCredentials: fields.revive_credentials,
+      },
+    ),
 });
