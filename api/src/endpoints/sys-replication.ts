@@ -343,7 +343,8 @@ export const sysReplicationDrSecondaryDisable = declare({
   path: 'replication/dr/secondary/disable',
   synopsis: 'Ends DR replication on this secondary.',
   description: `This cluster becomes an ordinary one with the data, keys and tokens of the primary: a second cluster that
-accepts writes. Guard it like promote. During the initial sync it keeps its previous data, and accepts
+accepts writes. Guard it like promote. It is a copy, which rotates and revokes nothing of the primary's until
+replace-original. During the initial sync it keeps its previous data, and accepts
 one of its own tokens. Refused on a former primary that another cluster has replaced, unless force is given.`,
   fields: { ...DR_OPERATION_TOKEN, ...DISABLE_FORCE },
   operations: { update: { summary: 'Disable DR replication.', ...DR_OPERATION } },

@@ -1,9 +1,11 @@
 /** A restored or imported copy leaves its original alone, until an operator says that it replaces it (R62). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { utf8 } from '../base/bytes.ts';
 import { unreachableOutside } from '../base/testing/outside.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { firstSet } from '../testing/put-back.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 import { witnessedPair } from '../testing/witnessed-pair.ts';
 
@@ -76,6 +78,123 @@ test('a restore that says that it replaces the original makes no copy', async ()
   await meet();
   assert.deepEqual([isFenced(a), await copyOf(spare)], [true, undefined]);
 });
+
+test('a replacement and an original that was only cut off lose no acknowledged write, and one of them serves', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const { spare, meet } = await spareOf(sites, a, [a, b], true);
+  await sites.settle(a.write('kv/data/original', { data: { v: 1 } }));
+  await sites.settle(spare.write('kv/data/replacement', { data: { v: 2 } }));
+  await meet();
+  assert.deepEqual([isFenced(a), isFenced(spare)], [true, false]);
+  await sites.rejoin(spare, a);
+  await sites.settle(spare.write(await firstSet(spare), { all: true }));
+  await sites.rejoin(spare, b);
+  const values = ['original', 'replacement'].map(async (name) =>
+    (await spare.read(`kv/data/${name}`)).at('data.data.v'),
+  );
+  assert.deepEqual(await Promise.all(values), [1, 2]);
+});
+
+type Pair = Awaited<ReturnType<typeof Sites.pair>>;
+
+/** Each returns a copy that serves beside production, and reaches it. */
+const REHEARSALS: Readonly<Record<string, (pair: Pair) => Promise<Site>>> = {
+  async 'a copy that was fenced and detached'({ sites, a }) {
+    const { spare } = await spareOf(sites, a, []);
+    await sites.settle(spare.write(`${DR}/primary/disable`, { force: true }));
+    return spare;
+  },
+  async 'a replacement that was fenced and detached'({ sites, a }) {
+    const { spare } = await spareOf(sites, a, [], true);
+    await sites.settle(spare.write(`${DR}/primary/disable`, { force: true }));
+    return spare;
+  },
+  async 'a copy that served and was detached'({ sites, a, b }) {
+    const { spare, meet } = await spareOf(sites, a, [a, b]);
+    await sites.settle(spare.write(`${DR}/primary/disable`));
+    await meet();
+    return spare;
+  },
+  async 'a detached copy whose original has failed over'({ sites, a, b }) {
+    const { spare } = await spareOf(sites, a, []);
+    await sites.settle(spare.write(`${DR}/primary/disable`, { force: true }));
+    await sites.settle(a.vault.close());
+    await sites.settle(b.operate('promote'));
+    return spare;
+  },
+  async 'the promoted copy of a secondary'({ sites, a, b }) {
+    const { spare, meet } = await spareOf(sites, b, [a, b]);
+    await sites.settle(spare.operate('promote'));
+    await meet();
+    return spare;
+  },
+  async 'a secondary that has left'({ sites, b }) {
+    await sites.settle(b.operate('disable'));
+    return b;
+  },
+  async 'a former primary that has left'({ sites, a, b }) {
+    await sites.settle(b.operate('promote'));
+    await sites.until('a is fenced', () => isFenced(a));
+    await sites.settle(a.write(`${DR}/primary/disable`, { force: true }));
+    return a;
+  },
+};
+
+for (const [name, rehearse] of Object.entries(REHEARSALS))
+  test(`${name} replaces nothing while production answers`, async () => {
+    const pair = await Sites.pair();
+    const { sites, a, b } = pair;
+    const copy = await rehearse(pair);
+    await sites.settle(copy.restart());
+    await unseal(sites, copy);
+    assert.match((await replace(sites, copy)).text('errors'), /the original still runs at [ab]\.test/);
+    await assert.rejects(restore(sites, copy, await snapshotOf(copy.vault.core), true), /still runs/);
+    assert.equal(await copyOf(copy), 'cluster');
+    for (const site of [a, b].filter((one) => one !== copy)) sites.network.cut(copy.address, site.address);
+    assert.equal((await replace(sites, copy)).at('data.was_copy'), true);
+  });
+
+test('the copy of a cluster without replication asks its API, and does not mistake itself for the original', async () => {
+  const sites = new Sites();
+  let atAddress: Site | undefined;
+  sites.outside = {
+    ...unreachableOutside,
+    async http({ url }) {
+      const { host, pathname } = new URL(url);
+      assert.equal(host, 'a.test:8200');
+      const { status, json } = await (atAddress ?? a).read(pathname.slice('/v1/'.length));
+      return { status, headers: {}, body: utf8(JSON.stringify(json)) };
+    },
+  };
+  const a = await sites.add('a');
+  const { spare } = await spareOf(sites, a, []);
+  assert.match((await replace(sites, spare)).text('errors'), /still runs at https:\/\/a\.test:8200/);
+  atAddress = spare;
+  assert.equal((await replace(sites, spare)).at('data.was_copy'), true);
+});
+
+for (const role of ['secondary', 'former primary'] as const)
+  test(`when a ${role} that has left rejoins, only its revocations from before count`, async () => {
+    const { sites, a, b, clock } = await Sites.pair();
+    const token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+    await sites.part(a, b);
+    const [left, primary] = role === 'secondary' ? [b, a] : [a, b];
+    await sites.settle(b.operate(role === 'secondary' ? 'disable' : 'promote'));
+    await sites.settle(left.write('auth/token/revoke', { token }));
+    await sites.settle(left.write('kv/data/test', { data: { v: 1 } }));
+    sites.network.heal(a.address, b.address);
+    if (left === a) {
+      await sites.until('a is fenced', () => isFenced(a));
+      await sites.settle(a.write(`${DR}/primary/disable`, { force: true }));
+    } else await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
+    await sites.enable(primary, left);
+    await clock.advance(20_000);
+    assert.equal((await left.vault.core.replication.strandedSets()).length, 1);
+    assert.equal(
+      (await primary.send('update', 'auth/token/lookup', { token })).status,
+      left === a ? 403 : 200,
+    );
+  });
 
 test("the original repeats none of a rehearsal's revocations when the copy rejoins it", async () => {
   const { sites, a, b, clock } = await Sites.pair();
@@ -175,6 +294,23 @@ test("a copy rotates and revokes none of the original's credentials, but manages
   assert.notEqual(server.users.get('app'), before.get('app'));
   const rotated = await sites.settle(spare.read('db/static-creds/app'));
   assert.ok(server.letsIn({ username: 'app', password: rotated.text('data.password') }));
+});
+
+test("a secondary that leaves rotates and revokes none of its primary's credentials", async () => {
+  const { sites, server, a, clock } = await withDatabase();
+  await sites.settle(a.read('db/creds/reader'));
+  await a.write(`${DR}/primary/enable`);
+  const b = await sites.add('b');
+  await sites.enable(a, b);
+  assert.match((await sites.settle(b.operate('disable'))).text('warnings'), /copy of its former primary/);
+  await sites.settle(a.vault.close());
+  const before = new Map(server.users);
+  await clock.advance(200_000);
+  assert.deepEqual(server.users, before);
+  await replace(sites, b);
+  await clock.advance(10_000);
+  assert.notEqual(server.users.get('app'), before.get('app'));
+  assert.equal(server.users.size, before.size - 1);
 });
 
 test("a copy that restores a newer snapshot leaves the original's later leases alone too", async () => {

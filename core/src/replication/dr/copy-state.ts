@@ -1,7 +1,7 @@
 /**
  * Whether this cluster is a copy: it has the data of another cluster, the original, which may still serve. A restore of another
- * cluster's data makes it one, and so does a warm standby that starts serving without replacing its source. After an import only
- * the imported mounts are copies. An operator ends that with `replace-original` (docs/formats/copy.md).
+ * cluster's data makes it one, and so does leaving a replication set, or the source of a warm standby, without a promotion. After an
+ * import only the imported mounts are copies. An operator ends that with `replace-original` (docs/formats/copy.md).
  *
  * Invariant
  *   R62  A copy changes nothing that it shares with the original. It fences none of its clusters, admits none of its
@@ -24,11 +24,14 @@ import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { storeFirstUse } from '../link/first-use.ts';
 import { deleteAll } from '../skeleton/rows.ts';
 import type { ReplicationDeps } from './deps.ts';
+import { type Author, linksIn } from './fencing/ask-original.ts';
 import type { RoleStore } from './role-store.ts';
-import type { RoleRow } from './rows.ts';
+import { fenceIn, type Link, type RoleRow } from './rows.ts';
 
 export const COPY_FEATURE: Feature = 'local-copy';
 
+/** Only in a snapshot, and in its restored data until that serves. */
+export const AUTHOR_KEY = 'own/core/snapshot-author';
 const NOTES = 'own/core/copy/';
 const PREFIX = 'local/core/copy/';
 const RECORD_KEY = `${PREFIX}original`;
@@ -39,6 +42,7 @@ const REMEDY = 'If the original has stopped for good, run "holdfast operator dr 
 
 export const COPY_TEXT = {
   cluster: `This cluster is a copy of another one. It rotates and revokes nothing of the original's, takes none of its secondaries, and runs none of its backups and no hooks. ${REMEDY}.`,
+  left: `This cluster is now a copy of its former primary: it rotates and revokes nothing that the two share. ${REMEDY}.`,
   mounts: `This cluster has imported mounts, whose accounts it does not rotate or change. ${REMEDY}.`,
   refuses: (what: string) => `this is a copy of another cluster, so it does not ${what}. ${REMEDY}`,
 } as const;
@@ -57,6 +61,11 @@ type Original = {
   readonly clusters: readonly string[];
   /** The IDs of its backup destinations. */
   readonly destinations: readonly string[];
+  /** How to ask whether it still runs. They outlast this cluster's DR role. */
+  readonly links: readonly Link[];
+  readonly author?: Author | undefined;
+  /** This cluster was a member of the original's replication set. Its hooks, and its history of backups, are its own. */
+  readonly hasLeft?: true;
 };
 
 /**
@@ -77,15 +86,16 @@ export function noteOfCopy(note: Note): Entry {
 /** A cluster that follows a primary gets that one's state with its data. */
 export function deleteCopyNotes(tx: Tx): void {
   for (const note of NOTE_KINDS) tx.delete(NOTES + note);
+  tx.delete(AUTHOR_KEY);
 }
 
 /**
  * Whether the WAL entries after `fork` are those of a rehearsal, which the cluster that lacks them must not repeat. A primary that
- * has the record is a cluster of the copy itself.
+ * has the record is a cluster of the copy itself. What a cluster wrote before it left its replication set was no rehearsal.
  */
 export async function isOfRehearsal(tx: ReadTx, fork: number): Promise<boolean> {
   const record = await getJson<Original>(tx, RECORD_KEY);
-  return record !== undefined && fork <= record.index;
+  return record !== undefined && (record.hasLeft ? fork === record.index : fork <= record.index);
 }
 
 export function copyRefusal(what: string): Refusal {
@@ -151,6 +161,40 @@ export class CopyState {
     return this.#shares(({ destinations }) => destinations.includes(id));
   }
 
+  runsHooks(): boolean {
+    return !this.#shares(({ hasLeft }) => !hasLeft);
+  }
+
+  waysToOriginal(): Pick<Original, 'author' | 'links'> {
+    return this.#record ?? { links: [] };
+  }
+
+  /**
+   * Makes this cluster a copy in the transaction in which it leaves its replication set as a second writer. Returns false if it is
+   * one already, or was restored to replace its original and has not been fenced since.
+   */
+  async leave(tx: Tx): Promise<boolean> {
+    const { barrier, env } = this.#deps;
+    const row = this.#store.row();
+    if (this.#note === 'replaces') {
+      if (!wasFenced(row)) return false;
+      tx.delete(NOTES + this.#note);
+      tx.put(noteOfCopy('kept').key, EMPTY);
+    }
+    if (this.#note === undefined && (await tx.get(RECORD_KEY)) !== undefined) return false;
+    putJson(tx, RECORD_KEY, {
+      since: 0,
+      leasesSince: this.#timeAfter(barrier),
+      index: barrier.ledger.head().index,
+      clusters: [],
+      destinations: [],
+      links: linksIn(env.crypto, row),
+      hasLeft: true,
+    } satisfies Original);
+    await storeFirstUse(this.#deps, tx, COPY_FEATURE);
+    return this.#note === undefined;
+  }
+
   /**
    * Turns the note into the record, before the active role serves. A cluster without DR replication has opened no epoch of its own
    * yet. It does so now, so that its backup files belong to one history.
@@ -163,6 +207,7 @@ export class CopyState {
     const since = this.#timeAfter(barrier);
     const setId = row.mode === 'disabled' ? undefined : row.setId;
     const write = async (tx: Tx) => {
+      const author = await getJson<Author>(tx, AUTHOR_KEY);
       deleteCopyNotes(tx);
       if (note === 'replaces') return deleteRecord(tx);
       putJson(tx, RECORD_KEY, {
@@ -172,6 +217,9 @@ export class CopyState {
         setId,
         clusters: peersIn(row),
         destinations,
+        // A copy that was detached before it served has its links in the record of `leave`.
+        links: row.mode === 'disabled' ? this.waysToOriginal().links : linksIn(env.crypto, row),
+        author,
       } satisfies Original);
       await storeFirstUse(this.#deps, tx, COPY_FEATURE);
     };
@@ -253,6 +301,10 @@ export class CopyState {
       record !== undefined && this.#deps.barrier.ledger.features().includes(COPY_FEATURE) && test(record)
     );
   }
+}
+
+function wasFenced(row: RoleRow): boolean {
+  return fenceIn(row) !== undefined || (row.mode === 'secondary' && row.formerPrimary?.wasFenced === true);
 }
 
 /** The clusters that the restored role would announce an epoch to. */

@@ -1,5 +1,6 @@
 /** The dependencies that the node provides to DR replication. */
 
+import type { Outside } from '../../base/outside.ts';
 import type { DrainThenStop } from '../../model/ha/drain.ts';
 import type { Cause } from '../../model/ha/fitness.ts';
 import type { Member } from '../../model/ha/nodes.ts';
@@ -44,6 +45,8 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly backends?: () => readonly Backend[];
   /** Prepares what a restore in place keeps of the live data. `restored` is the staged data. Absent without a kernel. */
   readonly prepareKeeping?: (restored: BarrierControl, options: KeepOptions) => Promise<Keep>;
+  /** Asks the APIs of other clusters for their status. */
+  readonly outside?: Pick<Outside, 'http'>;
   /** Tracks when a quorum of key holders last used the key shares. */
   readonly keyProofs?: QuorumSubmissions | undefined;
   /** Absent without a `witness` block, and in an isolated copy. */

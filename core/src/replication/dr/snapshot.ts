@@ -16,6 +16,8 @@ import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { isInitializing } from '../../storage/seal/self-init-marker.ts';
 import { dialAddress } from '../link/enroll/address.ts';
 import { keyProofsOf, provesKey, rotationOf } from '../link/rotation.ts';
+import { AUTHOR_KEY } from './copy-state.ts';
+import type { Author } from './fencing/ask-original.ts';
 import { SECONDARIES_PREFIX } from './known-secondaries.ts';
 import type { DrParts } from './parts.ts';
 import { storedForm } from './role-store.ts';
@@ -26,7 +28,7 @@ import { TEXT } from './texts.ts';
 export const CLUSTER_KEY = 'own/core/cluster';
 
 /**
- * Returns the `own/` entries that a snapshot includes: the cluster's identity, its DR role if it has one, and on a primary its
+ * Returns the `own/` entries that a snapshot includes: the cluster's identity, this node's address, its DR role if it has one, and on a primary its
  * known secondaries. On a primary it also stores `copied` in the role row, to record that a snapshot exists. Throws Refusal 503
  * during self-initialization and the initial sync.
  */
@@ -35,7 +37,17 @@ export async function ownEntries(dr: DrParts): Promise<readonly Entry[]> {
     throw new Refusal(503, 'a snapshot can be taken only after the self-initialization');
   // The snapshot takes its head after this, and so has every WAL entry that a secondary has acknowledged.
   await dr.deps.barrier.ledger.inbox?.drain();
-  return [...(await reencrypted(dr.deps.barrier, [CLUSTER_KEY])), ...(await roleOf(dr))];
+  const { barrier } = dr.deps;
+  const { clusterId, apiAddress } = dr.self.identity('');
+  const author = barrier.ownEntry(
+    AUTHOR_KEY,
+    utf8(JSON.stringify({ clusterId, apiAddress } satisfies Author)),
+  );
+  return [
+    ...(await reencrypted(barrier, [CLUSTER_KEY])),
+    { key: AUTHOR_KEY, value: author },
+    ...(await roleOf(dr)),
+  ];
 }
 
 /**

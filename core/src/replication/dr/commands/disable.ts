@@ -1,7 +1,7 @@
 /**
  * The `disable` command, on a primary or a secondary: this cluster leaves its replication set and keeps its data. A secondary or
- * a fenced primary becomes writable this way, so it opens a new epoch. A warm standby first checks that its source, the Vault or
- * OpenBao cluster, has stopped, and gives leases a grace period.
+ * a fenced primary becomes writable this way, so it opens a new epoch, and is a copy (../copy-state.ts). A warm standby first
+ * checks that its source, the Vault or OpenBao cluster, has stopped, and gives leases a grace period.
  */
 
 import type { Response } from '../../../model/logical/request.ts';
@@ -36,6 +36,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     if (checksSource) await mustHaveStoppedSource(dr);
     let activeSuccessor = successorOf(dr);
     const applied = dr.source.applied() ?? {};
+    let hasLeft = false;
     const plan: RoleChangePlan = {
       transition: command,
       reason: 'replication disabled',
@@ -59,7 +60,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
             const { leaseGraceMs, tokenGrace } = dr.guard.settings;
             const tokenMaxTtlMs = tokenGrace ? config.maxLeaseTtlMs : undefined;
             await beginGrace(tx, applied.requested, env.clock.now(), leaseGraceMs, tokenMaxTtlMs);
-          }
+          } else if (decision.epoch === 'next') hasLeft = await dr.copyState.leave(tx);
           setRole(tx, DISABLED);
         };
         if (decision.epoch === 'next')
@@ -74,6 +75,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     return accepted(
       WARNING.disable,
       activeSuccessor === undefined ? undefined : TEXT.twoClusters(clusterLabel(activeSuccessor)),
+      hasLeft ? COPY_TEXT.left : undefined,
       ...(role === 'warm-standby' ? [COPY_TEXT.cluster, ...stepsAfterStandby(applied)] : []),
     );
   });

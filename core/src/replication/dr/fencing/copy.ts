@@ -2,51 +2,16 @@
  * A copy is a cluster that was restored on a new server from a primary's snapshot. Its original may return, or may be serving
  * behind a network partition, and both are in the same epoch. So a copy first checks whether the original runs, then opens an
  * epoch of its own before it acknowledges anything. Once it replaces the original (../copy-state.ts), it announces that epoch as
- * a promoted cluster does. It has no secondary's certificate,
- * so it presents the primary's, which is in the snapshot.
+ * a promoted cluster does.
  */
-import type { Crypto } from '../../../base/crypto.ts';
-import type { CertificatePair } from '../../link/enroll/certificates.ts';
-import { pinOf } from '../../link/enroll/credentials.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { withLineageProof } from '../protocol/lineage-proof.ts';
-import type { Link, Peer, PrimaryRow } from '../rows.ts';
-import { originalRuns } from './ask-original.ts';
+import { COPY_ID, linkToOriginal, primaryAt } from './ask-original.ts';
 import { fencedRefusal, fenceOf } from './fence.ts';
 import type { Threat } from './threat.ts';
-
-/** The secondary id that a copy presents. No real one can contain a space. */
-const COPY_ID = 'a copy';
-
-/** Returns the addresses and credentials with which a copy connects to its original. */
-export function linkToOriginal(
-  crypto: Pick<Crypto, 'spkiFingerprint'>,
-  row: PrimaryRow,
-  original: Peer,
-): Link {
-  const { clusterAddresses } = original;
-  const asCaller = ({ authority, server }: CertificatePair) => ({
-    authority: authority.certificate,
-    primaryPin: pinOf(crypto, server),
-    identity: server,
-  });
-  return {
-    secondaryId: COPY_ID,
-    primaryAddress: clusterAddresses[0] ?? '',
-    knownAddresses: clusterAddresses,
-    primaryClusterId: original.clusterId,
-    primaryClusterName: original.clusterName,
-    primaryApiAddress: original.apiAddress,
-    ...asCaller(row),
-    rotation: row.rotation,
-    retired: row.retired?.map(asCaller),
-    // The copy already has the root key, and does not request it.
-    packageKey: { publicKey: '', privateKey: '' },
-  };
-}
 
 /**
  * Returns the registry row under which a primary admits a copy. The copy may only report an epoch, and must prove that it has the
@@ -69,7 +34,7 @@ export function threatOfOriginal({ deps, store }: DrParts): Threat | undefined {
 
 /** Stores the fence if the original responds, because a copy must not serve beside it. Runs before the role starts. */
 export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrParts): Promise<void> {
-  const { env, barrier, network } = deps;
+  const { env, barrier } = deps;
   const row = store.row();
   if (row.mode !== 'primary' || row.copyOf === undefined || row.fence !== undefined) return;
   const original = row.copyOf;
@@ -78,9 +43,9 @@ export async function fenceIfOriginalRuns({ deps, log, self, state, store }: DrP
   log.write('info', 'checking whether the source cluster of the snapshot is still active', {
     addresses: original.clusterAddresses.join(','),
   });
-  const runs = await originalRuns(env, network, link, withLineageProof(barrier, hello), state.signal());
+  const address = await primaryAt(deps, link, state.signal(), withLineageProof(barrier, hello));
   // If the node is being sealed, the next unseal asks again.
-  if (state.signal().aborted || !runs) return;
+  if (state.signal().aborted || address === undefined) return;
   const threat: Threat = { kind: 'original', epoch: barrier.ledger.epochs().at(-1) };
   const fence = fenceOf(threat, original, env.clock.now());
   await barrier.ledger.freeze(fencedRefusal(fence));

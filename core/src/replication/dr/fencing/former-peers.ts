@@ -19,7 +19,8 @@ import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import type { Link, PrimaryRow } from '../rows.ts';
 import { type AnnounceDeps, announcementOf, announceToCaller } from './announce.ts';
-import { linkToOriginal, threatOfOriginal } from './copy.ts';
+import { linkToOriginal } from './ask-original.ts';
+import { threatOfOriginal } from './copy.ts';
 import type { ClusterFencer } from './fencer.ts';
 import { handleSiblingCall, querySiblings, threatOfSibling } from './siblings.ts';
 

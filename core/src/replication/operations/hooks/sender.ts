@@ -121,7 +121,7 @@ export class HookSender {
   /** A copy runs no hook (R62). The exception is one at the original's own address, to which its hooks have led clients before. */
   #isCopyElsewhere(): boolean {
     const { copyState, state, self } = this.#parts.dr;
-    if (copyState.extent() !== 'cluster') return false;
+    if (copyState.runsHooks()) return false;
     const row = state.row();
     const original =
       row.mode === 'primary' ? (row.copyOf?.apiAddress ?? row.original?.primaryApiAddress) : '';
