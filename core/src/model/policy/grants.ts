@@ -67,12 +67,6 @@ export function overlap(a: PathRange, b: PathRange): boolean {
 export async function mayAllowMore(text: string, other: string, pace: Pace): Promise<readonly PathRange[]> {
   const [ours, theirs] = [await grantsOf(text, pace), await grantsOf(other, pace)];
   if (ours === undefined || theirs === undefined) return [ALL_PATHS];
-  const denies = ({ capabilities }: Grant) => capabilities.has('deny');
-  const allowsMore = (rule: Grant, than: Grant) =>
-    !denies(rule) &&
-    (denies(than) ||
-      rule.limits !== than.limits ||
-      [...rule.capabilities].some((one) => !than.capabilities.has(one)));
   const twinsOf = (rule: Grant, rules: readonly Grant[]) => rules.filter(({ id }) => id === rule.id);
   const added = ours.filter((rule) => {
     const twins = twinsOf(rule, theirs);
@@ -85,4 +79,40 @@ export async function mayAllowMore(text: string, other: string, pace: Pace): Pro
       (denies(rule) || ours.some((general) => overlap(general, rule) && allowsMore(general, rule))),
   );
   return [...added, ...removed];
+}
+
+/**
+ * Whether somebody who also has the rules `other` may gain when a policy changes from `before` to `after`. The most specific rule
+ * of all its policies decides, so a removed rule may uncover a broader one, and a new rule may override one that allows less.
+ */
+export function mayGainBeside(
+  other: readonly Grant[],
+  before: readonly Grant[],
+  after: readonly Grant[],
+): boolean {
+  const missingFrom = (all: readonly Grant[]) => (rule: Grant) => !all.some(({ id }) => id === rule.id);
+  const coveredBy = (rule: Grant) =>
+    other.filter(
+      (one) =>
+        overlap(one, rule) &&
+        !(rule.matches === 'all-below' && (one.matches === 'stem' || one.stem.length > rule.stem.length)),
+    );
+  const removed = before.filter(missingFrom([...after, ...other]));
+  return (
+    removed.some((rule) => coveredBy(rule).some((one) => allowsMore(one, rule))) ||
+    after.filter(missingFrom(before)).some((rule) => coveredBy(rule).some((one) => allowsMore(rule, one)))
+  );
+}
+
+function denies({ capabilities }: Grant): boolean {
+  return capabilities.has('deny');
+}
+
+function allowsMore(rule: Grant, than: Grant): boolean {
+  return (
+    !denies(rule) &&
+    (denies(than) ||
+      rule.limits !== than.limits ||
+      [...rule.capabilities].some((one) => !than.capabilities.has(one)))
+  );
 }

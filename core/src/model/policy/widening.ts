@@ -29,6 +29,16 @@ const ADDRESS_LIST = /[bB]oundCidrs$/;
 /** Fields that only record under which names a role was written. */
 const COSMETIC = ['legacy', 'oldNames'];
 
+/** The policies of one namespace, and who holds them. */
+export type HeldPolicies = {
+  readonly tx: ReadTx;
+  /**
+   * Whether a holder of the policy `name` may gain through another of its policies, if `after` replaces the stored text. If this is
+   * absent, it may.
+   */
+  readonly mayHolderGain?: (name: string, after: string) => Promise<boolean>;
+};
+
 /** Whether the policy text may restrict what other policies grant. */
 export function mayForbid(policyText: string): boolean {
   return RESTRICTING.test(policyText);
@@ -68,7 +78,10 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
   });
 }
 
-/** Whether the policy text `after` certainly allows nothing that `before` did not. An empty text stands for an absent policy. */
+/**
+ * Whether the policy text `after`, taken alone, certainly allows nothing that `before` did not. An empty text stands for an absent
+ * policy.
+ */
 export async function policyOnlyNarrows(before: string, after: string, pace: Pace): Promise<boolean> {
   if (await policyOnlyWidens(after, before, pace)) return true;
   if ((await mayAllowMore(after, before, pace)).length > 0) return false;
@@ -85,13 +98,16 @@ export function roleOnlyWidens(tx: ReadTx, before: unknown, after: unknown): Pro
   return isWider(before, after, '', (policy) => mayRestrict(tx, policy));
 }
 
-/** Whether a change of a stored role or user only narrows access. Removing a policy with deny rules does not. */
-export function roleOnlyNarrows(tx: ReadTx, before: unknown, after: unknown): Promise<boolean> {
+/** Whether a change of a stored role or user only narrows access. Removing a policy that denies, or covers a broader rule, does not. */
+export function roleOnlyNarrows(held: HeldPolicies, before: unknown, after: unknown): Promise<boolean> {
+  const { tx, mayHolderGain } = held;
   return isWider(
     after,
     before,
     '',
-    async (policy) => (await getPolicy(tx, policy)) !== undefined && mayRestrict(tx, policy),
+    async (policy) =>
+      (await getPolicy(tx, policy)) !== undefined &&
+      ((await mayRestrict(tx, policy)) || ((await mayHolderGain?.(policy, '')) ?? true)),
   );
 }
 

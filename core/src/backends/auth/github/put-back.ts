@@ -10,10 +10,11 @@ import { type Mapping, policiesIn } from './mappings.ts';
  * this cluster's. A new mapping can restrict too: its users can log
  * in without it, and its policy may deny.
  */
-export const restrictions: Restrictions = async ({ tx, view }, rows) => {
+export const restrictions: Restrictions = async (at, rows) => {
+  const { tx, view } = at;
   const [key, lost] = onlyRow(rows);
   const before = { policies: policiesIn(await getJson<Mapping>(view, key)) };
   const after = { policies: policiesIn(lost && parseJsonEntry<Mapping>(lost)) };
   if (await roleOnlyWidens(tx, before, after)) return [];
-  return [(await roleOnlyNarrows(tx, before, after)) ? NARROWS : {}];
+  return [(await roleOnlyNarrows(at, before, after)) ? NARROWS : {}];
 };

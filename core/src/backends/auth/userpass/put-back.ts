@@ -92,6 +92,6 @@ async function restrictions(at: PutBackContext, rows: LostRows): Promise<readonl
   } else if (isDoubtful && here.passwordHash !== passwordHash)
     found.push({ kind: 'password', isCredential: true });
   if (isWider) return found;
-  const narrows = untouched && (await roleOnlyNarrows(tx, { token: here.token }, { token: lost.token }));
+  const narrows = untouched && (await roleOnlyNarrows(at, { token: here.token }, { token: lost.token }));
   return [...found, narrows ? { narrow: change(settings) } : {}];
 }

@@ -114,13 +114,22 @@ export async function policiesNamedIn(
   pace: Pace,
 ): Promise<ReadonlySet<string>> {
   const names = new Set<string>();
-  for (const keys of grantingKeys(core, mount)) {
-    for await (const key of keys.endsWith('/') ? eachKey(view, keys, ENTRIES_MAX) : [keys]) {
-      for (const name of policiesIn(await view.get(key))) names.add(name);
-      await pace();
-    }
+  for await (const ofEntry of policiesOfEntries(core, view, mount)) {
+    for (const name of ofEntry) names.add(name);
+    await pace();
   }
   return names;
+}
+
+/** The policies of each role, user and setting of an auth method. */
+export async function* policiesOfEntries(
+  core: Core,
+  view: ReadTx,
+  mount: MountEntry,
+): AsyncGenerator<readonly string[]> {
+  for (const keys of grantingKeys(core, mount))
+    for await (const key of keys.endsWith('/') ? eachKey(view, keys, ENTRIES_MAX) : [keys])
+      yield policiesIn(await view.get(key));
 }
 
 /** The path ranges in which these policies may allow something, relative to the root namespace. `tx` is in their namespace. */

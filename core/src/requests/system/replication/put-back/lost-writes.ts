@@ -45,6 +45,7 @@ import {
 } from './of-mounts.ts';
 import { Origins, pathAsWritten } from './origins.ts';
 import { itemPutBack, type LostWrite, rowsOf } from './plan.ts';
+import { PolicyHolders } from './policy-holders.ts';
 import { apiPath, PutBackRules, type RuleMatch } from './rules.ts';
 import { underlyingSets } from './underlying-sets.ts';
 
@@ -175,6 +176,7 @@ export async function lostWrites(
     ...drafts.values(),
   ];
   const writes: LostWrite[] = [];
+  const holders = new PolicyHolders(core);
   for (const write of await mapPaced(all, pace, (draft): Unplaced => {
     const { uuid } = draft.owner.mount;
     const walPoints = draft.item?.records ?? draft.changes;
@@ -190,6 +192,7 @@ export async function lostWrites(
           ? ofGroups
           : draft.how,
       related: relatedOf(uuid),
+      holders,
       fork: forkOf(stranded),
       mark: markKey(core, stranded.set.id, draft.id),
       time: time || undefined,

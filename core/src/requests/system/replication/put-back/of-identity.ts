@@ -61,7 +61,7 @@ import {
   type PutBackPlan,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
-import { mayRestrict, roleOnlyNarrows } from '../../../../model/policy/widening.ts';
+import { type HeldPolicies, mayRestrict, roleOnlyNarrows } from '../../../../model/policy/widening.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
@@ -103,8 +103,8 @@ export const MEMBER_RULES: readonly LostRule[] = [
     plan: planExternalMember,
     otherwise:
       'The auth method decides who is in an external group: the next login or renewal joins it again.',
-    restrictions: async ({ tx }, rows) => [
-      (await onlyGrant(tx, onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/', 1))) ? NARROWS : {},
+    restrictions: async (at, rows) => [
+      (await onlyGrant(at, onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/', 1))) ? NARROWS : {},
     ],
   },
   {
@@ -212,10 +212,8 @@ function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): bool
 }
 
 /** Deleting or disabling an entity invalidates all its tokens. A merge also deletes an entity, but its tokens stay valid. */
-async function entityRestrictions(
-  { tx, untouched, related, firstVersions }: PutBackContext,
-  rows: LostRows,
-): Promise<readonly Restriction[]> {
+async function entityRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
+  const { tx, untouched, related, firstVersions } = at;
   const [key, stored] = onlyRow(rows);
   const lost = parsed<Entity>(stored);
   const here = await sharedEntity(tx, key.slice(ENTITIES.length));
@@ -224,7 +222,7 @@ async function entityRestrictions(
     if (related.get(mergedKey(here.id)) !== undefined) return [];
     // The next login creates a new entity, which escapes the deny rules and the MFA of this one.
     const isSafe =
-      (await onlyGrant(tx, await directGroupIds(tx, here.id), here.policies)) &&
+      (await onlyGrant(at, await directGroupIds(tx, here.id), here.policies)) &&
       (await allEnforcements(tx)).length === 0;
     return [{ isCredential: true, narrow: isSafe ? 'whole' : undefined }];
   }
@@ -243,17 +241,15 @@ async function entityRestrictions(
   if (!(await narrows(tx, here.policies, lost.policies))) return [];
   const isOnlyNarrower =
     lost.aliases.length === here.aliases.length &&
-    (await roleOnlyNarrows(tx, { policies: here.policies }, { policies: lost.policies }));
+    (await roleOnlyNarrows(at, { policies: here.policies }, { policies: lost.policies }));
   return [isOnlyNarrower ? NARROWS : {}];
 }
 
-async function groupRestrictions(
-  { tx, env }: PutBackContext,
-  rows: LostRows,
-): Promise<readonly Restriction[]> {
+async function groupRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
+  const { tx, env } = at;
   const pace = paceOf(env);
   const { here, written: lost } = await groupsOfWrite(tx, rows, pace);
-  const restriction = async () => (here !== undefined && (await onlyGrant(tx, [here.id])) ? NARROWS : {});
+  const restriction = async () => (here !== undefined && (await onlyGrant(at, [here.id])) ? NARROWS : {});
   if (lost === undefined) return [await restriction()];
   const membersOf = (group?: Group) => [
     ...(group?.memberEntityIds ?? []),
@@ -280,13 +276,14 @@ async function groupRestrictions(
 
 /** Whether these groups and policies only grant, so that nobody gains by losing them. */
 async function onlyGrant(
-  tx: ReadTx,
+  held: HeldPolicies,
   groupIds: readonly string[],
   own: readonly string[] = [],
 ): Promise<boolean> {
+  const { tx } = held;
   for (const id of groupIds) if (await requiresMfa(tx, id)) return false;
   const policies = [...own, ...(await policiesOfGroups(tx, groupIds))];
-  return roleOnlyNarrows(tx, { policies }, { policies: [] });
+  return roleOnlyNarrows(held, { policies }, { policies: [] });
 }
 
 async function requiresMfa(tx: ReadTx, groupId: string): Promise<boolean> {

@@ -53,13 +53,18 @@ function aclPolicies(core: Core): LostRule {
         },
       };
     },
-    async restrictions({ view, env }, rows) {
+    async restrictions({ view, env, mayHolderGain }, rows) {
       const [key, stored] = onlyRow(rows);
       const lost = stored && parseJsonEntry<PolicyEntry>(stored);
       const here = await getJson<PolicyEntry>(view, key);
       const pace = paceOf(env);
+      const after = lost?.policy ?? '';
       const restriction = async (before: string, isComparable: boolean) =>
-        isComparable && (await policyOnlyNarrows(before, lost?.policy ?? '', pace)) ? NARROWS : {};
+        isComparable &&
+        (await policyOnlyNarrows(before, after, pace)) &&
+        (await mayHolderGain?.(key.slice(POLICY_PREFIX.length), after)) === false
+          ? NARROWS
+          : {};
       // Even a new policy can restrict, because tokens may carry its name before it exists.
       if (here === undefined || expireTimeOf(here) <= env.clock.now())
         return lost !== undefined && mayForbid(lost.policy) ? [await restriction('', true)] : [];

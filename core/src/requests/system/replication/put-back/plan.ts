@@ -34,6 +34,7 @@ import {
 import { hasMark, putMark } from '../stranded/marks.ts';
 import { digestOf, type LostItem } from './items.ts';
 import { isBuiltin, pathToPutBack } from './of-mounts.ts';
+import type { PolicyHolders } from './policy-holders.ts';
 
 /** The lost changes that belong to one API path, and the rule that puts them back. */
 export type LostWrite = {
@@ -48,6 +49,7 @@ export type LostWrite = {
   readonly item?: LostItem;
   /** Other lost entries of the mount that its rule needs to read. */
   readonly related: RelatedRows;
+  readonly holders: PolicyHolders;
   /** The point at which the stranded set diverged from this cluster's WAL, if known. */
   readonly fork: Fork | undefined;
   /** The storage key of the mark that records its put-back. */
@@ -132,9 +134,10 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
     destination: at.mount,
     below: write.below,
   });
+  const mayHolderGain = (name: string, after: string) => write.holders.mayGain(at.tx, name, after);
   const restrictions = async () =>
-    ((await how.restrictions?.({ ...at, isDisplaced: displaced }, rows, plan)) ?? []).map((one) =>
-      typeof one.narrow === 'function' ? { ...one, narrow: noted(gated(one.narrow)) } : one,
+    ((await how.restrictions?.({ ...at, isDisplaced: displaced, mayHolderGain }, rows, plan)) ?? []).map(
+      (one) => (typeof one.narrow === 'function' ? { ...one, narrow: noted(gated(one.narrow)) } : one),
     );
   const { mount = at.mount } = plan;
   if (plan.state === 'same') return { ...plan, mount, isTouched, restrictions };

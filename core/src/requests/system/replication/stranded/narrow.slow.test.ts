@@ -330,6 +330,105 @@ test('only what certainly grants nothing is applied, and the list marks the rest
   );
 });
 
+const mayWrite = async (site: Site, token: string) =>
+  (await site.write('sys/capabilities', { token, path: 'kv/app/x' }))
+    .text('data.capabilities')
+    .includes('update');
+
+/** Each gives somebody the policies `specific` and `broad`, and returns a function that gets a token of that holder. */
+const HOLDERS: Readonly<Record<string, (a: Site) => Promise<(b: Site) => Promise<string>>>> = {
+  async token(a) {
+    const token = await tokenOf(a, { policies: ['specific', 'broad'] });
+    return async () => token;
+  },
+  async role(a) {
+    await a.write('auth/apps/role/app', { token_policies: 'specific,broad' });
+    return logIn;
+  },
+  async 'role and group'(a) {
+    await a.write('auth/apps/role/app', { token_policies: 'specific' });
+    await joinGroup(a, ['broad']);
+    return logIn;
+  },
+  async group(a) {
+    await joinGroup(a, ['specific', 'broad']);
+    return logIn;
+  },
+};
+
+const logIn = async (site: Site) =>
+  (await site.write('auth/apps/login', { role_id: 'app' })).text('auth.client_token');
+
+async function joinGroup(a: Site, policies: readonly string[]): Promise<void> {
+  const canonical_id = (await a.write('identity/entity', { name: 'app' })).text('data.id');
+  const mount_accessor = (await a.read('sys/auth/apps')).text('data.accessor');
+  await a.write('identity/entity-alias', { name: 'app', canonical_id, mount_accessor });
+  await a.write('identity/group', { name: 'team', policies, member_entity_ids: [canonical_id] });
+}
+
+const SPECIFIC = 'sys/policies/acl/specific';
+for (const [holder, path, body] of [
+  ['token', SPECIFIC, undefined],
+  ['token', SPECIFIC, policy('other "read"')],
+  ['role', SPECIFIC, undefined],
+  ['role', 'auth/apps/role/app', { token_policies: 'broad' }],
+  ['role and group', SPECIFIC, undefined],
+  ['role and group', 'auth/apps/role/app', { token_policies: '' }],
+  ['group', SPECIFIC, undefined],
+  ['group', 'identity/group/name/team', { policies: ['broad'] }],
+] as const)
+  test(`a lost ${body ? 'write' : 'deletion'} of ${path} waits if it uncovers a broader rule for a ${holder}`, async () => {
+    const { sites, a, b } = await Sites.pair();
+    await a.write('sys/auth/apps', { type: 'approle' });
+    await a.write('auth/apps/role/app', {
+      role_id: 'app',
+      bind_secret_id: false,
+      token_bound_cidrs: '0.0.0.0/0',
+    });
+    await a.write('sys/policies/acl/broad', policy('kv/* "read", "update"'));
+    for (const name of ['specific', 'apart'])
+      await a.write(`sys/policies/acl/${name}`, policy('kv/app/* "read"', 'other "read"'));
+    await tokenOf(a, { policies: ['apart'] });
+    const tokenAt = await (HOLDERS[holder] ?? assert.fail())(a);
+    await sites.part(a, b);
+    await a.send(body ? 'update' : 'delete', path, body);
+    await a.send('delete', 'sys/policies/acl/apart');
+    await b.operate('promote');
+    await rejoin(sites, b, a);
+    assert.equal(await mayWrite(b, await tokenAt(b)), false);
+    assert.equal((await b.read('sys/policies/acl/apart')).status, 404, 'nobody holds that one with another');
+    await b.write(await firstSet(b), { all: true });
+    assert.equal(await mayWrite(b, await tokenAt(b)), true);
+  });
+
+test("a lost rule that is narrower than its policy's own waits if it overrides a deny rule of another", async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/policies/acl/forbids', policy('kv/app/* "deny"'));
+  await a.write(SPECIFIC, policy('kv/* "read", "update"'));
+  const token = await tokenOf(a, { policies: ['specific', 'forbids'] });
+  await sites.part(a, b);
+  await a.write(SPECIFIC, policy('kv/* "read", "update"', 'kv/app/x "update"'));
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  assert.deepEqual([await mayWrite(b, token), await waiting(b)], [false, [`ready ${SPECIFIC}`]]);
+});
+
+test('the batch tokens that a revived token has created end with it', async () => {
+  const { sites, a, b } = await Sites.pair();
+  const [revoked, orphaning] = [await tokenOf(a), await tokenOf(a)];
+  await tokenOf(a, {}, orphaning);
+  await sites.part(a, b);
+  await a.write('auth/token/revoke', { token: revoked });
+  await a.write('auth/token/revoke-orphan', { token: orphaning });
+  await b.operate('promote');
+  const batch = { type: 'batch', policies: ['default'], ttl: '1h' };
+  const tokens = [await tokenOf(b, batch, revoked), await tokenOf(b, batch, orphaning)];
+  const living = () => Promise.all(tokens.map((token) => lives(b, token)));
+  assert.deepEqual(await living(), [true, true]);
+  await rejoin(sites, b, a);
+  assert.deepEqual(await living(), [false, false]);
+});
+
 test('a lost removal from a group is applied, unless it lifts a deny rule or comes with a new member', async () => {
   const { sites, a, b } = await Sites.pair();
   const entity = async (name: string) => (await a.write('identity/entity', { name })).text('data.id');
@@ -460,6 +559,36 @@ test('a set with the only copy of a key is kept until the key is back, and then 
   const late = await a.send('delete', set.replace('put-back', 'secondary/stranded'), {}, 'hvs.operator');
   assert.equal(late.status, 204);
 });
+
+for (const [gone, lost, refusal] of [
+  [
+    'sys/mounts/transit',
+    ['update', 'transit/keys/new'],
+    /only copy of a key \(keys\/new of the disabled mount/,
+  ],
+  ['sys/mounts/transit', ['update', 'transit/keys/old/rotate'], /a key \(keys\/old of the disabled mount/],
+  ['sys/namespaces/team', ['update', 'team/transit/keys/new'], /a key \(keys\/new of the disabled mount/],
+  ['sys/namespaces/team', ['update', 'team/identity/oidc/key/new'], /a key \(oidc\/key\/new of the disabled/],
+  ['sys/mounts/transit', ['delete', 'sys/mounts/transit'], undefined],
+  ['sys/mounts/kv', ['update', 'kv/metadata/db'], undefined],
+] as const)
+  test(`after the deletion of ${gone}, a set with the ${lost.join(' of ')} ${refusal ? 'needs force' : 'can be dropped'}`, async () => {
+    const { sites, a, b, clock } = await Sites.pair();
+    await a.write('sys/namespaces/team');
+    for (const namespace of ['', 'team/'])
+      await a.write(`${namespace}sys/mounts/transit`, { type: 'transit' });
+    await a.write('transit/keys/old');
+    await sites.part(a, b);
+    await a.write('kv/data/keeps-the-set', { data: { v: 1 } });
+    if (lost[0] === 'delete') await a.write('transit/keys/new');
+    assert.ok((await sites.settle(a.send(lost[0], lost[1]))).status < 300);
+    await b.operate('promote');
+    await sites.settle(b.send('delete', gone));
+    await clock.advance(5000);
+    await rejoin(sites, b, a);
+    if (refusal) assert.match((await drop(sites, a)).text('errors.0'), refusal);
+    assert.equal((await drop(sites, a, refusal !== undefined)).status, 204);
+  });
 
 test('a set with a lost secret stays until an operator drops it, and force gives up a key', async () => {
   for (const [path, force] of [

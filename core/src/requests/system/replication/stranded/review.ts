@@ -12,11 +12,13 @@ import { Mutex } from '../../../../base/mutex.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import { orAborted } from '../../../../base/scope.ts';
-import { familyOf } from '../../../../model/logical/key-table.ts';
+import { familyOf, type KeyTable, keyMaterialPath } from '../../../../model/logical/key-table.ts';
+import { removedBy } from '../../../../model/mounts/deletions.ts';
 import { mountRequestPath } from '../../../../model/mounts/mount.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { putReview, type Review, reviewOf } from '../../../../replication/skeleton/stranded/review.ts';
 import type { StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
+import { logicalKey } from '../../../../storage/barrier/namespace-view.ts';
 import { type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -24,7 +26,7 @@ import { lostWrites, type MountWrites, mountWrites } from '../put-back/lost-writ
 import { type LostWrite, planOf, type WritePlan } from '../put-back/plan.ts';
 import { KEYS } from '../put-back/prerequisites.ts';
 import { restrictionsIn } from '../put-back/restrictions.ts';
-import { lostChanges, viewOfOwner } from './lost-changes.ts';
+import { type LostOp, lostChanges, viewOfOwner } from './lost-changes.ts';
 import { hasMark, putMark } from './marks.ts';
 import { applyRestrictions, type Narrowed } from './narrow.ts';
 
@@ -212,11 +214,13 @@ function report({ env, replication }: Core, set: StrandedSet, { applied, failed,
 async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: MountWrites) {
   let hasMore = false;
   const keys: string[] = [];
+  const orphaned = new KeysWithoutMount(core);
   const writes = await lostWrites(core, stranded, {
     mounts,
     carriesRows: false,
     rule: ({ kind }) => kind !== 'secret' || stranded.set.operations <= COMPARED_MAX,
-    sees(_op, ruling) {
+    sees(op, ruling) {
+      orphaned.see(op);
       if (ruling.way === 'none')
         hasMore ||= ruling.rule.reason !== '' && !TRANSIENT_KINDS.includes(ruling.rule.kind);
       else if (ruling.way === 'rows')
@@ -239,7 +243,41 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
       if (mayHoldKey && (await addsKey(tx, write, plan))) keys.push(write.path);
     });
   }
-  return { keys, hasMore };
+  return { keys: [...keys, ...orphaned.names()], hasMore };
+}
+
+/** The keys that a set has in mounts which this cluster has disabled. Their type is unknown by now, so every backend is asked. */
+class KeysWithoutMount {
+  readonly #tables: readonly KeyTable[];
+  /** Their names, by mount UUID and storage key. */
+  readonly #mounts = new Map<string, Map<string, string>>();
+  #record: LostOp['record'];
+
+  constructor({ backends }: Core) {
+    this.#tables = backends.map(({ keys }) => keys);
+  }
+
+  see({ owner, key, value, record }: LostOp): void {
+    // The former primary has given up the keys of a mount that it disabled itself.
+    if (record !== undefined && record !== this.#record)
+      for (const uuid of removedBy(record.ops)) this.#mounts.delete(uuid);
+    this.#record = record;
+    const [, uuid, below] =
+      (owner === undefined && /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s.exec(key)) || [];
+    if (uuid === undefined || below === undefined) return;
+    const inMount = logicalKey(key)?.key ?? below;
+    const path = this.#tables
+      .map((table) => keyMaterialPath(table, inMount))
+      .find((one) => one !== undefined);
+    if (path === undefined) return;
+    const names = this.#mounts.getOrInsert(uuid, new Map());
+    if (value() === undefined) names.delete(below);
+    else names.set(below, `${path || 'any'} of the disabled mount ${uuid}`);
+  }
+
+  names(): ReadonlySet<string> {
+    return new Set(this.#mounts.values().flatMap((names) => names.values()));
+  }
 }
 
 function hasKeyMaterial({ owner, changes }: LostWrite): boolean {
