@@ -2,12 +2,16 @@
 
 import { GROUP_SIZE, groupOf, historyOf } from './generate.ts';
 import { type Result, runTogether } from './run.ts';
+import { SCRIPTED } from './scripted.ts';
 import { isEvent, type Step } from './steps.ts';
 
 /** A history always runs with its whole group, so that a replay is exact. */
 export async function* resultsOf(first: number, last: number): AsyncGenerator<Result> {
   for (let group = groupOf(first); group <= groupOf(last); group++) {
-    const histories = Array.from({ length: GROUP_SIZE }, (_, at) => historyOf(group * GROUP_SIZE + at));
+    const scripted = SCRIPTED.get(group * GROUP_SIZE);
+    const histories = scripted
+      ? [scripted]
+      : Array.from({ length: GROUP_SIZE }, (_, at) => historyOf(group * GROUP_SIZE + at));
     yield* (await runTogether(histories)).filter(({ history: { seed } }) => seed >= first && seed <= last);
   }
 }

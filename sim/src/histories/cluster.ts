@@ -131,7 +131,7 @@ export class Cluster {
         break;
       case 'restore':
       case 'restore-again':
-        await this.#restore();
+        await this.#restore(event.kind === 'restore' && event.revivesCredentials === true);
     }
     await this.wait(10);
   }
@@ -150,7 +150,7 @@ export class Cluster {
   }
 
   /** The safeguards are on only around the restore, because they slow down every request. */
-  async #restore(): Promise<void> {
+  async #restore(revivesCredentials: boolean): Promise<void> {
     const [world, primary] = [this.#world, this.#primary];
     const turnOff = async () => {
       for (const [path] of SAFEGUARDS) await this.send(['delete', path]);
@@ -158,7 +158,8 @@ export class Cluster {
     // A put-back may have turned them on.
     await turnOff();
     for (const [path, body] of SAFEGUARDS) await world.settle(primary.write(path, body));
-    if (this.#restorePoint !== undefined) await restore(world, primary, this.#restorePoint);
+    if (this.#restorePoint !== undefined)
+      await restore(world, primary, this.#restorePoint, false, revivesCredentials);
     await world.settle(primary.write('sys/unseal', { key: primary.keys.unseal }));
     const lines = this.#auditLines;
     const hasBackup = (await this.send(['read', BACKUP])).status === 200;

@@ -26,6 +26,7 @@ export async function judgeCredentials(
   timeline: Timeline,
   { sessions }: Survey,
 ): Promise<Violation | undefined> {
+  if (timeline.hasRevived) return undefined;
   const hasRecovered = timeline.repairs.some(({ kind }) => kind === 'recover');
   const hasOverridden = timeline.repairs.some(({ kind }) => kind === 'put-back-conflicts');
   for (const { id, change } of endingsOf(timeline)) {
@@ -84,19 +85,13 @@ export async function judgeUnattended(
     : undefined;
 }
 
-/** Runs when no stranded set is left. Only a deletion on this cluster gives up a lost key. */
+/** Runs when no stranded set is left. Only the deletion of the key itself on this cluster gives up its lost versions. */
 export function judgeKeys({ lostEnd, fork, since }: Timeline, { items }: Survey): Violation | undefined {
   const known = new Set([...items, ...viewOf(fork.state).places].map(({ id }) => id));
   for (const [path, mount] of lostEnd.mounts) {
     for (const [name, { ids }] of hasKeys(mount.type) ? mount.entries : []) {
-      const namespace = lostEnd.namespaces.get(split(path)[0]);
-      const isDeleted = steps(fork, since).some(([before, { state }]) =>
-        [
-          (one: State) => mountOf(one, mount.id)?.entries.has(name),
-          (one: State) => mountOf(one, mount.id),
-          (one: State) => [...one.namespaces.values()].find(({ id }) => id === namespace?.id),
-        ].some((find) => find(before) && !find(state)),
-      );
+      const has = (one: State) => mountOf(one, mount.id)?.entries.has(name);
+      const isDeleted = steps(fork, since).some(([before, { state }]) => has(before) && has(state) === false);
       const id = ids.find((one) => !known.has(one));
       if (id !== undefined && !isDeleted)
         return {

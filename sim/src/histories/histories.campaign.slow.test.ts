@@ -5,6 +5,7 @@ import { SEED, sized } from '../../../tools/campaign.ts';
 import { reportOf, resultsOf, shrunk } from './campaign.ts';
 import { historyOf } from './generate.ts';
 import { type Result, runTogether } from './run.ts';
+import { SCRIPTED } from './scripted.ts';
 
 const HISTORIES = sized({ gate: 140, proof: 1000 });
 const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
@@ -33,6 +34,10 @@ for (const first of FIRST_SEEDS) {
 
 test('the histories that once failed pass', async () => {
   for (const seed of REGRESSIONS) await mustPass(await runTogether([historyOf(seed)]));
+});
+
+test('the scripted histories pass', async () => {
+  for (const history of SCRIPTED.values()) await mustPass(await runTogether([history]));
 });
 
 test('the same seeds give the same steps and outcomes', async () => {

@@ -54,7 +54,8 @@ export type Event =
   | { readonly kind: 'load'; readonly id: number }
   | { readonly kind: 'rotate-barrier' }
   | { readonly kind: 'diverge'; readonly by: 'fail-over' | 'restore' }
-  | { readonly kind: 'fail-over' | 'restore' | 'rejoin' }
+  | { readonly kind: 'fail-over' | 'rejoin' }
+  | { readonly kind: 'restore'; readonly revivesCredentials?: true }
   /** These follow the repairs. `restore-again` returns to `diverge`. */
   | { readonly kind: 'drop' | 'restore-again' };
 
@@ -174,7 +175,7 @@ export function textOf(step: Step): string {
     case 'fail-over':
       return '-- fail over';
     case 'restore':
-      return '-- restore';
+      return step.revivesCredentials ? '-- restore, and revive the credentials' : '-- restore';
     case 'rejoin':
       return '-- the former primary rejoins';
     case 'drop':

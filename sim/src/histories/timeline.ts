@@ -16,6 +16,8 @@ export class Timeline {
   readonly snapshots = new Map<number, Moment>();
   readonly repairs: Repair[] = [];
   cut: 'fail-over' | 'restore' | undefined;
+  /** The restore was asked to undo the revocations too. */
+  hasRevived = false;
   #current = this.common;
 
   get moment(): Moment {
@@ -55,6 +57,7 @@ export class Timeline {
       this.#current = this.since;
     }
     if (event.kind !== 'restore') return;
+    this.hasRevived = event.revivesCredentials === true;
     // A restore must keep the keys that it finds, and may keep those that were deleted before it.
     for (const { state } of this.lost) this.since.push({ state: restored(this.fork.state, state) });
   }

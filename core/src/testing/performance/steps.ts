@@ -61,12 +61,19 @@ export async function rekey(regions: Regions, site: Site): Promise<Answer> {
   return done;
 }
 
-export function restore(regions: Regions, site: Site, snapshot: Snapshot, force = false): Promise<unknown> {
+export function restore(
+  regions: Regions,
+  site: Site,
+  snapshot: Snapshot,
+  force = false,
+  revivesCredentials = false,
+): Promise<unknown> {
   const { replication, seal } = site.vault.core;
   return regions.settle(
     replication.restore({
       file: fileOf(snapshot),
       force,
+      revivesCredentials,
       replacesOriginal: true,
       seal: (swap) => seal.seal(swap),
     }),

@@ -1,0 +1,70 @@
+/**
+ * Histories that the generator finds too rarely. In each, a lost restriction is not applied by itself, and the on-call token asks for
+ * a later write without it. Each runs alone, under the first seed of a group.
+ */
+
+import type { History, Step } from './steps.ts';
+
+const FIRST_SEED = 2_000_000_000;
+const SEED_STEP = 10;
+
+const allow = (name: string, ...prefixes: string[]): Step => ({
+  kind: 'write-policy',
+  namespace: '',
+  name,
+  rules: prefixes.map((prefix) => ({ prefix, isDeny: false })),
+});
+const USER = { mount: 'auth/people/', name: 'a' } as const;
+const TOKEN: Step = { kind: 'create-token', id: 5, namespace: '', policies: ['app'] };
+const LOGIN: Step = { kind: 'write-login', id: 5, ...USER, policies: ['app'] };
+
+const MOUNTS: readonly Step[] = [
+  { kind: 'enable', id: 1, mount: 'one/', type: 'kv' },
+  { kind: 'enable', id: 2, mount: 'two/', type: 'kv' },
+  { kind: 'enable', id: 3, mount: USER.mount, type: 'userpass' },
+  { kind: 'write', id: 4, mount: 'one/', name: 'a' },
+];
+
+const failover = (before: readonly Step[], lost: readonly Step[], prefix: string): readonly Step[] => [
+  ...before,
+  { kind: 'diverge', by: 'fail-over' },
+  ...lost,
+  { kind: 'fail-over' },
+  { kind: 'rejoin' },
+  { kind: 'put-back-prefix', prefix },
+];
+
+const SCRIPTS: readonly (readonly Step[])[] = [
+  // A user is created after a path of its policy was swapped.
+  failover([allow('app', 'one/')], [allow('app', 'two/'), LOGIN], 'auth/'),
+  // A policy is widened to the path of a disabled mount.
+  failover(
+    [allow('app', 'two/'), TOKEN],
+    [{ kind: 'disable', mount: 'one/' }, allow('app', 'two/', 'one/')],
+    'sys/policies/',
+  ),
+  // A policy is widened after a user has got another in its place.
+  failover(
+    [allow('app', 'two/'), allow('admin', 'spare/'), LOGIN],
+    [{ kind: 'set-policies', ...USER, policies: ['admin'] }, allow('app', 'two/', 'one/')],
+    'sys/policies/',
+  ),
+  // A secret is written after the revocation of a token, which the restore is asked to revive.
+  [
+    allow('app', 'one/'),
+    TOKEN,
+    { kind: 'diverge', by: 'restore' },
+    { kind: 'revoke-token', id: 5 },
+    { kind: 'write', id: 6, mount: 'one/', name: 'b' },
+    { kind: 'restore', revivesCredentials: true },
+    { kind: 'put-back-prefix', prefix: 'one/' },
+  ],
+];
+
+/** By seed. */
+export const SCRIPTED: ReadonlyMap<number, History> = new Map(
+  SCRIPTS.map((steps, at) => {
+    const seed = FIRST_SEED + at * SEED_STEP;
+    return [seed, { seed, home: '', steps: [...MOUNTS, ...steps] }];
+  }),
+);
