@@ -19,6 +19,7 @@ import { plugins } from './steps/plugins.ts';
 import { putBack } from './steps/put-back.ts';
 import { rebuildSite } from './steps/rebuild-site.ts';
 import { recover } from './steps/recover.ts';
+import { rehearse } from './steps/rehearse.ts';
 import { reindex } from './steps/reindex.ts';
 import { rekey } from './steps/rekey.ts';
 import { remove } from './steps/remove.ts';
@@ -56,6 +57,7 @@ export const STEPS: readonly Step[] = [
   backup,
   restoreBackup,
   recover,
+  rehearse,
   reindex,
   changeFilter,
   moveMount,
