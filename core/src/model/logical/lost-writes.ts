@@ -8,7 +8,7 @@ import { type Bytes, sameValue } from '../../base/bytes.ts';
 import { Memory } from '../../base/memory.ts';
 import { getJson, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { roleOnlyNarrows, roleOnlyWidens } from '../policy/widening.ts';
+import { type HeldPolicies, roleOnlyNarrows, roleOnlyWidens } from '../policy/widening.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import type { Context } from './context.ts';
 import type { Fork } from './ended.ts';
@@ -40,6 +40,7 @@ export type PutBackContext = Pick<Context, 'env' | 'tx' | 'view' | 'mount'> & {
   readonly isDisplaced?: boolean;
   /** The last lost change came from a login or an expiry, and so revoked nothing. */
   readonly isUsedUp?: boolean;
+  readonly mayHolderGain?: NonNullable<HeldPolicies['mayHolderGain']>;
 };
 
 /** The rows that one request has read for a mount. Rules keep in `memory` what they derive from them. */
@@ -271,19 +272,20 @@ export const ifPresent: Restrictions = async ({ view }, rows) => {
  * Like `ifPresent` for one JSON document, but ignores a change that only grants more. A deletion narrows access only in an auth
  * method: the role of a secrets engine also serves to renew and revoke its secrets.
  */
-export const unlessWidened: Restrictions = async ({ tx, view, mount }, rows) => {
+export const unlessWidened: Restrictions = async (at, rows) => {
+  const { tx, view, mount } = at;
   const [key, stored] = onlyRow(rows);
   const here = await getJson<{ readonly policies?: unknown; readonly groups?: unknown }>(view, key);
   if (here === undefined) return [];
   if (stored === undefined) {
     // Who is named in a mapping can also log in without it, and would escape its deny rules.
     const { policies = [], groups = [] } = here;
-    const isSafe = await roleOnlyNarrows(tx, { policies, groups }, { policies: [], groups: [] });
+    const isSafe = await roleOnlyNarrows(at, { policies, groups }, { policies: [], groups: [] });
     return [mount.table === 'auth' && isSafe ? NARROWS : {}];
   }
   const lost = parseJsonEntry(stored);
   if (await roleOnlyWidens(tx, here, lost)) return [];
-  return [(await roleOnlyNarrows(tx, here, lost)) ? NARROWS : {}];
+  return [(await roleOnlyNarrows(at, here, lost)) ? NARROWS : {}];
 };
 
 /** Like `ifPresent`, for rows that hold one credential each. */

@@ -64,6 +64,7 @@ import { SAFETY_TEXT } from '../safety/texts.ts';
 import { CLUSTER_KEY, mustHaveValidChecksumMac, snapshotOriginOf } from '../snapshot.ts';
 import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts';
 import { FAILOVER_FEATURE } from '../witness/configure.ts';
+import { mustHaveLostOriginal } from './replace-original.ts';
 
 export type RestoreOptions = {
   /** The snapshot to restore, or a function that fills the staged ledger from several files. */
@@ -332,6 +333,7 @@ async function restoreInPlace(
     );
   }
   let shares = await sharesAfter(barrier, staged.ledger, options);
+  const askOriginal = options.replacesOriginal ? await mustHaveLostOriginal(dr) : undefined;
   let stranded: string | undefined;
   let notes: Installed['notes'] = [];
   const plan: RoleChangePlan = {
@@ -340,6 +342,7 @@ async function restoreInPlace(
     async prepare() {
       // Requests have drained only now. Meanwhile the cluster may have been fenced, or rekeyed.
       mustAllow(dr.state.role(), 'restore');
+      await askOriginal?.();
       shares = await sharesAfter(barrier, staged.ledger, options);
       const isRekeyed = await wasRekeyed(ledger, staged.ledger);
       const missing = await strandMissingWrites(dr, staged, setId);
