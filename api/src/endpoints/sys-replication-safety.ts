@@ -33,7 +33,7 @@ export const sysReplicationDrReplaceOriginal = declare({
   backend: 'sys',
   path: 'replication/dr/replace-original',
   synopsis: 'Lets a restored or imported copy replace its original.',
-  description: `${OVERRIDES.replaceOriginal} It is refused while the original answers as a DR primary.
+  description: `${OVERRIDES.replaceOriginal} It is refused while the original or its successor answers.
 On a cluster that is not a copy it changes nothing.`,
   fields: {},
   operations: { update: { summary: 'Replace the original.', ...SUDO_CONTROL } },
