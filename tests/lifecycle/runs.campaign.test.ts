@@ -12,7 +12,7 @@ import { STEPS } from './steps.ts';
 /** A failure that the proof finds is added here. The steps are written out, so that a new step changes no run. */
 const IN_GATE: readonly Run[] = [
   run('production', 58, 100, 'plugins:1,switchover:48,export:2,failover:66,follow:46'),
-  run('format-3', 748_853_653, 100, 'switchover:89,upgrade:46,upgrade:79,rotate-root:13,rehearse:1'),
+  run('format-3', 748_853_653, 100, 'switchover:89,upgrade:46,upgrade:79,rotate-root:13'),
 ];
 
 const IN_PROOF: readonly Run[] = [

@@ -3,6 +3,7 @@
 import type { NodeFiles, Setting } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import type { Signal } from '../../base/env.ts';
+import type { Outside } from '../../base/outside.ts';
 import type { DeviceState } from '../../model/audit/broker.ts';
 import type { OpenDevice } from '../../model/audit/device.ts';
 import type { AutopilotControl } from '../../model/ha/autopilot.ts';
@@ -55,6 +56,7 @@ export type OperationsDeps = {
   readonly prober?: Prober | undefined;
   /** The configured hooks, and the public address of the deployment. */
   readonly hookEdge?: HookEdge | undefined;
+  readonly outside?: Pick<Outside, 'http'>;
   /** One check for each backup that this cluster runs. */
   readonly backupChecks?: () => readonly Check[];
   readonly pluginBinaries?: PluginBinaries;

@@ -5,6 +5,7 @@
  * could reach itself. No question changes anything at the original.
  */
 
+import { withoutTrailingSlashes } from '@holdfast/api/text';
 import { text } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
 import type { Signal } from '../../../base/env.ts';
@@ -123,7 +124,7 @@ export async function isActive(
   if (outside === undefined) return false;
   return withDeadline(env.timers, STARTUP_CHECK_MS_MAX, 'no response', async (signal) => {
     const get = async (address: string, path: string): Promise<Json> => {
-      const url = new URL(`/v1/sys/${path}`, address).href;
+      const url = `${withoutTrailingSlashes(address)}/v1/sys/${path}`;
       const { body } = await orAborted(
         outside.http({ method: 'GET', url, unverified: true }, signal),
         signal,
