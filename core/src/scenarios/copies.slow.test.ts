@@ -302,7 +302,8 @@ test("a secondary that leaves rotates and revokes none of its primary's credenti
   await a.write(`${DR}/primary/enable`);
   const b = await sites.add('b');
   await sites.enable(a, b);
-  assert.match((await sites.settle(b.operate('disable'))).text('warnings'), /copy of its former primary/);
+  await sites.settle(b.operate('disable'));
+  assert.equal(await copyOf(b), 'cluster');
   await sites.settle(a.vault.close());
   const before = new Map(server.users);
   await clock.advance(200_000);

@@ -72,10 +72,10 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     dr.log.write('info', 'this cluster left its replication set', {
       beside: activeSuccessor?.clusterId ?? '',
     });
+    if (hasLeft) dr.log.write('warn', COPY_TEXT.left);
     return accepted(
       WARNING.disable,
       activeSuccessor === undefined ? undefined : TEXT.twoClusters(clusterLabel(activeSuccessor)),
-      hasLeft ? COPY_TEXT.left : undefined,
       ...(role === 'warm-standby' ? [COPY_TEXT.cluster, ...stepsAfterStandby(applied)] : []),
     );
   });
