@@ -36,6 +36,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
     if (checksSource) await mustHaveStoppedSource(dr);
     let activeSuccessor = successorOf(dr);
     const applied = dr.source.applied() ?? {};
+    const isFencedCopy = role === 'fenced' && dr.copyState.extent() === 'cluster';
     let hasLeft = false;
     const plan: RoleChangePlan = {
       transition: command,
@@ -73,6 +74,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
       beside: activeSuccessor?.clusterId ?? '',
     });
     if (hasLeft) dr.log.write('warn', COPY_TEXT.left);
+    if (isFencedCopy) return accepted(WARNING.disable, COPY_TEXT.cluster);
     return accepted(
       WARNING.disable,
       activeSuccessor === undefined ? undefined : TEXT.twoClusters(clusterLabel(activeSuccessor)),

@@ -21,4 +21,8 @@ test('a copy that is fenced beside its original is shown as a copy, and nothing 
     assert.match(JSON.stringify(advice), /restored copy/);
     assert.doesNotMatch(JSON.stringify(advice), /took over|follow/);
   }
+  spare.keys = a.keys;
+  const detached = await sites.settle(spare.write(`${DR}/primary/disable`, { force: true }));
+  assert.match(JSON.stringify(detached.at('warnings')), /is a copy/);
+  assert.doesNotMatch(JSON.stringify(detached.at('warnings')), /split brain/);
 });
