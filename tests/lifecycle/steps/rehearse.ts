@@ -20,7 +20,7 @@ export const rehearse: Step = {
     const file = join(deployment.folder, clients.newName('snapshot'));
     await random.pick(primary.servers).command('operator', 'raft', 'snapshot', 'save', file);
     const spare = await startSpare(deployment);
-    const copy = await spare.active();
+    const [copy = assert.fail()] = spare.servers;
     await copy.command('operator', 'raft', 'snapshot', 'restore', '-force', file);
     spare.use(primary.keys, primary.token, primary.threshold);
     await spare.unseal(copy);
