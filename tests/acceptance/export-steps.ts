@@ -19,6 +19,18 @@ import type { Site } from './site.ts';
 
 const env = systemEnv();
 
+/** The body of the request that begins an export to `target`, accepting losses. */
+export async function exportRequest(target: TestVault = emptyVault(env)): Promise<object> {
+  const file = await packSnapshot({ ...(await target.archive()), isForeign: true }, undefined);
+  return {
+    target_address: 'https://vault.test:8200',
+    target_snapshot: (await buffer(file.bytes)).toString('base64'),
+    target_keys: target.shares.map(toHex),
+    target_plugins: TARGET_PLUGINS,
+    partial: true,
+  };
+}
+
 export class ExportSteps {
   readonly nonce: string;
   readonly #site: Site;
@@ -39,15 +51,7 @@ export class ExportSteps {
     { keys, threshold }: Pick<Site, 'keys' | 'threshold'> = site,
   ): Promise<ExportSteps> {
     const target = emptyVault(env);
-    const file = await packSnapshot({ ...(await target.archive()), isForeign: true }, undefined);
-    const body = {
-      target_address: 'https://vault.test:8200',
-      target_snapshot: (await buffer(file.bytes)).toString('base64'),
-      target_keys: target.shares.map(toHex),
-      target_plugins: TARGET_PLUGINS,
-      partial: true,
-    };
-    const { nonce } = (await site.must('PUT', 'sys/export', body, { token })).data;
+    const { nonce } = (await site.must('PUT', 'sys/export', await exportRequest(target), { token })).data;
     for (const key of keys.slice(0, threshold))
       await site.must('PUT', 'sys/export/update', { nonce, key }, { token: '' });
     await site.must('PUT', 'sys/export/start', { nonce }, { token });

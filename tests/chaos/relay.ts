@@ -176,12 +176,12 @@ export class Relay {
     this.#server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near));
   }
 
-  /** Opens a relay on a port of 127.0.0.1. It has no target until `forwardTo` is called. */
-  static async open(random: Random): Promise<Relay> {
+  /** Opens a relay on a port of 127.0.0.1, by default a free one. It has no target until `forwardTo` is called. */
+  static async open(random: Random, port = 0): Promise<Relay> {
     const relay = new Relay(random);
     await new Promise<void>((resolve, reject) => {
       relay.#server.once('error', reject);
-      relay.#server.listen(0, '127.0.0.1', resolve);
+      relay.#server.listen(port, '127.0.0.1', resolve);
     });
     const address = relay.#server.address();
     if (address === null || typeof address === 'string') throw new Error('no port was given');

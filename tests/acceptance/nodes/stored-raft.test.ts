@@ -1,5 +1,5 @@
 /**
- * Raft clusters of earlier releases open with all their data (`stored/raft-main.ts` writes the samples). The founding node of
+ * Raft clusters of earlier releases open with all their data (`stored/main.ts` writes the samples). The founding node of
  * 0.2.0 stored no rows of the Merkle index, so the row of the rotated keyring is stale.
  */
 import assert from 'node:assert/strict';
@@ -27,11 +27,13 @@ test('one node of such a cluster with a static seal recovers with peers.json, co
   assert.doesNotMatch(sample.log, REBUILT);
 });
 
-test('a rotated cluster of 0.3.0 opens as it is', async (t) => {
-  const sample = Sample.unpack(t, 'raft-0.3.0-shamir');
-  await assertWhole(sample, await start(sample, ['n1', 'n2', 'n3']));
-  assert.doesNotMatch(sample.log, REBUILT);
-});
+for (const version of ['0.3.0', '0.5.0']) {
+  test(`a rotated cluster of ${version} opens as it is`, async (t) => {
+    const sample = Sample.unpack(t, `raft-${version}-shamir`);
+    await assertWhole(sample, await start(sample, ['n1', 'n2', 'n3']));
+    assert.doesNotMatch(sample.log, REBUILT);
+  });
+}
 
 async function convert(sample: Sample, names: readonly string[]): Promise<void> {
   const nodes = await start(sample, names);

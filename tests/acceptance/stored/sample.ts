@@ -8,17 +8,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { portOwner } from '../../../server/src/process/port-owner.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { ExitWatch } from '../../../tools/cluster/exit-watch.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
+import { needEtcd } from '../../../tools/need.ts';
 import type { Cleanup } from '../site.ts';
+
+/** Starts the plugin of this checkout. The catalog has the checksum of another script, which runs this one. */
+export const PLUGIN_STARTER = 'start-plugin';
+/** `last-run.json` has the addresses and the path of the machine that wrote the sample. */
+const NOT_PACKED = ['LOG*', 'last-run.json', PLUGIN_STARTER];
+
+/** Two of the ports that `freePort` leaves to stored data. */
+const WITNESS = { client: 'http://127.0.0.1:28231', peer: 'http://127.0.0.1:28241' } as const;
+
+type Running = { readonly name: string; readonly server: ChildProcess; readonly watch: ExitWatch };
 
 export class Sample {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'holdfast-stored-'));
   /** What all its servers have logged. */
   log = '';
-  readonly #servers: { readonly server: ChildProcess; readonly watch: ExitWatch }[] = [];
+  #servers: readonly Running[] = [];
+  #witness: Daemon | undefined;
 
   static unpack(t: Cleanup, name: string): Sample {
     const sample = new Sample();
@@ -30,7 +43,28 @@ export class Sample {
   pack(name: string): void {
     // etcd preallocates 128 MB of zeros, which tar leaves out only if they are holes.
     execFileSync('find', [this.folder, '-size', '+10M', '-exec', 'fallocate', '--dig-holes', '{}', ';']);
-    execFileSync('tar', ['czSf', archiveOf(name), '--exclude=LOG*', '-C', this.folder, '.']);
+    const excluded = NOT_PACKED.map((pattern) => `--exclude=${pattern}`);
+    execFileSync('tar', [
+      'czSf',
+      archiveOf(name),
+      '--owner=0',
+      '--group=0',
+      ...excluded,
+      '-C',
+      this.folder,
+      '.',
+    ]);
+  }
+
+  installPlugin(): void {
+    const main = join(ROOT, 'server/src/plugins/testing/plugin-main.ts');
+    const script = `#!/bin/sh\nexec '${process.execPath}' '${main}' secret\n`;
+    writeFileSync(join(this.folder, PLUGIN_STARTER), script, { mode: 0o755 });
+  }
+
+  /** Writes `NAME.hcl` for a node whose cluster port follows `port`. */
+  configure(name: string, port: number, extra = ''): void {
+    writeFileSync(join(this.folder, `${name}.hcl`), `${configOf(name, port)}${extra}`);
   }
 
   json(name: string): AnyJson {
@@ -40,10 +74,11 @@ export class Sample {
   /** Starts the server of `NAME.hcl`, and returns its API address. */
   async start(
     name: string,
-    { program = join(ROOT, 'bin/holdfast'), env }: Omit<Launch, 'prefix'> = {},
+    { program = join(ROOT, 'bin/holdfast'), prefix = [], env }: Launch = {},
   ): Promise<string> {
     const address = await moveApiPort(join(this.folder, `${name}.hcl`));
-    const server = spawn(program, ['server', `-config=${name}.hcl`], {
+    const [command, ...words] = [...prefix, program, 'server', `-config=${name}.hcl`];
+    const server = spawn(command, words, {
       cwd: this.folder,
       env: { ...process.env, AWS_EC2_METADATA_DISABLED: 'true', ...env, HOME: this.folder },
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -51,7 +86,7 @@ export class Sample {
     server.stderr.on('data', (lines) => {
       this.log += lines;
     });
-    this.#servers.push({ server, watch: new ExitWatch(server, name, () => this.log) });
+    this.#servers = [...this.#servers, { name, server, watch: new ExitWatch(server, name, () => this.log) }];
     await until(`${name} answers`, async () => {
       assert.equal(server.exitCode, null, `${name} ended:\n${this.log}`);
       return call(address, 'sys/init').catch(() => undefined);
@@ -59,10 +94,25 @@ export class Sample {
     return address;
   }
 
-  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    await Promise.all(
-      this.#servers.splice(0).map(({ server, watch }) => watch.kill(signal) && once(server, 'exit')),
-    );
+  /** Starts an etcd whose data is part of the sample, and returns its stanza. */
+  async startWitness(): Promise<string> {
+    this.#witness = new Daemon({ after: () => undefined }, [
+      needEtcd(),
+      `--data-dir=${join(this.folder, 'witness')}`,
+      `--listen-client-urls=${WITNESS.client}`,
+      `--advertise-client-urls=${WITNESS.client}`,
+      `--listen-peer-urls=${WITNESS.peer}`,
+    ]);
+    await this.#witness.start(async () => (await fetch(`${WITNESS.client}/health`)).ok);
+    return `witness "etcd" {\n  address = "${WITNESS.client}"\n}\n`;
+  }
+
+  /** Stops all servers and the witness, or `only` one server. */
+  async stop(signal: NodeJS.Signals = 'SIGTERM', only?: string): Promise<void> {
+    const stopped = this.#servers.filter(({ name }) => name === (only ?? name));
+    this.#servers = this.#servers.filter((one) => !stopped.includes(one));
+    await Promise.all(stopped.map(({ server, watch }) => watch.kill(signal) && once(server, 'exit')));
+    if (only === undefined) await this.#witness?.kill();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -88,6 +138,45 @@ export async function call(
   const text = await answer.text();
   assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${text}`);
   return text === '' ? {} : JSON.parse(text);
+}
+
+/** Waits until a DR secondary streams, and has the Merkle root of its primary. */
+export async function follows(primary: string, secondary: string): Promise<void> {
+  let seen: AnyJson;
+  await until(
+    () => `the secondary follows and has the same root: ${JSON.stringify(seen)}`,
+    async () => {
+      const { merkle_root } = await drStatus(primary);
+      seen = await drStatus(secondary);
+      return seen.state === 'stream-wals' && seen.merkle_root === merkle_root;
+    },
+  );
+}
+
+export async function drStatus(address: string): Promise<AnyJson> {
+  return (await call(address, 'sys/replication/dr/status')).data;
+}
+
+/** Returns a token that a DR secondary accepts. */
+export async function operatorToken(primary: string, root: string): Promise<string> {
+  const body = { type: 'batch', policies: ['operator'], ttl: '2h' };
+  return (await call(primary, 'auth/token/create-orphan', root, 'PUT', body)).auth.client_token;
+}
+
+function configOf(name: string, port: number): string {
+  return `storage "raft" {
+  path = "./${name}"
+  node_id = "${name}"
+}
+listener "tcp" {
+  address = "127.0.0.1:${port}"
+  cluster_address = "127.0.0.1:${port + 1}"
+  tls_disable = true
+}
+api_addr = "http://127.0.0.1:${port}"
+cluster_addr = "https://127.0.0.1:${port + 1}"
+disable_mlock = true
+`;
 }
 
 function archiveOf(name: string): string {

@@ -1,26 +1,18 @@
-/**
- * `node raft-main.ts PROGRAM VERSION` writes `raft-VERSION-SEAL.tar.gz` with a release's `holdfast`: three nodes whose first one
- * founded the cluster, then changed secrets and rotated the encryption key.
- */
+/** Writes the sample of three Raft nodes whose first one founded the cluster, then changed secrets and rotated the encryption key. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { until } from '../../../tools/cluster/node.ts';
+import { join } from 'node:path';
+import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { voterCount } from '../../../tools/cluster/raft.ts';
 import { needEtcd } from '../../../tools/need.ts';
 import { staticSeal } from '../site.ts';
-import { call, Sample } from './sample.ts';
+import { call, type Sample } from './sample.ts';
 
-const [program, version] = process.argv.slice(2);
-assert.ok(program && version, 'usage: raft-main.ts PROGRAM VERSION');
-const launch = { program: resolve(program), env: { HOLDFAST_ETCD: needEtcd() } };
-
-for (const seal of ['shamir', 'static']) {
-  await using sample = new Sample();
+export async function writeRaft(sample: Sample, launch: Launch, seal: 'shamir' | 'static'): Promise<void> {
   const stanza = seal === 'static' ? staticSeal() : '';
   const start = (name: string, port: number) => {
-    writeFileSync(join(sample.folder, `${name}.hcl`), `${configOf(name, port)}${stanza}`);
-    return sample.start(name, launch);
+    sample.configure(name, port, stanza);
+    return sample.start(name, { ...launch, env: { HOLDFAST_ETCD: needEtcd() } });
   };
   const [first, ...others] = await Promise.all([
     start('n1', 28_220),
@@ -61,21 +53,4 @@ for (const seal of ['shamir', 'static']) {
   assert.equal((await call(first, 'sys/leader')).is_self, true, 'the first node stayed active');
   await sample.stop();
   writeFileSync(join(sample.folder, 'held.json'), JSON.stringify({ keys, token, secrets }));
-  sample.pack(`raft-${version}-${seal}`);
-}
-
-function configOf(name: string, port: number): string {
-  return `storage "raft" {
-  path = "./${name}"
-  node_id = "${name}"
-}
-listener "tcp" {
-  address = "127.0.0.1:${port}"
-  cluster_address = "127.0.0.1:${port + 1}"
-  tls_disable = true
-}
-api_addr = "http://127.0.0.1:${port}"
-cluster_addr = "https://127.0.0.1:${port + 1}"
-disable_mlock = true
-`;
 }
