@@ -54,7 +54,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
     runBy: ['tools/cluster/production.ts', "deploy('up')"],
   },
   {
-    pattern: /^holdfast operator deploy up -rebuild (-time=\S+ )?deployment\.hcl$/,
+    pattern: /^holdfast operator deploy up -rebuild(( -time=\S+)? deployment\.hcl)?$/,
     why: 'needs the hosts of a deployment',
     runBy: ['tests/production/procedures/backups.ts', 'operator deploy up -rebuild deployment.hcl'],
   },

@@ -126,7 +126,7 @@ const PREPARATIONS: readonly (readonly [RegExp, Step])[] = [
   [/snapshot restore .*vault.snap/, machine.vaultSnapshot],
   [/snapshot restore .*lib\/vault/, machine.vaultStorage],
   [/snapshot restore -status/, machine.restoredFromVault],
-  [/drill (list|verify)/, drill],
+  [/drill (list|verify(?! report))/, drill],
 ];
 
 /** The first row that matches gives the site. Other commands go to the primary. */
@@ -143,7 +143,7 @@ const SITES: readonly (readonly [RegExp, (world: World) => Promise<Site>])[] = [
   [/^operator dr (follow|rejoin|demote)|demote dr_operation_token/, clusters.fenced],
   [/^operator dr (failback|stranded.* -dr-token)/, clusters.rejoined],
   [/^operator dr stranded/, clusters.restored],
-  [/^operator dr (put-back|report)/, clusters.newPrimary],
+  [/^operator dr (put-back|report|drill verify report)/, clusters.newPrimary],
   [/^operator dr grace/, clusters.promoted],
   // Two rows give two worlds, so that the choice is still open when it is shown.
   [/^operator dr lost-rekey$/, clusters.lostRekey],

@@ -82,8 +82,11 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
   );
   await settled(a, b.useKeysOf(a));
   await until('the clusters have compared their Merkle roots', async () => {
-    const { verdict } = await b.drStatus();
-    return verdict.checks.some(({ name, state }: AnyJson) => name === 'equality' && state === 'go');
+    const { verdict, durability_mode } = await b.drStatus();
+    return (
+      durability_mode?.mode === 'semi-sync' &&
+      verdict.checks.some(({ name, state }: AnyJson) => name === 'equality' && state === 'go')
+    );
   });
   await onB(
     'Read the status of a DR secondary. It is replicating when `state` is `stream-wals`.',
