@@ -196,6 +196,78 @@ for (const role of ['secondary', 'former primary'] as const)
     );
   });
 
+const tokenOf = async (site: Site) =>
+  (await site.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+const lives = async (site: Site, token: string) =>
+  (await site.send('update', 'auth/token/lookup', { token })).status === 200;
+const unapplied = async (site: Site) =>
+  (await site.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations');
+
+async function drop(sites: Sites, keeper: Site) {
+  const [set] = await keeper.vault.core.replication.strandedSets();
+  await keeper.vault.core.replication.storeOperationToken('hvs.operator');
+  return sites.settle(keeper.send('delete', `${DR}/secondary/stranded/${set?.id}`, {}, 'hvs.operator'));
+}
+
+test('what a cluster revoked after it left holds back its set, until an operator repeats it or puts it back', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  const token = await tokenOf(a);
+  const accessor = (await a.write('auth/token/lookup', { token })).text('data.accessor');
+  await a.write('sys/policies/acl/app', { policy: 'path "kv/*" { capabilities = ["read"] }' });
+  await sites.part(a, b);
+  await sites.settle(b.operate('disable'));
+  await sites.settle(b.write('auth/token/revoke', { token }));
+  await sites.settle(b.send('delete', 'sys/policies/acl/app'));
+  await sites.settle(b.write('kv/data/test', { data: { v: 1 } }));
+  sites.network.heal(a.address, b.address);
+  await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
+  await sites.enable(a, b);
+  await clock.advance(20_000);
+  assert.deepEqual(await unapplied(a), [
+    `token ${accessor} at auth/token/create`,
+    'policy at sys/policies/acl/app',
+  ]);
+  assert.match((await drop(sites, b)).text('errors'), /a revocation that is not applied.*repeat/);
+  await sites.settle(a.write('auth/token/revoke-accessor', { accessor }));
+  await sites.settle(a.write(await firstSet(a), { paths: ['sys/policies/acl/app'] }));
+  assert.deepEqual(await unapplied(a), []);
+  assert.equal((await drop(sites, b)).status, 204);
+});
+
+for (const role of ['secondary', 'former primary'] as const)
+  test(`of a ${role} that left with lost writes, only what was revoked before that is applied`, async () => {
+    const { sites, a, b, clock } = await Sites.pair();
+    const c = await sites.add('c');
+    await sites.enable(a, c);
+    await a.write('sys/auth/userpass', { type: 'userpass' });
+    const setPassword = (site: Site, password: string) =>
+      sites.settle(site.write('auth/userpass/users/ann', { password }));
+    await setPassword(a, 'first');
+    const [lost, rehearsed] = [await tokenOf(a), await tokenOf(a)];
+    await sites.part(a, c);
+    await sites.settle(a.write('auth/token/revoke', { token: lost }));
+    await setPassword(a, 'second');
+    await sites.inSync(a, b);
+    const left = role === 'secondary' ? b : a;
+    if (left === b) await sites.settle(b.operate('disable'));
+    await sites.settle((left === b ? a : b).vault.close());
+    await sites.settle(c.operate('promote'));
+    if (left === a) {
+      sites.network.heal(a.address, c.address);
+      await sites.until('a is fenced', () => isFenced(a));
+      await sites.settle(a.write(`${DR}/primary/disable`, { force: true }));
+    }
+    await sites.settle(left.write('auth/token/revoke', { token: rehearsed }));
+    await setPassword(left, 'third');
+    await sites.enable(c, left);
+    await clock.advance(20_000);
+    assert.deepEqual([await lives(c, lost), await lives(c, rehearsed)], [false, true]);
+    await sites.settle(c.write('auth/userpass/login/ann', { password: 'second' }));
+    assert.match(String(await unapplied(c)), /^token \S+ at auth\/token\/create$/);
+    const writes = (await c.read(await firstSet(c))).rows('data.writes', 'state', 'path');
+    assert.ok(writes.includes('conflict auth/userpass/users/ann'), 'the later password awaits a decision');
+  });
+
 test("the original repeats none of a rehearsal's revocations when the copy rejoins it", async () => {
   const { sites, a, b, clock } = await Sites.pair();
   const token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
@@ -206,6 +278,7 @@ test("the original repeats none of a rehearsal's revocations when the copy rejoi
   await clock.advance(20_000);
   assert.equal((await spare.vault.core.replication.strandedSets()).length, 1);
   assert.equal((await a.send('update', 'auth/token/lookup', { token })).status, 200);
+  assert.deepEqual(await unapplied(a), []);
 });
 
 for (const [replacesOriginal, branch] of [

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Check } from '@holdfast/api/failover';
 import { unreachableOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
+import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { World } from '../replication/testing/world.ts';
 import { CachingPlugin, mountAcme } from '../testing/backends/caching-plugin.ts';
 import { AcmeDatabase, EXTERNAL_CONNECTION } from '../testing/backends/database-plugin.ts';
@@ -161,6 +162,18 @@ test('lost leases are put back and can be revoked, and lost entries count as pos
   assert.equal((await b.send('list', 'sys/leases/lookup/acme/creds/lost')).status, 404);
   await b.send('delete', 'acme/role');
   assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations'), []);
+});
+
+test("the report of a restore says that a plugin's revocations were not kept", async () => {
+  const { sites, a, clock } = await pair();
+  await a.write('acme/role', { value: 'wide' });
+  const file = fileOf(await sites.settle(snapshotOf(a.vault.core)));
+  await a.send('delete', 'acme/role');
+  const seal = () => assert.fail('a restore in place does not seal');
+  await sites.settle(a.vault.core.replication.restore({ file, force: false, seal }));
+  await clock.advance(5000);
+  const id = (await a.read(`${DR}/reports`)).text('data.all.0.report_id');
+  assert.match((await a.read(`${DR}/reports/${id}`)).text('data.text'), /were kept, except .*plugin/);
 });
 
 test("a database plugin's lost users can be dropped after the put-back, also one whose lease arrived without its name", async () => {

@@ -23,6 +23,7 @@ import type { Entry } from '../../storage/engine/engine.ts';
 import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import { storeFirstUse } from '../link/first-use.ts';
 import { deleteAll } from '../skeleton/rows.ts';
+import type { StrandedSet } from '../skeleton/stranded/set.ts';
 import type { ReplicationDeps } from './deps.ts';
 import { type Author, linksIn } from './fencing/ask-original.ts';
 import type { RoleStore } from './role-store.ts';
@@ -90,12 +91,18 @@ export function deleteCopyNotes(tx: Tx): void {
 }
 
 /**
- * Whether the WAL entries after `fork` are those of a rehearsal, which the cluster that lacks them must not repeat. A primary that
- * has the record is a cluster of the copy itself. What a cluster wrote before it left its replication set was no rehearsal.
+ * Returns where this cluster became a copy, for the stranded set of its WAL entries after `fork`. Undefined if it is none, or if
+ * that is before the fork: a primary that has the record is a cluster of the copy itself.
  */
-export async function isOfRehearsal(tx: ReadTx, fork: number): Promise<boolean> {
-  const record = await getJson<Original>(tx, RECORD_KEY);
-  return record !== undefined && (record.hasLeft ? fork === record.index : fork <= record.index);
+export async function copySince(barrier: BarrierControl, fork: number): Promise<StrandedSet['copy']> {
+  try {
+    const record = await barrier.read((tx) => getJson<Original>(tx, RECORD_KEY));
+    if (record === undefined || record.index < fork) return undefined;
+    return { index: record.index, ...(record.hasLeft && { hasLeft: true }) };
+  } catch {
+    // Damaged data must not keep a cluster from the sync or restore that replaces it. An operator then decides on every write.
+    return barrier.ledger.features().includes(COPY_FEATURE) ? { index: 0, hasLeft: true } : undefined;
+  }
 }
 
 export function copyRefusal(what: string): Refusal {

@@ -15,6 +15,7 @@ import type { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { WalFollower } from '../sync/retention.ts';
 import type { SiteBinaries } from './protocol/heartbeat.ts';
+import type { Unkept } from './restore-notes.ts';
 import type { SafetySettings } from './safety/settings.ts';
 import type { SourceReader } from './source/follower.ts';
 import type { WitnessStore } from './witness/store.ts';
@@ -99,8 +100,11 @@ export type ReplicationDeps = SkeletonDeps & {
   readonly drain?: DrainThenStop;
 };
 
-/** Writes to the restored data what a restore in place does not undo. Returns warnings. No role runs meanwhile. */
-export type Keep = () => Promise<readonly string[]>;
+/** Writes to the restored data what a restore in place does not undo. No role runs meanwhile. */
+export type Keep = () => Promise<{
+  readonly warnings: readonly string[];
+  readonly unkept: readonly Unkept[];
+}>;
 
 /** `point` is the last WAL entry of the restored data. */
 export type KeepOptions = { readonly point: Head; readonly revivesCredentials: boolean };

@@ -19,6 +19,8 @@ export type LocatedStrandedSet = {
   /** The ID of the secondary that holds the set; '' for this cluster. */
   readonly keeper: string;
   readonly rows: StrandedRows;
+  /** Only the WAL entries up to this index count as its writes. See `beforeCopy`. */
+  readonly upTo?: number;
 };
 
 /** The stranded sets that were found, and the reasons why the list may be incomplete. */

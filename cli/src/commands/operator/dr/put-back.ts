@@ -164,7 +164,12 @@ async function list(
       ),
       has('restricts') &&
         'A write that restricts takes access away, but needs a decision. Until it is put back, that access remains.',
-      namesText(data, 'unapplied_revocations', 'Revocations that are not applied'),
+      namesText(
+        data,
+        'unapplied_revocations',
+        'Revocations that are not applied',
+        `\nRepeat here those that are not among the writes, a token's with "${call.program} token revoke -accessor ACCESSOR". To give them up, drop the set with -force.`,
+      ),
       namesText(data, 'sole_keys', 'Keys that exist only in this set'),
       incompleteText(data),
       ...conflictAdvice(writes.filter((write) => write.get('state') === 'conflict')),
@@ -187,9 +192,9 @@ function conflictAdvice(conflicts: readonly TreeMap[]): readonly (string | false
   ];
 }
 
-function namesText(data: TreeMap, field: string, title: string): string | false {
+function namesText(data: TreeMap, field: string, title: string, advice = ''): string | false {
   const names = data.get(field);
-  return isList(names) && names.length > 0 && `${title}: ${names.map(textOf).join(', ')}.`;
+  return isList(names) && names.length > 0 && `${title}: ${names.map(textOf).join(', ')}.${advice}`;
 }
 
 function incompleteText(data: TreeMap): string | false {

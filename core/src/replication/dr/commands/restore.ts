@@ -55,7 +55,13 @@ import { KEY_TEXT } from '../keys/texts.ts';
 import type { ChangeRole, RoleChangePlan } from '../plan.ts';
 import type { RestoreHooks } from '../protection.ts';
 import { lossesWith, type RestoreLosses, storeLosses } from '../restore-losses.ts';
-import { type RestoreOrder, unreportedNote, unresolvedIn, unresolvedText } from '../restore-notes.ts';
+import {
+  type RestoreOrder,
+  type UnreportedRestore,
+  unreportedNote,
+  unresolvedIn,
+  unresolvedText,
+} from '../restore-notes.ts';
 import { COPY_NOTE, putRestoreLink, restoreNote } from '../restores.ts';
 import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
@@ -351,7 +357,7 @@ async function restoreInPlace(
       await reencryptUnderCurrentKey(env, barrier, stagedBarrier, shares);
       await copyOwnEntries(ledger, staged.ledger);
       const time = env.clock.now();
-      const unreported = unreportedNote({
+      const unreported: UnreportedRestore = {
         kind: 'in-place',
         time,
         head,
@@ -359,8 +365,8 @@ async function restoreInPlace(
         replacedIndex: ledger.head().index,
         stranded: missing.id,
         revivesCredentials: options.revivesCredentials,
-      });
-      await putOwn(staged.ledger, [restoreNote(ledger, time), unreported, RESTORED_KEYS]);
+      };
+      await putOwn(staged.ledger, [restoreNote(ledger, time), RESTORED_KEYS]);
       await options.hooks.preserve(stagedBarrier);
       await dr.copyState.keepIn(stagedBarrier, options.replacesOriginal);
       // The snapshot's count of encryptions under its data key is stale, so that key is retired.
@@ -379,8 +385,11 @@ async function restoreInPlace(
         await keepRekeyBackup(barrier, stagedBarrier);
       const link = { ended: ledger.head(), restored: head, resumed: staged.ledger.head() };
       // These writes follow the link, so that a later restore or recovery finds them in the history.
-      notes = (await options.keep?.()) ?? [];
+      const kept = await options.keep?.();
+      notes = kept?.warnings ?? [];
+      const note = unreportedNote({ ...unreported, unkept: kept?.unkept });
       await stagedBarrier.transact((tx) => {
+        tx.put(note.key, note.value);
         putRestoreLink(tx, { ...link, keptTo: staged.ledger.head().index });
         return storeLosses(tx, missing.losses);
       });

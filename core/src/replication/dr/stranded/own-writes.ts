@@ -24,7 +24,7 @@ import type { SyncClient } from '../../sync/client.ts';
 import { compareAt } from '../../sync/compare.ts';
 import { findFork } from '../../sync/fork.ts';
 import { compareHistories } from '../../sync/lineage.ts';
-import { isOfRehearsal } from '../copy-state.ts';
+import { copySince } from '../copy-state.ts';
 
 /** Saves the WAL entries after `fork`. When the fork is unknown it saves those after `assumed`, or else all that are retained. */
 export async function saveStrandedEntries(
@@ -40,14 +40,13 @@ export async function saveStrandedEntries(
   const { ledger } = barrier;
   const { fork, assumed, now: kept, ...origin } = facts;
   const { epoch, index, hash } = ledger.head();
-  // Damaged data must not keep a cluster from the sync or restore that replaces it.
-  const ofCopy = await barrier.read((tx) => isOfRehearsal(tx, fork ?? assumed ?? 0)).catch(() => false);
+  const copy = await copySince(barrier, fork ?? assumed ?? 0);
   const lost: LostWrites = {
     description: {
       id: idOf(ledger.head()),
       kept,
       ...origin,
-      ...(ofCopy && { ofCopy }),
+      ...(copy && { copy }),
       to: index,
       head: { epoch, index, hash },
       epoch: ledger.epochs().at(-1),

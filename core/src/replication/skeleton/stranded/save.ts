@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - One history has one set. It is widened or narrowed for a primary that lacks more of that history, or less.
- * - What was saved first stays: a WAL entry, the replaced value of a key, and the keyring. A sync may have changed each since.
+ * - What was saved first stays: a WAL entry, the replaced value of a key, the keyring, and `copy`. A sync may have changed each.
  * - A set is complete only if it begins right after the fork and has no hole. Otherwise the caller adds each entry that it
  *   replaces.
  */
@@ -37,7 +37,7 @@ export type LostWrites = {
   /** The ID must be the same whenever the same history is lost. */
   readonly description: Pick<
     StrandedSet,
-    'id' | 'kept' | 'setId' | 'to' | 'head' | 'epoch' | 'cause' | 'ofCopy' | 'performanceEpoch'
+    'id' | 'kept' | 'setId' | 'to' | 'head' | 'epoch' | 'cause' | 'copy' | 'performanceEpoch'
   >;
   /** The first WAL index that the primary lacks; an estimate unless `isForkKnown`. */
   readonly from: number;
@@ -77,7 +77,16 @@ export async function saveLostWrites(
   const complete = isForkKnown && from === lost.from && !contents.hasHoles;
   if (contents === before && complete === before.complete) return { set: before, before };
   const { kept, epoch } = before ?? description;
-  const set = { version: STRANDED_VERSION, ...description, ...contents, kept, epoch, from, complete };
+  const set = {
+    version: STRANDED_VERSION,
+    ...description,
+    ...contents,
+    ...(before?.copy && { copy: before.copy }),
+    kept,
+    epoch,
+    from,
+    complete,
+  };
   if (before === undefined && isEmpty(set)) return { set, before: set };
   await barrier.transact(async (tx) => {
     putStrandedSet(tx, set, before === undefined ? await lost.keyring(tx) : undefined);

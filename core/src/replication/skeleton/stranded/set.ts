@@ -46,8 +46,11 @@ export type StrandedSet = {
   readonly hasHoles?: true;
   /** Absent when this cluster began to follow another DR primary, and in all sets of release 0.1.0. */
   readonly cause?: 'restore' | 'performance' | 'damage';
-  /** A copy wrote them in a rehearsal, so no restriction among them is applied by itself. */
-  readonly ofCopy?: true;
+  /**
+   * The cluster became a copy after the WAL entry `index`, so no later restriction is applied by itself. If it `hasLeft` its
+   * replication set, it may have served real clients, and an operator decides on those.
+   */
+  readonly copy?: { readonly index: number; readonly hasLeft?: true };
   /** Only in a quarantined set: the cluster ID of the primary that has yet to verify its data. */
   readonly awaits?: string | undefined;
   /** Only in a set of performance replication, which has just the WAL entries with shared writes: the epoch of its last write. */

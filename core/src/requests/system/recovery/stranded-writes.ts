@@ -10,7 +10,7 @@ import { ownStrandedRows, walEntriesFrom } from '../../../replication/skeleton/s
 import type { StrandedSet } from '../../../replication/skeleton/stranded/set.ts';
 import { listStranded } from '../../../replication/skeleton/stranded/set.ts';
 import type { Core } from '../../kernel/core.ts';
-import { lostChanges } from '../replication/stranded/lost-changes.ts';
+import { beforeCopy, lostChanges } from '../replication/stranded/lost-changes.ts';
 
 /** Receives the plaintext of a write, or undefined for a deletion. */
 export type WriteConsumer = (value: Bytes | undefined, index: number) => void;
@@ -44,10 +44,11 @@ export async function readStranded(
   const { sets, awaitsFormerPrimary, lacksReportedSet } = await core.replication.surveyStranded();
   if (lacksReportedSet) throw new Refusal(503, HOLDER_UNREACHABLE);
   for (const stranded of sets) {
-    // What was revoked in a rehearsal is not revoked in production.
-    if (stranded.set.ofCopy || !isWanted(stranded.set)) continue;
+    if (!isWanted(stranded.set)) continue;
+    // What was revoked on a copy is not revoked on its original.
+    const isOwn = stranded.set.cause === 'restore' && stranded.keeper === '';
     let isPurge = false;
-    await lostChanges(core, stranded, {
+    await lostChanges(core, isOwn ? stranded : beforeCopy(stranded), {
       sees({ ops }) {
         isPurge = isPurgeStep(ops);
       },

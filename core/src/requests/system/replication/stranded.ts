@@ -136,7 +136,7 @@ async function mustBeDispensable(core: Core, set: StrandedSet): Promise<void> {
   ];
   if (held.length > 0)
     throw badRequest(
-      `the stranded set has ${held.join(' and ')}: use "put-back" on the primary first. ${FORCE}`,
+      `the stranded set has ${held.join(' and ')}: use "put-back" on the primary first, and repeat there what it cannot put back. ${FORCE}`,
     );
 }
 

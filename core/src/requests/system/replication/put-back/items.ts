@@ -8,6 +8,7 @@
 import { type Bytes, toHex, utf8 } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import type { Collection } from '../../../../model/logical/lost-writes.ts';
+import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { getJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import { type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
@@ -97,11 +98,11 @@ export class ItemChanges {
   }
 
   /** Returns the items that the lost writes changed. */
-  async items(core: Core, setId: string): Promise<ComparedItems> {
+  async items(core: Core, stranded: LocatedStrandedSet): Promise<ComparedItems> {
     const firsts = [...this.#entries.values()].map(({ first }) => first);
     const early = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.first.value);
     const late = await this.#itemsOf(core, async (key) => this.#entries.get(key)?.last.value);
-    const key = markKey(core, setId, `${this.#name} ${firsts[0]?.was}`);
+    const key = markKey(core, stranded, `${this.#name} ${firsts[0]?.was}`);
     const changedItems = await core.store.read(
       async (tx) =>
         (await getJson<readonly ChangedItem[]>(tx, key)) ??

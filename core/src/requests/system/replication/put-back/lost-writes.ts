@@ -194,7 +194,7 @@ export async function lostWrites(
       related: relatedOf(uuid),
       holders,
       fork: forkOf(stranded),
-      mark: markKey(core, stranded.set.id, draft.id),
+      mark: markKey(core, stranded, draft.id),
       time: time || undefined,
       firstIndex: walPoints.length > 0 ? firstIndex : undefined,
       lastIndex: [...walPoints, ...draft.changes].reduce(
@@ -400,11 +400,11 @@ class CollectionChanges {
     }
   }
 
-  async items(core: Core, { set }: LocatedStrandedSet): Promise<readonly LostItem[]> {
+  async items(core: Core, stranded: LocatedStrandedSet): Promise<readonly LostItem[]> {
     const all: (readonly LostItem[])[] = [];
     for (const kinds of this.#entries.values()) {
       const compared: ComparedItems[] = [];
-      for (const changes of kinds.values()) compared.push(await changes.items(core, set.id));
+      for (const changes of kinds.values()) compared.push(await changes.items(core, stranded));
       // Putting back one kind, such as a tune, rewrites the entry that the others are compared with.
       const remember: LostItem['remember'] = async (tx) => {
         for (const kind of compared) await kind.remember(tx);

@@ -41,7 +41,7 @@ import { type Core, tokenDeps } from '../../../kernel/core.ts';
 const TOKENS =
   'Tokens, token renewals and cubbyholes cannot be put back, because the token may have been revoked since. Clients must log in again.';
 const REVOCATIONS =
-  'These tokens were revoked or ran out. A rejoin repeats the revocations by itself, except those of a rehearsal.';
+  'These tokens were revoked or ran out. A rejoin repeats the revocations by itself, except those that a copy made.';
 const UNDONE_REVOCATIONS =
   'These tokens were revoked or ran out. They stay so, unless a restore had -revive-credentials: then revoke those that must not work.';
 

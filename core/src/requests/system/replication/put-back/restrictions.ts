@@ -121,7 +121,7 @@ async function findCredentials(
     // A restore is often used to undo a mistaken disable, which must not empty that mount again.
     if (index >= (disabled.get(owner.mount.uuid) ?? Number.POSITIVE_INFINITY)) continue;
     const find = owner.backend?.revived;
-    const mark = markKey(core, stranded.set.id, keyOfOwner(owner, key));
+    const mark = markKey(core, stranded, keyOfOwner(owner, key));
     await recordFinding(core, findings, change, async (tx) => {
       const revived = await (find
         ? revivedInMount(core, tx, change, find)
@@ -233,7 +233,7 @@ function asRestriction(core: Core, write: LostWrite): LostRestriction {
 async function restrictionsOf(
   core: Core,
   tx: Tx,
-  { set }: LocatedStrandedSet,
+  stranded: LocatedStrandedSet,
   write: LostWrite,
 ): Promise<readonly Found[]> {
   const { id, path, how, owner, changes } = write;
@@ -242,7 +242,7 @@ async function restrictionsOf(
   // Release 0.1.0 marks a revocation by its storage key.
   if (
     changes.length === 1 &&
-    (await hasMark(tx, markKey(core, set.id, keyOfOwner(owner, changes[0]?.key ?? ''))))
+    (await hasMark(tx, markKey(core, stranded, keyOfOwner(owner, changes[0]?.key ?? ''))))
   )
     return [];
   const found: Found[] = [];
@@ -252,7 +252,7 @@ async function restrictionsOf(
     isCredential = false,
     narrow,
   } of await plan.restrictions()) {
-    const mark = markKey(core, set.id, `${id} ${kind}`);
+    const mark = markKey(core, stranded, `${id} ${kind}`);
     if (await hasMark(tx, mark)) continue;
     const whole = narrow === 'whole' && plan.state === 'ready' ? plan.apply : undefined;
     found.push({

@@ -12,6 +12,7 @@ import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import { createScope, withDeadline } from '../../../../base/scope.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import type { Keep, KeepOptions } from '../../../../replication/dr/deps.ts';
+import type { Unkept } from '../../../../replication/dr/restore-notes.ts';
 import { storeFirstUse } from '../../../../replication/link/first-use.ts';
 import type { BarrierControl } from '../../../../storage/barrier/barrier.ts';
 import { isSetReadOnly, READ_ONLY_KEY } from '../../../../storage/barrier/set-keys.ts';
@@ -24,7 +25,7 @@ import { differingKeys } from './differences.ts';
 import { keepInMounts, mountsWithRules } from './mounts.ts';
 import { keepOversight } from './oversight.ts';
 import type { Restoring } from './restoring.ts';
-import { keepRevocations } from './revocations.ts';
+import { keepNarrowedSets, keepRevocations } from './revocations.ts';
 
 /** A backup destination that does not respond delays a restore only this long. */
 const HISTORY_MS_MAX = 30_000;
@@ -51,11 +52,16 @@ export async function prepareKeeping(
   const readHistory = historyReader(core, point, past, mounts);
   const earlier = await readHistory();
   const warnings = new Set<string>();
+  const unkept = new Set<Unkept>();
+  const warn: Restoring['warn'] = (text, place) => {
+    warnings.add(text);
+    if (place !== undefined) unkept.add(place);
+  };
   const lostRevocations = revivesCredentials
     ? undefined
     : await readLostRevocations(core, point, past, mounts).catch((error: unknown) => {
         if (!(error instanceof Refusal || error instanceof Fault)) throw error;
-        warnings.add(STRANDED_UNREAD);
+        warn(STRANDED_UNREAD, 'stranded-set');
         return undefined;
       });
   return async () => {
@@ -69,12 +75,13 @@ export async function prepareKeeping(
       lostRevocations,
       revives: revivesCredentials,
       pace,
-      warn: (text) => void warnings.add(text),
+      warn,
     };
     // A performance secondary serves the restored shared data until it has compared it with its primary's.
     const isReadOnly = await restored.read(isSetReadOnly);
     if (isReadOnly) await restored.transact(async (tx) => tx.delete(READ_ONLY_KEY));
     await keepOversight(restoring);
+    await keepNarrowedSets(restoring);
     const before = restored.ledger.head().index;
     try {
       if (!revivesCredentials) await keepRevocations(restoring);
@@ -87,7 +94,7 @@ export async function prepareKeeping(
       );
     }
     if (isReadOnly) await restored.transact(async (tx) => restored.followSet(tx));
-    return [...warnings, ...(revivesCredentials ? [REVIVED] : [])];
+    return { warnings: [...warnings, ...(revivesCredentials ? [REVIVED] : [])], unkept: [...unkept] };
   };
 }
 

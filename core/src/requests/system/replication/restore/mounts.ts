@@ -83,6 +83,7 @@ export async function keepInMounts(restoring: Restoring, restored: readonly Moun
     if (past.plugin && pair.now && pair.differing.size > 0)
       warn(
         `Only the plugin at ${mountRequestPath(past)} can read its data, which went back entirely. Repeat its later revocations.`,
+        'plugin',
       );
     const writes = restoring.history?.writesTo(past) ?? (await netWrites(restoring, pair));
     await keepKeys(restoring, pair, writes);

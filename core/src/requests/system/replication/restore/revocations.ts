@@ -33,6 +33,7 @@ import type { Tx } from '../../../../storage/barrier/store.ts';
 import { DamagedEntry, type Op } from '../../../../storage/ledger/ledger.ts';
 import { encodeRecord } from '../../../../storage/ledger/wal/record.ts';
 import { tokenDeps } from '../../../kernel/core.ts';
+import { NARROWED, REVIVED } from '../stranded/marks.ts';
 import { applyRestrictions } from '../stranded/narrow.ts';
 import { type Restoring, writeEach } from './restoring.ts';
 
@@ -55,6 +56,16 @@ export async function keepRevocations(restoring: Restoring): Promise<void> {
   if (failed[0] !== undefined) throw badRequest(`${failed[0].path}: ${failed[0].reason}`);
   const tokens = differing.filter((key) => key.startsWith(TOKEN_PREFIX));
   await writeEach(restoring, tokens, (tx, key) => shortenToken(tx, live, key));
+}
+
+/** A stranded set that was applied after the restore point is not applied again. */
+export async function keepNarrowedSets(restoring: Restoring): Promise<void> {
+  const { live, differing, revives } = restoring;
+  const keys = differing.filter((key) => Object.values(NARROWED).some((prefix) => key.startsWith(prefix)));
+  await writeEach(restoring, keys, async (tx, key) => {
+    const mark = await live.get(key);
+    if (mark !== undefined) tx.put(key, revives ? REVIVED : mark);
+  });
 }
 
 async function revokingOps(restoring: Restoring): Promise<readonly Op[]> {

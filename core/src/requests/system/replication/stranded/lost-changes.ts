@@ -110,6 +110,12 @@ export function keyOfOwner(owner: KeyOwner | undefined, key: string): string {
   return storedKey(owner?.mount.namespace, (owner?.prefix ?? '') + key);
 }
 
+/** Returns the part of a set that was written before its cluster became a copy. */
+export function beforeCopy(stranded: LocatedStrandedSet): LocatedStrandedSet {
+  const { copy } = stranded.set;
+  return copy === undefined ? stranded : { ...stranded, upTo: copy.index };
+}
+
 /**
  * Returns the folded changes. Throws Refusal 503 if the cluster that holds the set fails meanwhile, or 413 if they do not fit in
  * memory.
@@ -208,7 +214,7 @@ function writesIn({ ops }: LogRecord): LogRecord['ops'] {
 
 async function folded(
   core: Core,
-  { set, rows }: LocatedStrandedSet,
+  { set, rows, upTo }: LocatedStrandedSet,
   { wants, sees, each, meets, lostMounts = [], recovered = [] }: FoldOptions,
 ): Promise<Iterable<LostChange>> {
   const keyring = await keyringIn(rows, set);
@@ -277,6 +283,7 @@ async function folded(
       );
   };
   for await (const record of walEntriesIn(rows, set)) {
+    if (record.index > (upTo ?? Infinity)) break;
     sees?.(record);
     isPurge = isPurgeStep(record.ops);
     for (const uuid of removedBy(record.ops)) disabled.add(uuid);
@@ -286,6 +293,8 @@ async function folded(
     for (const op of writesIn(record))
       await foldOperation(op, op.was === undefined ? '' : toHex(op.was), record);
   }
+  // A replaced entry has no index, and may be of any time.
+  if (upTo !== undefined) return changes.values();
   const followsSet = core.replication.performance.mode() === 'secondary';
   for await (const entry of replacedIn(rows, set)) {
     // Shared entries on a performance secondary came from its primary, so they are not lost writes of this cluster.

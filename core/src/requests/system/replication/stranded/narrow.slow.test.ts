@@ -244,6 +244,35 @@ test('a restore to before the rejoin is not undone by the set', async () => {
   assert.equal((await b.read('sys/policies/acl/app')).status, 200);
 });
 
+for (const where of ['the new primary', 'the former primary after a failback'])
+  test(`credentials that a restore on ${where} revives are neither revoked again nor reported`, async () => {
+    const sites = new Regions();
+    const { a, b, clock } = await Sites.pair({}, sites);
+    const token = await tokenOf(a);
+    await sites.inSync(a, b);
+    const site = where === 'the new primary' ? b : a;
+    const early = await sites.settle(snapshotOf(site.vault.core));
+    await sites.part(a, b);
+    await a.write('auth/token/revoke', { token });
+    await a.write('kv/data/db', { data: { v: 1 } });
+    await b.operate('promote');
+    await rejoin(sites, b, a);
+    assert.equal(await lives(b, token), false);
+    if (site === a) {
+      await sites.settle(b.write(`${DR}/primary/demote`));
+      await sites.settle(a.operate('promote'));
+      await sites.rejoin(a, b);
+    }
+    for (const revives of [true, false]) {
+      await restore(sites, site, early, false, revives);
+      await sites.inSync(site, site === a ? b : a);
+      await clock.advance(2000);
+      const sets = (await site.read(`${DR}/put-back`)).at('data.sets') as readonly Json[];
+      assert.deepEqual(sets.find(({ cause }) => cause === undefined)?.['unapplied_revocations'], []);
+      assert.equal(await lives(site, token), true);
+    }
+  });
+
 test('the revocation of a prefix that the former primary had not finished is finished here', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   const tokens: string[] = [];

@@ -26,18 +26,15 @@ export type Narrowed = {
   readonly logins: number;
 };
 
-/** Applies what only narrows access, and what `only` accepts. Throws Refusal if the set cannot be read. */
+/** Applies what only narrows access. Throws Refusal if the set cannot be read. */
 export async function applyRestrictions(
   core: Core,
   stranded: LocatedStrandedSet,
-  only: (finding: Finding) => boolean = () => true,
   signal?: Signal,
 ): Promise<Narrowed> {
   const { noted, grants } = await restrictionsIn(core, stranded, await mountWrites(core, stranded, []));
   const needed = await policiesOfWaiting(core, noted);
-  const chosen = noted.filter(
-    (finding) => finding.narrows && !deletesOneOf(needed, finding) && only(finding),
-  );
+  const chosen = noted.filter((finding) => finding.narrows && !deletesOneOf(needed, finding));
   // The logins are identified by comparing the credentials, so they go first. The second pass gets those made meanwhile.
   const revokeLogins = await revivedLogins(core, grants, chosen);
   const early = await revokeLogins();

@@ -25,9 +25,9 @@ import type { Core } from '../../../kernel/core.ts';
 import { lostWrites, type MountWrites, mountWrites } from '../put-back/lost-writes.ts';
 import { type LostWrite, planOf, type WritePlan } from '../put-back/plan.ts';
 import { KEYS } from '../put-back/prerequisites.ts';
-import { restrictionsIn } from '../put-back/restrictions.ts';
-import { type LostOp, lostChanges, viewOfOwner } from './lost-changes.ts';
-import { hasMark, putMark } from './marks.ts';
+import { type Finding, restrictionsIn } from '../put-back/restrictions.ts';
+import { beforeCopy, type LostOp, lostChanges, viewOfOwner } from './lost-changes.ts';
+import { narrowedKey, putMark, REVIVED } from './marks.ts';
 import { applyRestrictions, type Narrowed } from './narrow.ts';
 
 /** A set with its review, or with the reason why it has none. */
@@ -43,8 +43,6 @@ type State = {
   isKnown: boolean;
 };
 
-/** The sets that this cluster has applied. Unlike a review, this survives a restore, which decides for itself what stays revoked. */
-const NARROWED_PREFIX = 'own/replication/narrowed-sets/';
 const POLL_MS = 500;
 /** The pause before the job returns to a set that has a revocation left, and to one that it could not read. */
 const REPEAT_MS = 60_000;
@@ -157,29 +155,30 @@ async function reviewSet(
 ): Promise<Review> {
   const { set } = stranded;
   // A restore has decided for itself what stays revoked, and the entries that a repair replaced are no writes of clients.
-  // A rehearsal's revocations are not meant for the original.
-  const isOfRejoin = !set.ofCopy && (set.cause === undefined || set.cause === 'performance');
-  const note = `${NARROWED_PREFIX}${set.id}/${set.from}`;
-  const isNew = last === undefined && !(await core.store.read((tx) => hasMark(tx, note)));
-  const narrows = isOfRejoin && (isNew || last?.hasFailures);
-  const narrowed = narrows ? await applyRestrictions(core, stranded, undefined, signal) : undefined;
+  const isOfRejoin = set.cause === undefined || set.cause === 'performance';
+  const mark = await core.store.read((tx) => tx.get(narrowedKey(set)));
+  const narrows = isOfRejoin && ((last === undefined && mark === undefined) || last?.hasFailures);
+  const narrowed = narrows ? await applyRestrictions(core, beforeCopy(stranded), signal) : undefined;
   if (narrowed !== undefined) report(core, set, narrowed);
-  if (narrowed?.failed.length === 0) await core.store.transact(async (tx) => putMark(tx, note));
   const mounts = await mountWrites(core, stranded);
   const { noted } = await restrictionsIn(core, stranded, mounts);
-  const revocations = [
-    ...noted
-      .filter(
-        ({ isCredential, narrows, closedMount, action }) =>
-          isCredential ||
-          (narrows && narrowed?.failed.length) ||
-          (closedMount?.table === 'auth' && action === 'delete'),
-      )
-      .map(({ kind, path }) => `${kind} at ${path}`),
-    ...(await pluginsWithLostWrites(core, stranded)).map(
+  const hasLeft = set.copy?.hasLeft === true;
+  const hasFailures = (narrowed?.failed.length ?? 0) > 0;
+  const isDue = ({ isCredential, narrows, closedMount, action }: Finding) =>
+    narrows
+      ? hasLeft || hasFailures || (isCredential && !sameValue(mark, REVIVED))
+      : isCredential || (closedMount?.table === 'auth' && action === 'delete');
+  const revocationsIn = async (part: LocatedStrandedSet, findings: readonly Finding[]) => [
+    ...findings.filter(isDue).map(describe),
+    ...(await pluginsWithLostWrites(core, part)).map(
       (path) => `any among the writes of the plugin at ${path}`,
     ),
   ];
+  const all = await revocationsIn(stranded, noted);
+  // What a restored copy has revoked in its rehearsal is not meant for the original.
+  const due = hasLeft ? stranded : beforeCopy(stranded);
+  const revocations =
+    due === stranded ? all : await revocationsIn(due, (await restrictionsIn(core, due)).noted);
   const { keys, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
     if (!(error instanceof Refusal) || error.status !== 413) throw error;
     return { keys: ['any among more writes than can be compared at once'], hasMore: true };
@@ -187,15 +186,21 @@ async function reviewSet(
   const review = {
     keys: keys.slice(0, NAMED_MAX),
     revocations: isOfRejoin ? revocations.slice(0, NAMED_MAX) : [],
-    hasFailures: (narrowed?.failed.length ?? 0) > 0,
+    hasFailures,
     isEmpty:
-      set.complete &&
-      !hasMore &&
-      noted.length + revocations.length === 0 &&
-      !(await underliesAnother(core, set)),
+      set.complete && !hasMore && noted.length + all.length === 0 && !(await underliesAnother(core, set)),
   };
-  if (!sameJson(review, last)) await core.store.transact(async (tx) => putReview(tx, set, review));
+  if (!sameJson(review, last))
+    await core.store.transact(async (tx) => {
+      putReview(tx, set, review);
+      if (narrowed !== undefined && !hasFailures) putMark(tx, narrowedKey(set));
+    });
   return review;
+}
+
+/** What is no write cannot be put back, so an operator needs its accessor or ID to repeat it. */
+function describe({ kind, name, path, source }: Finding): string {
+  return 'changes' in source ? `${kind} at ${path}` : `${kind} ${name} at ${path}`;
 }
 
 function report({ env, replication }: Core, set: StrandedSet, { applied, failed, logins }: Narrowed): void {
