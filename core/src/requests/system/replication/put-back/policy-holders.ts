@@ -62,13 +62,13 @@ export class PolicyHolders {
     const own = this.#all.find(({ namespace }) => namespaceId(namespace) === namespaceId(tx.namespace));
     for (const holders of this.#all) {
       const there = inNamespace(tx, holders.namespace);
-      const met = holders.pairs.flatMap(([left, right]) =>
-        own?.foreign.has(name)
-          ? [...left, ...right]
-          : holders === own
-            ? [...(left.has(name) ? right : []), ...(right.has(name) ? left : [])]
-            : [],
-      );
+      // Members from other namespaces come from the ancestors.
+      const mayBeMember =
+        own?.foreign.has(name) && namespacePath(tx.namespace).startsWith(namespacePath(holders.namespace));
+      const met = holders.pairs.flatMap(([left, right]) => {
+        if (holders === own) return [...(left.has(name) ? right : []), ...(right.has(name) ? left : [])];
+        return mayBeMember ? [...left, ...right] : [];
+      });
       for (const other of new Set([...met, ...holders.foreign])) {
         if (holders === own && other === name) continue;
         const rules = await this.#rulesOf(there, (await getPolicy(there, other))?.text);
