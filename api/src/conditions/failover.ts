@@ -173,6 +173,12 @@ export const FAILOVER_CONDITIONS = {
     risk: ACCESS,
     next: commandStep('put-back', 'List them, and put back those that must hold.', '-id={id}'),
     section: 'revoked-credentials-are-valid-again',
+    variants: {
+      older: {
+        text: 'Revoked credentials that are valid again on a primary of 0.5.0 or earlier: {count}.',
+        next: 'With the CLI of that version, list them with the subcommand "revived", and revoke by ID those that must not work.',
+      },
+    },
     alerts: page('CredentialsRevived', '5m', {
       expr: 'vault_replication_dr_revived_credentials > 0',
       summary: '{{ $value }} revoked credentials are valid again on {node}: {status}',

@@ -131,7 +131,7 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
       cause: string;
       kept_by: string;
       complete: boolean;
-      unapplied_revocations: string[] | null;
+      unapplied_revocations?: string[] | null;
     }[];
     unreachable: unknown[];
     awaits_former_primary: boolean;
@@ -157,12 +157,21 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   const sets = (await Promise.all(compared)).flat();
   const lacksSets =
     listed.unreachable?.length || listed.awaits_former_primary || sets.length < listed.sets.length;
+  const hasAllSets = sets.length > 0 && !lacksSets;
+  if (listed.sets.some((set) => set.unapplied_revocations === undefined)) {
+    // A primary of 0.5.0 or earlier. After a restore, the rows that need an ID are the items that it was meant to bring back.
+    type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
+    const { complete = false, credentials = [] } = (await read<Revived>(`${DR}/revived`)) ?? {};
+    const hasFailover = listed.sets.some(({ cause }) => cause !== 'restore');
+    const revived = credentials.filter((one) => hasFailover || !(one.needs_id ?? one.changed_since)).length;
+    return { isComplete: complete && hasAllSets, sets, revived };
+  }
   // A restore has decided what stays revoked, and its set is incomplete whenever it reaches across an earlier restore.
   const isKnown = listed.sets.every(
     (set) =>
       set.cause === 'restore' || (set.unapplied_revocations && (set.complete || set.cause === 'damage')),
   );
-  return { isComplete: isKnown && sets.length > 0 && !lacksSets, sets };
+  return { isComplete: isKnown && hasAllSets, sets };
 }
 
 async function readTopology(read: Read) {

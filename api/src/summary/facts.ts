@@ -35,6 +35,8 @@ export type StrandedWork = {
 export type LostWork = {
   readonly isComplete: boolean;
   readonly sets: readonly StrandedWork[];
+  /** The revived credentials of a primary of 0.5.0 or earlier, which does not count them by set. */
+  readonly revived?: number;
 };
 
 /** An absent field could not be read, or was not needed. */

@@ -132,9 +132,10 @@ function protectionProblems(site: Site): readonly Occurrence[] {
  * Returns the problems of lost writes. Revived credentials come first, because they grant access. Writes that a restore undid
  * were unwanted, so putting them back is never advised.
  */
-function lostProblems(site: Site, { sets }: LostWork): readonly Occurrence[] {
+function lostProblems(site: Site, { sets, revived = 0 }: LostWork): readonly Occurrence[] {
   const failoverSets = sets.filter(({ isOfRestore }) => !isOfRestore);
   return [
+    occurrenceOf('revived', { site, variant: 'older', values: { count: revived } }),
     ...failoverSets.map(({ id, revocations: count }) =>
       occurrenceOf('revived', { site, values: { id, count } }),
     ),

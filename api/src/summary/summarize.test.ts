@@ -449,6 +449,28 @@ test('an incomplete set is expected of a restore, and leaves the loss of a failo
   assert.doesNotMatch(problems[0]?.next.text ?? '', /token/);
 });
 
+test('a primary of 0.5.0 is asked for its revived credentials', async () => {
+  const summaryWith = async (cause: string, credentials: readonly object[] | undefined) => {
+    const responses: Readonly<Record<string, object | undefined>> = {
+      'sys/replication/dr/put-back': { sets: [{ id: 's', cause, complete: true }] },
+      'sys/replication/dr/put-back/s': { writes: [] },
+      'sys/replication/dr/revived': credentials && { complete: true, credentials },
+    };
+    return summarize({ ...STRANDED, lost: await readLostWork((async (path) => responses[path]) as Read) });
+  };
+  for (const cause of ['failover', 'restore']) {
+    const { health, problems, notes } = await summaryWith(cause, [{ needs_id: false }]);
+    assert.deepEqual([health, problems[0]?.code], ['critical', 'revived']);
+    assert.equal(problems[0]?.next.command, undefined);
+    assert.doesNotMatch(notes.join(), /can be dropped/);
+    assert.equal((await summaryWith(cause, [])).health, 'ok');
+    assert.equal((await summaryWith(cause, undefined)).health, 'unknown');
+  }
+  // After a restore, these rows are the items that it was meant to bring back.
+  assert.equal((await summaryWith('restore', [{ needs_id: true }])).health, 'ok');
+  assert.equal((await summaryWith('failover', [{ needs_id: true }])).health, 'critical');
+});
+
 test('the summary names a fallback to asynchronous replication', () => {
   const durability_mode = { mode: 'async', summary: 'asynchronous since then' } as const;
   const protection = { protected: false, known: 1, connected: 1 };

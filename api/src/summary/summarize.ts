@@ -225,7 +225,7 @@ function notesOf(primary: Site, { lost }: Facts): readonly string[] {
     ({ id, keeper, isOfRestore, ready, undecided, revocations }) => {
       const set = `stranded set ${id} on ${keeper || clusterLabel(primary)}`;
       if (isOfRestore) return [`The ${set} keeps the writes that a restore undid.`];
-      const advice = lost?.isComplete && revocations === 0 ? ' It can be dropped.' : '';
+      const advice = lost?.isComplete && revocations === 0 && !lost.revived ? ' It can be dropped.' : '';
       return ready + undecided === 0 ? [`Nothing is left to put back from the ${set}.${advice}`] : [];
     },
   );
