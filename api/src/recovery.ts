@@ -70,6 +70,8 @@ export type Recovery = {
   readonly dry_run: boolean;
   /** This field, `regains` and `left_out` with their counts are absent before 0.4.0. */
   readonly missing_only?: boolean;
+  /** Absent before 0.6.0. */
+  readonly revive_credentials?: boolean;
   readonly state: 'running' | 'done' | 'failed';
   readonly error: string;
   /** Items, and storage entries of whole mounts. `total` is 0 until a dry run has counted them. */

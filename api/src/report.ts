@@ -55,6 +55,6 @@ export type StoredReport = ReportEntry & Partial<SignedReport> & { readonly text
 export type ReportList = {
   /** The role changes of this cluster, newest first. */
   readonly reports: readonly Report[];
-  /** Every report of the replication set, newest first. */
-  readonly all: readonly ReportEntry[];
+  /** Every report of the replication set, newest first. Absent before 0.6.0. */
+  readonly all?: readonly ReportEntry[];
 };

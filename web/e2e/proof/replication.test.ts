@@ -445,6 +445,7 @@ describe('replication', () => {
     await a.see('Make frankfurt a second live cluster?');
     await a.see(/ is the active primary of this replication set\./);
     await a.see(/Writes that exist only on frankfurt stay on frankfurt\./);
+    await a.see(/frankfurt then serves as a copy/);
     const token = a.dialog.getByLabel('Token', { exact: true });
     if ((await token.count()) > 0) await token.fill(pair.a.rootToken);
     await a.dialog.getByLabel(/^Type "/).fill('frankfurt');

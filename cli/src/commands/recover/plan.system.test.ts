@@ -6,7 +6,7 @@ import { fakeServer } from '../../testing/fake-server.ts';
 import { pretendedHost } from '../../testing/pretended-host.ts';
 
 const NONE = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
-/** A recovery response as release 0.3.0 sends it. */
+/** A recovery response with the fields of release 0.3.0. */
 const RELEASED = {
   id: 'p',
   path: 'team/',
@@ -23,13 +23,17 @@ const REGAINS = {
 const ok = (data: object) => ({ status: 200, body: JSON.stringify({ data }) });
 
 /** `before` is what stderr had when the server was asked to write; undefined if it never was. */
-async function recover(args: readonly string[], more: Partial<Recovery>, deleted: readonly object[] = []) {
+async function recover(
+  args: readonly string[],
+  more: { readonly [field in keyof Recovery]?: Recovery[field] | undefined },
+  deleted: readonly object[] = [],
+) {
   await using server = await fakeServer();
   const host = pretendedHost({
     env: { VAULT_ADDR: server.address, VAULT_CLI_NO_COLOR: '1' },
     ...(!args.includes('-non-interactive') && { typed: 'yes', person: true }),
   });
-  const answer = { ...RELEASED, ...more };
+  const answer = { ...RELEASED, revive_credentials: false, ...more };
   let before: string | undefined;
   const write = () => {
     before = host.err();
@@ -69,6 +73,21 @@ test('a folder is overwritten, and its logins revived, only with the flags for t
   assert.equal((await recover(['-overwrite', '-missing-only'], {})).code, 1);
   const { out } = await recover([], {});
   assert.match(out, /\nSuccess! Recovered team\/: 0 created, 1 updated\.\n$/);
+});
+
+test('a server of 0.5.0, which overwrites by default, does so only with -overwrite', async () => {
+  const older = { missing_only: false, revive_credentials: undefined };
+  for (const path of ['team/', 'team']) {
+    const { code, before, err } = await recover(['-yes'], { ...older, path });
+    assert.deepEqual([code, before], [2, undefined]);
+    assert.match(err, /-missing-only.*-overwrite/s);
+  }
+  const codes = [
+    await recover(['-yes', '-overwrite'], older),
+    await recover(['-yes', '-missing-only'], { ...older, missing_only: true }),
+    await recover(['-yes'], { ...older, counts: { ...NONE, create: 1 } }),
+  ].map(({ code }) => code);
+  assert.deepEqual(codes, [0, 0, 0]);
 });
 
 test('what regains access is named first, once, and before anything is written', async () => {

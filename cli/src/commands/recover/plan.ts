@@ -2,6 +2,7 @@
  * Recovers items from a loaded snapshot through sys/recovery. It first gets a plan from a dry run, and warns of the credentials
  * and permissions that would regain access. After any confirmation that is required, it runs that plan.
  */
+import { overwritesByDefault } from '@holdfast/api/conditions/released';
 import type { Deletion, Recovery } from '@holdfast/api/recovery';
 import {
   createdNamespaces,
@@ -89,6 +90,11 @@ async function dryRun(
     throw new Failure(
       2,
       'Nothing was recovered: the server does not support -missing-only. Upgrade it, or recover single items.',
+    );
+  if (!request.overwrite && overwritesByDefault(plan))
+    throw new Failure(
+      2,
+      'Nothing was recovered: the active node runs 0.5.0 or earlier, and would overwrite changed items. Add -missing-only to keep them, or -overwrite to set them back.',
     );
   return plan;
 }

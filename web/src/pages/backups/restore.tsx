@@ -1,5 +1,6 @@
 /** A restore in two steps: a dry run shows which point in time the files reach, then the user confirms with the cluster's name. */
 import type { BackupRestored, BackupRow } from '@holdfast/api/backup';
+import { OLDER_RESTORE_TEXT } from '@holdfast/api/conditions/released';
 import { sysBackupFiles, sysBackupRestore } from '@holdfast/api/endpoints/sys-backup';
 import { typedTime } from '@holdfast/api/typed-time';
 import { useState } from 'react';
@@ -16,6 +17,7 @@ import { FormFields } from '../../forms/form-fields.tsx';
 import { initialInput, valuesToSend } from '../../forms/model.ts';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { serverNow } from '../../session/server-clock.ts';
+import { useIsBeforeCopies } from '../dr/use-reports.ts';
 import { RoleButton } from '../replication/role-button.tsx';
 import { backupFields } from './fields.ts';
 import { INVALID_TIME, timeHelp } from './typed-time.ts';
@@ -175,6 +177,7 @@ function ConfirmRestore({
   const [running, setRunning] = useState(false);
   const progress = useBackups(running).data?.restoring;
   const moment = utcText(plan.restored_to);
+  const isOlder = useIsBeforeCopies();
   const restore = async (): Promise<void> => {
     setRunning(true);
     // There may be a newer backup by now, so the request names the time that the plan showed.
@@ -212,9 +215,10 @@ function ConfirmRestore({
         >
           <p>
             All later writes are undone, also on DR secondaries. Tokens created later stop working.
-            Credentials that were revoked later {fields['revive_credentials'] ? 'work again' : 'stay revoked'}
-            .
+            {isOlder === false &&
+              ` Credentials that were revoked later ${fields['revive_credentials'] ? 'work again' : 'stay revoked'}.`}
           </p>
+          {isOlder && <Notice tone="warning">{OLDER_RESTORE_TEXT}</Notice>}
           {fields['force'] === true && <p>{SHARES_REPLACED}</p>}
           {running && (
             <Progress

@@ -1,5 +1,6 @@
 /** The reports of the replication set: of its role changes, restores, rebuilds and drills. */
 
+import { reportEntries } from '@holdfast/api/conditions/released';
 import { sysReplicationDrReport } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Report, ReportStep } from '@holdfast/api/failover';
 import type { ReportEntry, StoredReport } from '@holdfast/api/report';
@@ -31,10 +32,10 @@ const TONES: Readonly<Record<ReportEntry['state'], Tone>> = {
 export default function Reports() {
   const [search] = useSearchParams();
   const { data, error, loading } = useReports(2_000);
-  const { reports = [], all = [] } = data ?? {};
+  const [reports, all] = data ? [data.reports, reportEntries(data)] : [[], []];
   const requestedId = search.get('id');
   const shown = reports.find(({ id }) => requestedId === null || String(id) === requestedId);
-  const stored = all.find(({ report_id }) => report_id === requestedId);
+  const stored = shown ? undefined : all.find(({ report_id }) => report_id === requestedId);
   const isCurrent = ({ id }: ReportEntry) => reports.find((own) => own.id === id)?.current ?? true;
   return (
     <ReplicationFrame>

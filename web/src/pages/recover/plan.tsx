@@ -2,6 +2,7 @@
  * Steps 3 and 4 of recovering a path from a backup: the dry run, whose result is the plan, and the recovery of exactly that plan.
  * `id` is the loaded snapshot, and `chosen` the path selected in step 2, whose dry run starts at once.
  */
+import { overwritesByDefault } from '@holdfast/api/conditions/released';
 import { sysRecoveryRecover, sysRecoveryStatus } from '@holdfast/api/endpoints/sys-recovery';
 import { sysRecoveryDeleted } from '@holdfast/api/endpoints/sys-recovery-deleted';
 import type { Deletions, Recovery } from '@holdfast/api/recovery';
@@ -122,7 +123,9 @@ export function Plan({
         <DeletedEarlier earlier={earlier} />
       </Step>
       <Step number={4} title="Recover" state={done ? 'done' : plan ? 'current' : 'later'}>
-        {plan && !real.run && <Confirmation plan={plan} why={disabledReason(plan)} act={real.start} />}
+        {plan && !real.run && (
+          <Confirmation plan={plan} why={disabledReason(plan, overwrites)} act={real.start} />
+        )}
         {done && (
           <Notice
             live
@@ -165,7 +168,9 @@ function useRun(request: Json) {
   return { run, error, start };
 }
 
-function disabledReason(plan: Recovery): string | undefined {
+function disabledReason(plan: Recovery, overwrites: boolean): string | undefined {
+  if (!overwrites && overwritesByDefault(plan))
+    return 'The active node runs 0.5.0 or earlier, and would overwrite changed items. Upgrade it, or choose to set them back.';
   if (writtenCount(plan) > 0) return undefined;
   return isIncomplete(plan) ? 'None of the differences can be recovered.' : 'There is nothing to recover.';
 }

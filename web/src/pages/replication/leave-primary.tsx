@@ -15,6 +15,7 @@ import { Notice } from '../../components/page.tsx';
 import { isBatchToken, keepSecret } from '../../session/secrets.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOperationToken } from '../secondary/operation-token-field.tsx';
+import { BecomesCopy } from './becomes-copy.tsx';
 import { demotionTexts, disablingTexts } from './leaving-texts.ts';
 import { awaitDisabled, Lines, RoleButton } from './role-button.tsx';
 
@@ -112,6 +113,7 @@ export function DisablePrimaryAction({ mayNot, askToken = false }: Props) {
           </Notice>
         )}
         <Lines lines={words.lines} />
+        {dr.role === 'fenced' && <BecomesCopy here={here} />}
         {field}
       </RoleButton>
     </ActionRow>

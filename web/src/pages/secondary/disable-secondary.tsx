@@ -8,6 +8,7 @@ import { useCluster, useCommandAvailability, useThisCluster } from '../../cluste
 import { ActionRow } from '../../components/action-row.tsx';
 import { Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
+import { BecomesCopy } from '../replication/becomes-copy.tsx';
 import { awaitDisabled, RoleButton } from '../replication/role-button.tsx';
 import { whyNoToken } from './operation-token-field.tsx';
 
@@ -47,6 +48,7 @@ export function DisableSecondary({ token }: { readonly token: string }) {
           <li>{atStart(there)} no longer has a replica here.</li>
           <li>{here} can rejoin the replication set only through a full sync, which replaces its data.</li>
         </ul>
+        <BecomesCopy here={here} />
       </RoleButton>
     </ActionRow>
   );

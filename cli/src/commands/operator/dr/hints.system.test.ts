@@ -99,6 +99,14 @@ test('a restore warns that revoked tokens work again only if it was of another c
   );
 });
 
+test('a restore says first that an active node of 0.5.0 revives credentials, and makes no copy', async () => {
+  for (const flag of ['-yes', '-dry-run']) {
+    const restore = (reports: object) => dr(`backup restore ${flag} main`, { 'backup/restore': {}, reports });
+    assert.match(await restore({ reports: [] }), /0\.5\.0.*revoked.*no\scopy/s);
+    assert.doesNotMatch(await restore({ reports: [], all: [] }), /0\.5\.0/);
+  }
+});
+
 test('a drill explains a refused root token, and a 404 for a path without data/', async () => {
   assert.match(
     await dr('drill -dr-token=root', { 'drill/start': 'permission denied' }),

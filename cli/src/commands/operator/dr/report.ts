@@ -1,6 +1,7 @@
 /** `operator dr report`: what a role change, a restore, a rebuild or a drill has done. */
+import { reportEntries } from '@holdfast/api/conditions/released';
 import type { Report } from '@holdfast/api/failover';
-import type { ReportEntry, ReportList } from '@holdfast/api/report';
+import type { ReportList } from '@holdfast/api/report';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
@@ -45,23 +46,12 @@ Usage: {program} operator dr report [options] [ID]
         call,
         await orFail('Error reading the report', requestDr<Report>(client, `reports/${id}`)),
       );
-    const { reports, all } = await orFail(
-      'Error listing the reports',
-      requestDr<Pick<ReportList, 'reports'> & Partial<ReportList>>(client, 'reports'),
-    );
-    // A server of 0.5.0 or earlier has only its own role changes.
-    const entries: readonly ReportEntry[] =
-      all ??
-      reports.map((one) => ({
-        ...one,
-        report_id: String(one.id),
-        command: one.command ?? one.verb,
-        cluster_name: one.cluster.cluster_name,
-      }));
+    const list = await orFail('Error listing the reports', requestDr<ReportList>(client, 'reports'));
+    const entries = reportEntries(list);
     if (call.terminal.format !== 'table')
       return printData(
         call.terminal,
-        entries.map((entry) => ({ ...entry, ...reports.find(({ id }) => id === entry.id) })),
+        entries.map((entry) => ({ ...entry, ...list.reports.find(({ id }) => id === entry.id) })),
       );
     const rows = entries.map((report) => [
       report.report_id,

@@ -79,10 +79,9 @@ export class RecoveryJob {
   }
 
   status(): Recovery {
-    const { revive_credentials: _, ...order } = this.order;
     return {
       id: this.id,
-      ...order,
+      ...this.order,
       missing_only: this.#isMissingOnly,
       state: this.state,
       error: this.failure?.message ?? '',

@@ -8,6 +8,7 @@ import { flags } from '../../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../../input/confirmation.ts';
 import { printTree } from '../../../../output/print.ts';
 import { restoreQuestion } from '../../../replacements.ts';
+import { warnOfOlderRestore } from '../../older-restore.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { requestDrData, watch } from '../long-work.ts';
@@ -92,6 +93,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       : at
         ? `the backup as of ${at}`
         : 'the latest backup';
+    await warnOfOlderRestore(call, client);
     if (!dry_run) await confirm(call, client, restoreQuestion(point, force));
     const longTimeoutClient = client.with({
       transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },

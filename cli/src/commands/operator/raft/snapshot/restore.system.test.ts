@@ -27,6 +27,8 @@ test('a completed restore reports what became of the data, and a refused one onl
   const done = await restore(204, '');
   assert.deepEqual([done.code, done.out, done.err], [0, 'Success! Restored the snapshot.\n', '']);
   assert.match((await restore(204, '', '-force')).out, /^Success! Restored the snapshot\./);
+  server.answer('GET /v1/sys/replication/dr/reports', { status: 200, body: '{"data":{"reports":[]}}' });
+  assert.match((await restore(204, '')).err, /0\.5\.0.*revoked.*no\scopy/s);
 });
 
 test('a snapshot from a pipe reaches the server whole, also after a redirect', async () => {

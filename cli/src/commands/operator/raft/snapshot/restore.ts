@@ -12,6 +12,7 @@ import { confirmUnlessVault, yesFlag } from '../../../../input/confirmation.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
 import { restoreQuestion } from '../../../replacements.ts';
+import { warnOfOlderRestore } from '../../older-restore.ts';
 import { autoSealAdvice } from '../../restored-seal.ts';
 import { completeDryRun, followRestore, type Session, statusIn } from './conversion.ts';
 import { printConversion } from './conversion-report.ts';
@@ -122,6 +123,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     }
     const converts = force && (await isForeign(source));
     if (converts) terminal.warn(`WARNING! ${STOP_THE_SOURCE}.`);
+    await warnOfOlderRestore(call, client);
     await confirmUnlessVault(call, client, restoreQuestion(`the snapshot ${named}`, force));
     const done = client.settings.generate === undefined ? await doneText(client, source.path, force) : '';
     const { body } = await upload(
