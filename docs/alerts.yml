@@ -220,7 +220,7 @@ groups:
         annotations:
           summary: "{{ $value }} revoked credentials are valid again on {{ $labels.instance }}: run 'holdfast operator dr status -brief'"
           condition: revived
-          next_step: "List them, and put back those that must hold."
+          next_step: "List them, and put back or repeat those that must hold."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcredentialsrevived"
       - alert: HoldfastPrimaryUnprotected
         expr: |
@@ -711,7 +711,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is a copy that has not replaced its original: it rotates and revokes nothing of it"
           condition: copy
-          next_step: "If the original has stopped for good, run \"holdfast operator dr replace-original\"."
+          next_step: "If the original has stopped for good, have an administrator run \"holdfast operator dr replace-original\"."
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcopy"
       - alert: HoldfastIsolatedCopy
         expr: vault_storage_isolated == 1

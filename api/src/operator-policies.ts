@@ -140,8 +140,8 @@ const CONSTRAINTS: Readonly<Record<string, string>> = {
   // A copy under a new name would be readable by other policies, and its logins would belong to no disabled entity.
   'sys/recovery/recover': 'allowed_parameters = { to = [""], "*" = [] }',
   // With these parameters, the caller could install another cluster's keys and tokens, whose owner would then be root on a node
-  // that has the seal key and the backups.
-  [`${DR}/backup/restore`]: 'denied_parameters = { force = [true] }',
+  // that has the seal key and the backups. Only an administrator lets a copy replace its original.
+  [`${DR}/backup/restore`]: 'denied_parameters = { force = [true], replace_original = [true] }',
   [`${DR}/secondary/update-primary`]: 'denied_parameters = { force = [true] }',
   [`${PERFORMANCE}/secondary/update-primary`]: 'allowed_parameters = { token = ["rejoin.*"], "*" = [] }',
 };

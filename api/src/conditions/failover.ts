@@ -171,7 +171,7 @@ export const FAILOVER_CONDITIONS = {
     kind: 'revived',
     text: 'Lost revocations that the rejoin could not apply by itself: {count}.',
     risk: ACCESS,
-    next: commandStep('put-back', 'List them, and put back those that must hold.', '-id={id}'),
+    next: commandStep('put-back', 'List them, and put back or repeat those that must hold.', '-id={id}'),
     section: 'revoked-credentials-are-valid-again',
     variants: {
       older: {

@@ -158,7 +158,7 @@ export const STORAGE_CONDITIONS = {
     kind: 'storage',
     text: 'The data {where} is a restored or imported copy of another cluster.',
     risk: "The original's passwords are not rotated, its leases not revoked, and its backups not continued.",
-    next: 'If the original has stopped for good, run "holdfast operator dr replace-original".',
+    next: 'If the original has stopped for good, have an administrator run "holdfast operator dr replace-original".',
     variants: {
       fenced: {
         text: '{site} is a restored copy of another cluster. It is fenced, so that clients cannot mistake it for the original.',

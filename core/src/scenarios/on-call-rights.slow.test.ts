@@ -69,6 +69,15 @@ test('a DR secondary and a fenced primary log the holder of a command', async ()
   );
 });
 
+test('the on-call token cannot make a copy replace its original, by the command or by a restore', async () => {
+  const { a, full } = await deployment();
+  const status = async (path: string, body = {}) =>
+    (await a.send('update', `${DR}/${path}`, body, full)).status;
+  assert.equal(await status('replace-original'), 403);
+  assert.equal(await status('backup/restore', { name: 'main', replace_original: true }), 403);
+  assert.notEqual(await status('backup/restore', { name: 'main' }), 403);
+});
+
 /** Each word is a path below `prefix`. */
 const below = (prefix: string, words: string) => words.split(/\s+/).map((word) => `${prefix}/${word}`);
 
