@@ -188,7 +188,9 @@ async function runProgram(
   const terminal = {
     isTerminal: true,
     readAll: () => answerTo(world, site, command),
-    readLine: () => answerTo(world, site, lastLine(host.err()) || lastLine(host.out())),
+    // The prompt is written once reading has begun.
+    readLine: () =>
+      Promise.resolve().then(() => answerTo(world, site, lastLine(host.err()) || lastLine(host.out()))),
   };
   const role = site.vault.core.nodeState();
   const before = world.responses.length;

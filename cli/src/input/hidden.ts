@@ -60,10 +60,12 @@ export async function requireKeyShare(host: Host, text: string, tooFew: string):
 
 async function promptForLine(host: Host, prompt: Prompt, isShown: boolean, blanksMax = 0): Promise<string> {
   const sink = host[prompt.to];
-  sink.write(prompt.text);
   try {
     for (let blanks = 0; ; blanks++) {
-      const line = (await host.stdin.readLine(isShown ? sink : undefined)).trim();
+      // Enter raw mode before the prompt shows, or the terminal would echo a quick answer, and turn Ctrl-C into a signal.
+      const reading = host.stdin.readLine(isShown ? sink : undefined);
+      if (blanks === 0) sink.write(prompt.text);
+      const line = (await reading).trim();
       if (line !== '' || blanks === blanksMax) return line;
     }
   } catch (error) {

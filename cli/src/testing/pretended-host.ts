@@ -34,7 +34,8 @@ export function pretendedHost(pretence: Pretence): PretendedHost {
       isTerminal: pretence.typed !== undefined,
       readAll: async () => pretence.stdin ?? '',
       readLine: async (echo) => {
-        const line = lines.shift();
+        // The answer comes after the prompt, which is written once reading has begun.
+        const line = await Promise.resolve(lines.shift());
         if (line === undefined) throw new NoInput('inappropriate ioctl for device');
         if (pretence.typed !== undefined) echo?.write(line);
         return line;
