@@ -25,7 +25,7 @@ const ok = (data: object) => ({ status: 200, body: JSON.stringify({ data }) });
 /** `before` is what stderr had when the server was asked to write; undefined if it never was. */
 async function recover(
   args: readonly string[],
-  more: { readonly [field in keyof Recovery]?: Recovery[field] | undefined },
+  more: Partial<Recovery> | { readonly revive_credentials: undefined },
   deleted: readonly object[] = [],
 ) {
   await using server = await fakeServer();
