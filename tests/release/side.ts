@@ -121,6 +121,8 @@ export class Side {
     });
     let questions = 0;
     const readLine: typeof host.stdin.readLine = async (...args) => {
+      // The prompt may be written once reading has begun.
+      await Promise.resolve();
       questions += 1;
       return QUESTION.exec(host.err())?.[1] ?? host.stdin.readLine(...args);
     };
