@@ -40,11 +40,14 @@ test('the pages promise nothing that an active node of 0.5.0 does not do', async
     started: before,
     ...{ finished: null, other: null, missing: null, gap_ms: null, skipped: [], steps: [], next: [] },
   }));
-  await page.route(/\/v1\/.*\/dr\/reports$/, (route) => route.fulfill({ json: { data: { reports } } }));
+  await page.route(/\/v1\/.*\/dr\/reports$/, async (route) => {
+    const answer = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...answer, data: { reports } } });
+  });
   await page.route(/sys\/recovery\/recover$/, async (route) => {
     const postData = { missing_only: false, ...route.request().postDataJSON() };
-    const { data } = await (await route.fetch({ postData })).json();
-    await route.fulfill({ json: { data: { ...data, revive_credentials: undefined } } });
+    const answer = await (await route.fetch({ postData })).json();
+    await route.fulfill({ json: { ...answer, data: { ...answer.data, revive_credentials: undefined } } });
   });
 
   await visitor.walk('/dr/reports');
