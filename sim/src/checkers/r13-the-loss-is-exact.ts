@@ -14,6 +14,9 @@ type Rewind = {
 };
 
 const SECRET = /^shared\/logical\/[^/]+\/(v1|versions)\//;
+/** Each value of a user or of a transit key's version is unique too, unless it is put back or kept. */
+const USER_OR_KEY = /^shared\/(auth\/[^/]+\/user|logical\/[^/]+\/version)\//;
+const POLICY = /^shared\/(core|logical\/[^/]+)\/policy\/acl\//;
 
 export const R13: Invariant = {
   id: 'R13',
@@ -73,6 +76,13 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
     const last = new Map(ops.map(({ key, value }) => [key, value]));
     if ([...last].some(([key, value]) => SECRET.test(key) && value !== undefined))
       world.violate('R13', `${machine.name} gave up secrets in ${lost} and keeps no set of them`);
+    const isElsewhere = (key: string) =>
+      world.history.byKey.get(world.history.named(key))?.some((fact) => !world.history.holds(from, fact));
+    // A write of a policy that both have may have changed nothing.
+    const isNew = (key: string) => ops.find((op) => op.key === key)?.was === undefined;
+    for (const [key, value] of last)
+      if (value && (USER_OR_KEY.test(key) || (POLICY.test(key) && isNew(key))) && !isElsewhere(key))
+        world.violate('R13', `${machine.name} gave up the only copy of ${key} in ${lost} and keeps no set`);
     return;
   }
   // If no WAL reaches back to the fork, the stranded set is marked incomplete and may list too much.

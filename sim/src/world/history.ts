@@ -9,6 +9,7 @@ import { decodeRecord } from '@holdfast/core/storage/ledger/wal/record';
 import type { SimDisk } from './disk.ts';
 
 export const EPOCHS_KEY = 'shared/core/epochs';
+const COPY_KEY = 'local/core/copy/original';
 const HASH_BYTES = 32;
 
 /** A WAL entry as it was first seen on a disk. */
@@ -78,6 +79,10 @@ export class History {
   readonly #current = new Map<string, number>();
   /** The last WAL entry of the snapshot that each disk is restoring in place. */
   readonly #restoring = new Map<string, Fact | undefined>();
+  /** The last consistent head of each disk. */
+  readonly #whole = new Map<string, Fact>();
+  /** By the hash of its last WAL entry: when a disk last gave up a history, or went on from it as a copy. */
+  readonly #ended = new Map<string, number>();
   readonly #watch: HistoryWatch;
   readonly #now: () => number;
 
@@ -90,6 +95,14 @@ export class History {
   standing(disk: string): LedgerState | undefined {
     const generation = this.#current.get(disk);
     return generation === undefined ? undefined : this.#generations.get(disk)?.get(generation);
+  }
+
+  /** Returns the last WAL entry of each history that a disk has given up, with the time, and of each that a disk has now. */
+  ends(): readonly { readonly hash: string; readonly time?: number }[] {
+    return [
+      ...this.#ended.entries().map(([hash, time]) => ({ hash, time })),
+      ...this.#whole.values().map(({ hash }) => ({ hash })),
+    ];
   }
 
   /** Returns the positions of all generations written on a disk since it was opened, oldest first. */
@@ -182,6 +195,7 @@ export class History {
       });
     }
     const to = this.standing(disk.name);
+    if (to !== undefined && !to.repairing) this.#moveTo(disk, to.head);
     if (pointer !== undefined && to !== undefined && to !== from) this.#watch.switched(disk, from, to);
   }
 
@@ -231,6 +245,13 @@ export class History {
     return [];
   }
 
+  #moveTo(disk: SimDisk, head: Head): void {
+    const [before, fact] = [this.#whole.get(disk.name), this.records.get(head.hash)];
+    if (before !== undefined && !this.holds(head, before)) this.#ended.set(before.hash, this.#now());
+    if (fact === undefined) this.#whole.delete(disk.name);
+    else this.#whole.set(disk.name, fact);
+  }
+
   #take(disk: SimDisk, row: Bytes): { readonly fact: Fact; readonly isNew: boolean } {
     const hash = toHex(row.subarray(row.length - HASH_BYTES));
     const known = this.records.get(hash);
@@ -249,6 +270,7 @@ export class History {
     this.records.set(hash, fact);
     this.facts.push(fact);
     for (const op of record.ops) {
+      if (op.key === COPY_KEY && op.value !== undefined) this.#ended.set(record.previousHash, fact.time);
       const key = shortKey(op.key);
       const list = this.byKey.get(key);
       if (list === undefined) this.byKey.set(key, [fact]);

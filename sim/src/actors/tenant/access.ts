@@ -1,5 +1,5 @@
 /** Tenant workloads on access control: password changes, policy changes and mounts. */
-import type { Fact } from '../../world/history.ts';
+import type { Fact, History } from '../../world/history.ts';
 import { KV_MOUNTS, TENANT_POLICY } from '../../world/image.ts';
 import { accessorRow, type CheckResult, type Event, inHistory } from './book.ts';
 import type { Tenant } from './tenant.ts';
@@ -53,8 +53,7 @@ export class Passwords {
       writes: accessorRow,
       judge: ({ status, body, held }): CheckResult => {
         const right = inHistory(this.#changes, held).at(-1) === password;
-        // A rejoin or a restore applies the last password of a lost history, or its deletion.
-        const lost = this.#changes.filter(({ fact }) => !held(fact));
+        const lost = this.#applicable(tenant.world.history, held);
         if (status === 200)
           return right || lost.some(({ what }) => what === password)
             ? undefined
@@ -66,6 +65,17 @@ export class Passwords {
       },
     });
     if (done.ok && done.fact !== undefined) tokens.adopt(done.body, done.fact);
+  }
+
+  /** A rejoin or a restore applies the last change of a lost history, unless the user was changed after that history ended. */
+  #applicable(history: History, held: (fact: Fact) => boolean): readonly Event<string | undefined>[] {
+    const lastOf = (holds: (fact: Fact) => boolean) => this.#changes.findLast(({ fact }) => holds(fact));
+    const own = lastOf(held)?.fact;
+    return history.ends().flatMap((end) => {
+      const last = lastOf((fact) => history.holds(end, fact));
+      const isCurrent = own === undefined || history.holds(end, own) || own.time <= (end.time ?? -1);
+      return last !== undefined && !held(last.fact) && isCurrent ? [last] : [];
+    });
   }
 }
 
