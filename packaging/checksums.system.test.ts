@@ -8,7 +8,7 @@ import { ROOT } from '../tools/layers.ts';
 import { needPrograms } from '../tools/need.ts';
 import { signerOf, writeChecksums } from './checksums.ts';
 
-const PAGE = readFileSync(join(ROOT, 'docs', 'install.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs', 'install-reference.md'), 'utf8');
 const [, COMMANDS = 'false'] = /^## Verify a release\n.*?```sh\n(.*?)```/ms.exec(PAGE) ?? [];
 
 function workspace(t: TestContext) {

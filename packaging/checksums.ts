@@ -1,4 +1,4 @@
-/** SHA256SUMS of a release, and its OpenSSH signature. docs/install.md has the commands that check both. */
+/** SHA256SUMS of a release, and its OpenSSH signature. docs/install-reference.md has the commands that check both. */
 import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RUNBOOK_SECTIONS } from '@holdfast/api/manual';
+import { MANUAL_PATH, RUNBOOK_SECTIONS, type RunbookSection, runbookPath } from '@holdfast/api/manual';
 import { adviceIn } from './advice/extract.ts';
 import { INCIDENTS, SECTIONS } from './runbook.ts';
 
@@ -18,19 +18,20 @@ const COMMANDS = [
   'operator unseal',
 ];
 
-const textOf = (anchor: string) => SECTIONS.get(anchor) ?? assert.fail(`no section ${anchor}`);
+const textOf = (anchor: RunbookSection) =>
+  SECTIONS.get(runbookPath(anchor)) ?? assert.fail(`no section ${anchor}`);
 
 test('the runbook has each section that the product links to', () => {
   assert.deepEqual(
-    RUNBOOK_SECTIONS.filter((anchor) => !SECTIONS.has(anchor)),
+    RUNBOOK_SECTIONS.filter((anchor) => !SECTIONS.has(runbookPath(anchor))),
     [],
   );
 });
 
 test('the opening table lists the ten common incidents', () => {
   assert.deepEqual(
-    INCIDENTS.map(({ link }) => link),
-    COMMON.map((anchor) => `#${anchor}`),
+    INCIDENTS.map(({ link }) => MANUAL_PATH + link.replace(/^#/, 'runbook.md#').replace('.md', '.html')),
+    COMMON.map(runbookPath),
   );
 });
 

@@ -1,6 +1,7 @@
-/** The parts of docs/runbook.md that tests compare with the product. */
+/** The parts of the runbook that tests compare with the product. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { manualPath } from '@holdfast/api/manual';
 import { anchorOf } from './documents.ts';
 import { ROOT } from './layers.ts';
 
@@ -11,17 +12,23 @@ export type Situation = {
   readonly command: string | undefined;
 };
 
-const [OPENING = '', ...REST] = readFileSync(join(ROOT, 'docs/runbook.md'), 'utf8').split(/^## /m);
+const partsOf = (page: string) => readFileSync(join(ROOT, `docs/${page}.md`), 'utf8').split(/^## /m);
 
-/** By anchor, in the order of the page. */
+/** By the address at which a server has them. */
 export const SECTIONS: ReadonlyMap<string, string> = new Map(
-  REST.map((text) => [anchorOf(text.slice(0, text.indexOf('\n'))), text]),
+  ['runbook', 'incidents'].flatMap((page) =>
+    partsOf(page)
+      .slice(1)
+      .map((text) => [manualPath(page, anchorOf(text.slice(0, text.indexOf('\n')))), text] as const),
+  ),
 );
 
 /** The rows of the opening table. */
-export const INCIDENTS: readonly Situation[] = situationsIn(OPENING);
+export const INCIDENTS: readonly Situation[] = situationsIn(partsOf('runbook')[0] ?? '');
 
-export const RARE_PROCEDURES: readonly Situation[] = situationsIn(SECTIONS.get('other-incidents') ?? '');
+export const RARE_PROCEDURES: readonly Situation[] = situationsIn(
+  SECTIONS.get(manualPath('incidents', 'rare-procedures')) ?? '',
+);
 
 function situationsIn(text: string): readonly Situation[] {
   return [...text.matchAll(/^[|-] \[(.+?)\]\((.+?)\)(.*)/gm)].map(([, name = '', link = '', rest = '']) => ({

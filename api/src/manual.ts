@@ -2,14 +2,19 @@
 
 export const MANUAL_PATH = '/ui/manual/';
 
-/** Anchors in docs/runbook.md. Alerts and bookmarks link to them, so a released anchor must not change. */
-export const RUNBOOK_SECTIONS = [
+/** Anchors in docs/runbook.md. */
+const FIRST_PAGE = [
   'the-primary-is-down',
   'the-old-primary-is-back',
   'after-an-automatic-failover',
   'planned-switchover',
   'a-secret-or-mount-was-deleted',
   'the-whole-cluster-must-go-back-in-time',
+] as const;
+
+/** The runbook continues in docs/incidents.md. Alerts and bookmarks link to these anchors, so a released one must not change. */
+export const RUNBOOK_SECTIONS = [
+  ...FIRST_PAGE,
   'a-server-is-sealed',
   'the-dr-secondary-is-behind-or-not-ready',
   'a-node-is-down',
@@ -42,5 +47,5 @@ export function manualPath(page: string, anchor?: string): string {
 }
 
 export function runbookPath(section: RunbookSection): string {
-  return manualPath('runbook', section);
+  return manualPath(FIRST_PAGE.some((first) => first === section) ? 'runbook' : 'incidents', section);
 }

@@ -101,7 +101,8 @@ test('the SBOM names what the archive contains, and no tool of the build', () =>
 });
 
 test('the command of the manual lists the components', () => {
-  const [command = 'false'] = /^jq .*/m.exec(readFileSync(join(ROOT, 'docs', 'install.md'), 'utf8')) ?? [];
+  const [command = 'false'] =
+    /^jq .*/m.exec(readFileSync(join(ROOT, 'docs', 'install-reference.md'), 'utf8')) ?? [];
   assert.match(
     runProgram('sh', ['-c', command], { cwd: join(FIRST, 'release') }),
     /^node \d\S+\netcd \d\S+\n/,

@@ -161,7 +161,7 @@ async function runProgram(
   // These pages put the on-call token in VAULT_TOKEN. A secondary accepts an operation token in its place.
   const isOnCall =
     (command === 'operator dr drill' || (command === 'operator dr doctor' && onSecondary)) &&
-    /^docs\/(runbook|drills)\.md$/.test(advice.file);
+    /^docs\/(runbook|incidents|drills)\.md$/.test(advice.file);
   const host = pretendedHost({
     homeDirectory: world.folder,
     env: {

@@ -1,4 +1,4 @@
-/** Holdfast has no `monitor` or `debug` command, and docs/monitoring.md recommends Vault's. */
+/** Holdfast has no `monitor` or `debug` command, and docs/monitoring-reference.md recommends Vault's. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';

@@ -27,7 +27,7 @@ test('the manual can be read and searched on a sealed server, and from disk', as
   await page.getByRole('option', { selected: true }).waitFor();
   assert.deepEqual(await violationsEverywhere(visitor), []);
   for (const key of ['ArrowDown', 'ArrowUp', 'Enter']) await page.keyboard.press(key);
-  await page.waitForURL(/runbook.html#a-server-is-sealed$/);
+  await page.waitForURL(/incidents.html#a-server-is-sealed$/);
   await visitor.button('Copy').first().click();
   await visitor.see(/^Copied$/);
   const copied = await page.evaluate('navigator.clipboard.readText()');

@@ -65,8 +65,8 @@ test('every page is in the navigation of docs/index.md', () => {
   );
 });
 
-test('"Next" leads through the seven pages for a new operator', () => {
-  const path = ['concepts', 'install', 'deploy', 'monitoring', 'backup', 'failover', 'runbook'];
+test('"Next" leads from the quick start through the seven pages for a new operator', () => {
+  const path = ['quickstart', 'concepts', 'install', 'deploy', 'monitoring', 'backup', 'failover', 'runbook'];
   const next = (page: string) => /rel="next" href="(\w+)/.exec(pages.get(`${page}.html`) ?? '')?.[1];
   assert.deepEqual(path.slice(0, -1).map(next), path.slice(1));
 });

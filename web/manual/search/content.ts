@@ -27,7 +27,7 @@ export const GLOSSARY = 'glossary';
 /** Pages for developers, of which only the title is searched. */
 const TITLE_ONLY = /^(?:decisions\/|formats\/|internals\/|ARCHITECTURE|CONTRIBUTING|STYLE|CHANGELOG)/;
 
-const ONLY_LINKS = /^(?:See also|Related pages|Other incidents|Less common changes)$/;
+const ONLY_LINKS = /^(?:See also|Related pages|Rare procedures|Where to go next|Less common changes)$/;
 
 /** The first match applies. Any other page has the prior 0. */
 const PRIORS: readonly (readonly [RegExp, number])[] = [
@@ -38,8 +38,9 @@ const PRIORS: readonly (readonly [RegExp, number])[] = [
     /^(?:README|index|SECURITY|guide|ui|metrics)\b|performance-r|namespaces|plugins|warm-standby|moving-in|import/,
     -1,
   ],
+  [/^(?:install|monitoring|backup|failover)-reference\./, 0.6],
   [/^(?:troubleshooting|alerts)\.|-reference\./, -0.4],
-  [/^(?:concepts|install|deploy|monitoring|backup|failover|runbook)\./, 1.2],
+  [/^(?:concepts|glossary|install|deploy|monitoring|backup|failover|runbook|incidents)\./, 1.2],
   [/^(?:maintenance|raft|tokens|policies|kv)\./, 0.6],
 ];
 
