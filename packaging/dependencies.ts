@@ -50,7 +50,7 @@ export function shippedPackages(modules: readonly string[]): readonly NpmPackage
 /** Name, version and licence text of every package whose code may be in the program, the Web UI or the manual. */
 export function licences(): string {
   const found = new Set<string>();
-  const waiting = ['server', 'web'].flatMap((name) => needs(join(ROOT, name))).concat(IN_MANUAL);
+  const waiting = ['api', 'server', 'web'].flatMap((name) => needs(join(ROOT, name))).concat(IN_MANUAL);
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     if (found.has(name) || name.startsWith('@holdfast/') || !existsSync(folderOf(name))) continue;
     found.add(name);

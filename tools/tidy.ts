@@ -48,8 +48,7 @@ export function coreBans(files: readonly File[]): readonly string[] {
     const code = codeOnly(file.text);
     for (const [pattern, instead] of CORE_BANS) {
       const hit = pattern.exec(code);
-      if (hit === null || (hit[0] === 'Buffer' && file.path === 'core/src/base/bytes.ts')) continue;
-      found.push(`${file.path}: ${hit[0]} - ${instead}`);
+      if (hit !== null) found.push(`${file.path}: ${hit[0]} - ${instead}`);
     }
   }
   return found;

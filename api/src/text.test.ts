@@ -19,48 +19,31 @@ test('text is the same however an editor saved it', () => {
   }
 });
 
-test('UTF-16 without a byte-order mark is detected by its zero bytes', () => {
-  assert.equal(decodeText(Buffer.from('hunter2\r\n', 'utf16le')), 'hunter2\r\n');
-  assert.equal(decodeText(utf16be('hunter2')), 'hunter2');
-  for (const json of ['{"a": "ü"}', '{\r\n  "name": "漢 🔑"\r\n}\r\n']) {
-    assert.equal(decodeText(Buffer.from(json, 'utf16le')), json);
-    assert.equal(decodeText(utf16be(json)), json);
+test('invalid text is refused, also deep in a long text and at its very end', () => {
+  const long = Buffer.from('é🔑\n'.repeat(100_000));
+  for (const bytes of [
+    Buffer.from('caf\u00e9', 'latin1'),
+    Buffer.from([0x30, 0x82, 0x0a, 0x4f]),
+    Buffer.from([0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]),
+    Buffer.from([0x1f, 0x8b, 8, 0]),
+    Buffer.from([0xff, 0xfe, 0x00]),
+    Buffer.from('\uFEFF\ud800a', 'utf16le'),
+    Buffer.concat([long, Buffer.from('\xe9 and more', 'latin1')]),
+    long.subarray(0, -2),
+  ]) {
+    assert.throws(() => decodeText(bytes), NotText);
+    assert.throws(() => [...decodeTextChunks(bytes)], NotText);
   }
 });
 
-test('invalid text is refused at its first invalid byte', () => {
-  for (const [bytes, line, column] of [
-    [Buffer.from('caf\u00e9', 'latin1'), 1, 4],
-    [Buffer.from('a\nb\r\n\u00fc', 'latin1'), 3, 1],
-    [Buffer.from([0x30, 0x82, 0x0a, 0x4f]), 1, 2],
-    [Buffer.from([0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]), 1, 1],
-    [Buffer.from([0x89, 0x50, 0x4e, 0x47]), 1, 1],
-    [Buffer.from([0x1f, 0x8b, 8, 0]), 1, 2],
-    [Buffer.from([0xff, 0xfe, 0x00]), 1, 1],
-  ] as const) {
-    assert.throws(
-      () => decodeText(bytes),
-      (error) => error instanceof NotText && error.line === line && error.column === column,
-      bytes.toString('hex'),
-    );
-  }
+test('chunks may end inside a character, and only the first loses a byte-order mark', () => {
+  const text = 'é\uFEFF🔑a\uFEFF漢';
+  for (const bytes of [Buffer.from(`\uFEFF${text}`), utf16be(`\uFEFF${text}`)])
+    for (let size = 1; size < 8; size++) assert.equal([...decodeTextChunks(bytes, size)].join(''), text);
 });
 
-test('an invalid byte deep in a long text is reported with its absolute position', () => {
-  for (const [before, line, column] of [
-    ['é🔑\n'.repeat(100_000), 100_001, 1],
-    [`a\n${'é'.repeat(200_000)}`, 2, 200_001],
-    [`${'x'.repeat(200_000)}\nab`, 2, 3],
-  ] as const) {
-    const bytes = Buffer.concat([Buffer.from(before), Buffer.from('\xe9 and more', 'latin1')]);
-    assert.throws(() => [...decodeTextChunks(bytes)], { name: 'NotText', line, column });
-  }
-});
-
-test('zero bytes that are not UTF-16 are kept', () => {
-  for (const text of ['\0a\0b\0', 'a\0', '\u0001\0\u0002\0', 'a\0b\0cd']) {
-    assert.equal(decodeText(Buffer.from(text)), text);
-  }
+test('zero bytes are kept: UTF-16 without a byte-order mark is not guessed', () => {
+  for (const text of ['\0a\0b\0', 'a\0', 'a\0b\0c\0d\0']) assert.equal(decodeText(Buffer.from(text)), text);
 });
 
 test('a byte-order mark is stripped from decoded text once', () => {

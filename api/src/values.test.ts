@@ -7,7 +7,7 @@ test('anything that is thrown has a message', () => {
 });
 
 test('null, arrays and exact numbers are not JSON objects', () => {
-  const exact = (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON('1.0');
+  const exact = JSON.rawJSON('1.0');
   assert.deepEqual([{}, Object.create(null), { rawJSON: '1' }].map(isObject), [true, true, true]);
   assert.deepEqual([null, [], exact, 'a', 1, undefined].filter(isObject), []);
 });

@@ -5,12 +5,10 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-// The compiler's library lacks this function, and so do older browsers, where no value is raw JSON.
-const { isRawJSON } = JSON as { isRawJSON?: (value: unknown) => boolean };
-
 /** Whether `value` is a JSON object. A number kept with its exact digits is an object to `typeof`, but not here. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isRawJSON?.(value);
+  // An older browser lacks the function. It can still show the pages that need no exact numbers.
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON?.(value);
 }
 
 const TRUE: ReadonlySet<string> = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);

@@ -44,7 +44,7 @@ test('binary content is refused, and the way to store it named', async () => {
     writeFileSync(file, bytes);
     for (const arg of [`p=@${file}`, `@${file}`]) {
       const text = await refusal([arg]);
-      assert.match(text, /keystore is not UTF-8 text: .* line 1, column \d+\. .*base64 -w0 FILE/);
+      assert.match(text, /keystore is not UTF-8 text\. Save text as UTF-8; .*base64 -w0 FILE/);
       assert.equal(text.includes('nter2'), false);
     }
   }

@@ -4,12 +4,13 @@
  *
  * Texts of errors never repeat a value: whoever forgets a `key=` has typed a secret.
  */
+
+import { syntaxErrorPosition } from '@holdfast/api/json-position';
 import { Failure } from '../failure.ts';
 import type { Source } from '../host.ts';
 import { goValue } from '../output/go-format.ts';
 import { isList, isMap, isStruct, parseTree, type Tree, type TreeMap } from '../output/tree.ts';
 import { fileCause } from './file-cause.ts';
-import { syntaxErrorPosition } from './json-position.ts';
 import { BinaryInput, readChainFile, readTextFile } from './text-file.ts';
 
 /**

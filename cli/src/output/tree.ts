@@ -21,13 +21,9 @@ export type Struct = { readonly [field: string]: Tree | undefined };
 
 /** The tree of a JSON text. Throws SyntaxError. */
 export function parseTree(text: string): Tree {
-  return parseWithSource(text, (_key, value, context) => {
-    if (typeof value === 'number') {
-      const source = context?.source;
-      return source === undefined || source === String(value) ? value : new ExactNumber(source);
-    }
+  return JSON.parse(text, (_key, value: unknown, { source = '' }) => {
+    if (typeof value === 'number') return source === String(value) ? value : new ExactNumber(source);
     if (value === null || typeof value !== 'object' || Array.isArray(value)) return value;
-    if (value instanceof Map || value instanceof ExactNumber) return value;
     return new Map(Object.entries(value));
   });
 }
@@ -84,8 +80,3 @@ export function sortedEntries<T>(map: ReadonlyMap<string, T>): readonly (readonl
 export function compareBytes(a: string, b: string): number {
   return a === b ? 0 : Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
-
-type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
-
-/** JSON.parse with the source text of numbers (ECMAScript 2026, V8 since 11.4), which the compiler's library lacks. */
-const parseWithSource: (text: string, reviver: Reviver) => Tree = JSON.parse;

@@ -1,4 +1,4 @@
-/** Byte strings: text encodings (RFC 4648, UTF-8), comparison and joining. Core uses Uint8Array; only this file knows Buffer. */
+/** Byte strings: text encodings (RFC 4648, UTF-8), comparison and joining. */
 
 import type { Steps } from './pace.ts';
 
@@ -10,21 +10,6 @@ declare const TextDecoder: new (
   label: string,
   options: { fatal: boolean; ignoreBOM: boolean },
 ) => { decode(bytes: Uint8Array): string };
-
-type Encoding = 'hex' | 'base64' | 'base64url';
-/** Its encoders are pure, and take a millisecond for megabytes. */
-declare const Buffer: {
-  from(
-    memory: ArrayBufferLike,
-    offset?: number,
-    length?: number,
-  ): Uint8Array & {
-    toString(encoding: Encoding, from?: number, to?: number): string;
-    write(text: string, encoding: 'latin1'): number;
-  };
-};
-
-declare function atob(base64: string): string;
 
 export type Bytes = Uint8Array;
 
@@ -105,68 +90,40 @@ export function wipe(bytes: Bytes): void {
   bytes.fill(0);
 }
 
-/**
- * A scratch buffer for small inputs. A view of an array this small would move its bytes out of the heap, which costs more than a
- * copy.
- */
-const small = Buffer.from(new ArrayBuffer(64));
-
-function encoded(bytes: Bytes, encoding: Encoding): string {
-  if (bytes.length > small.length)
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding);
-  small.set(bytes);
-  const chars = small.toString(encoding, 0, bytes.length);
-  Uint8Array.prototype.fill.call(small, 0);
-  return chars;
-}
-
 /** Lower-case hexadecimal. */
 export function toHex(bytes: Bytes): string {
-  return encoded(bytes, 'hex');
+  return bytes.toHex();
 }
 
 /** Bytes of a hexadecimal text of either case, or undefined when it is not one. */
 export function fromHex(hex: string): Bytes | undefined {
-  if (hex.length % 2 !== 0) return undefined;
-  const bytes = new Uint8Array(hex.length / 2);
-  for (let i = 0; i < bytes.length; i++) {
-    const high = hexDigit(hex.charCodeAt(2 * i));
-    const low = hexDigit(hex.charCodeAt(2 * i + 1));
-    if (high < 0 || low < 0) return undefined;
-    bytes[i] = high * 16 + low;
+  try {
+    return Uint8Array.fromHex(hex);
+  } catch {
+    return undefined;
   }
-  return bytes;
-}
-
-/** The value of a hex digit given as a UTF-16 code unit, or -1 for any other character. */
-function hexDigit(unit: number): number {
-  if (unit >= 0x30 && unit <= 0x39) return unit - 0x30;
-  const char = unit | 0x20;
-  return char >= 0x61 && char <= 0x66 ? char - 0x57 : -1;
 }
 
 /** Standard base64 with padding (RFC 4648 section 4). */
 export function toBase64(bytes: Bytes): string {
-  return encoded(bytes, 'base64');
+  return bytes.toBase64();
 }
 
 /** Standard base64 without padding (Go's RawStdEncoding). */
 export function toBase64Raw(bytes: Bytes): string {
-  return toBase64(bytes).slice(0, Math.ceil((bytes.length * 4) / 3));
+  return bytes.toBase64({ omitPadding: true });
 }
 
 /** base64url without padding (RFC 4648 section 5, RFC 7515). */
 export function toBase64Url(bytes: Bytes): string {
-  return encoded(bytes, 'base64url');
+  return bytes.toBase64({ alphabet: 'base64url', omitPadding: true });
 }
 
 /** Bytes of base64 text: standard or URL alphabet, padded or not; undefined when it is neither. */
 export function fromBase64(given: string): Bytes | undefined {
-  const body = given.replace(/={1,2}$/, '');
-  if (body.length !== given.length && given.length % 4 !== 0) return undefined;
-  if (LAST_DIGITS[body.length % 4]?.includes(body.slice(-1)) === false) return undefined;
-  if (body.includes('\n') || body.includes('\r')) return undefined;
-  return fromBase64Digits(body.replaceAll('-', '+').replaceAll('_', '/'));
+  if (given.includes('\n') || given.includes('\r')) return undefined;
+  const padded = given.endsWith('=') ? given : given.padEnd(Math.ceil(given.length / 4) * 4, '=');
+  return fromStandardBase64(padded.replaceAll('-', '+').replaceAll('_', '/'), 'strict');
 }
 
 /**
@@ -177,28 +134,20 @@ export function fromBase64Lines(given: string): Bytes | undefined {
   return fromBase64(given.replace(/[\r\n]/g, '').trim());
 }
 
-/** The digits whose spare bits are zero, by the length of the last group. */
-const LAST_DIGITS: Readonly<Record<number, string>> = { 2: 'AQgw', 3: 'AEIMQUYcgkosw048' };
-
-/** Characters that `atob` tolerates, besides line breaks. */
-const TOLERATED: readonly string[] = [' ', '\t', '\f', '='];
+/** The white space that `Uint8Array.fromBase64` skips, besides line breaks. */
+const BLANKS: readonly string[] = [' ', '\t', '\f'];
 
 /**
- * Decodes unpadded base64 in the standard alphabet, with line breaks anywhere. Returns undefined for any other character, or a
- * lone last digit.
+ * Decodes base64 in the standard alphabet, with line breaks anywhere. Returns undefined for any other text. `strict` requires the
+ * padding, and that the spare bits of the last digit are zero.
  */
-export function fromBase64Digits(body: string): Bytes | undefined {
-  if (TOLERATED.some((char) => body.includes(char))) return undefined;
-  let chars: string;
+export function fromStandardBase64(given: string, lastChunkHandling: 'strict' | 'loose'): Bytes | undefined {
+  if (BLANKS.some((blank) => given.includes(blank))) return undefined;
   try {
-    chars = atob(body);
+    return Uint8Array.fromBase64(given, { lastChunkHandling });
   } catch {
     return undefined;
   }
-  const bytes = new Uint8Array(chars.length);
-  if (bytes.length > small.length) Buffer.from(bytes.buffer).write(chars, 'latin1');
-  else for (let i = 0; i < bytes.length; i++) bytes[i] = chars.charCodeAt(i);
-  return bytes;
 }
 
 /** XOR of two byte strings of equal length. Throws RangeError otherwise. */

@@ -183,7 +183,7 @@ test('objects have no prototype, and __proto__ is a plain key', () => {
 });
 
 test('invalid UTF-8 is refused with a remedy; lone surrogates become U+FFFD', () => {
-  refused(new Uint8Array([0x22, 0xff, 0x22]), 400, /not UTF-8 text: .* line 1, column 2; .* base64/);
+  refused(new Uint8Array([0x22, 0xff, 0x22]), 400, /not UTF-8 text; save the file as UTF-8, .* base64/);
   refused(new Uint8Array([0x22, 0xed, 0xa0, 0x80, 0x22]), 400, /UTF-8/);
   refused('', 400, /unexpected end/);
   assert.equal(parse('"\\ud800"'), '\ufffd');

@@ -12,7 +12,7 @@
  * the same way (json.Number).
  */
 import { positionWithInvisible } from '@holdfast/api/invisible';
-import { decodeText, decodeTextChunks, NotText, positionAfter, TEXT_START } from '@holdfast/api/text';
+import { decodeText, decodeTextChunks, NotText } from '@holdfast/api/text';
 import type { Bytes } from './bytes.ts';
 import {
   DOCUMENT_FIELDS_MAX,
@@ -106,7 +106,7 @@ export function bodyPrefix(bytes: Bytes): string {
   }
 }
 
-/** Decodes a body as text. Throws Refusal 400 that names the first invalid byte. */
+/** Decodes a body as text. Throws Refusal 400. */
 export function bodyText(bytes: Bytes): string {
   try {
     return decodeText(bytes);
@@ -139,21 +139,14 @@ const UNBOUNDED: JsonLimits = {
   exactNumbers: true,
 };
 
-/** Since V8 11.4; not yet in TypeScript's library. */
-type RawJson = {
-  rawJSON(text: string): object;
-  isRawJSON(value: unknown): value is { readonly rawJSON: string };
-};
-const { rawJSON, isRawJSON } = JSON as unknown as RawJson;
-
 /** The text of a number that is kept exactly, or undefined for any other value. */
 export function exactNumberText(value: unknown): string | undefined {
-  return isRawJSON(value) ? value.rawJSON : undefined;
+  return JSON.isRawJSON(value) ? value.rawJSON : undefined;
 }
 
 /** Wraps an integer that a double cannot hold, so that JSON.stringify writes it exactly. */
 export function exactNumber(value: bigint): object {
-  return rawJSON(String(value));
+  return JSON.rawJSON(String(value));
 }
 
 /** Like JSON.parse, but returns undefined for invalid JSON. */
@@ -163,6 +156,20 @@ export function tryParseJson(given: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** A position in a text: the number of line breaks so far, and of characters after the last one. */
+type TextPosition = { readonly lines: number; readonly characters: number };
+
+/** Returns the position after `part`, which starts at `before`. */
+function positionAfter(before: TextPosition, part: string): TextPosition {
+  let { lines } = before;
+  let lineEnd = -1;
+  for (let next = part.indexOf('\n'); next >= 0; next = part.indexOf('\n', next + 1)) {
+    lines += 1;
+    lineEnd = next;
+  }
+  return { lines, characters: (lineEnd < 0 ? before.characters : 0) + part.length - lineEnd - 1 };
 }
 
 function tooLong(): Refusal {
@@ -199,7 +206,7 @@ class Reader {
   /** Whether it is time to yield: another part, or many fields, were read since the last time. */
   #shouldYield = false;
   /** The lines and columns before `#source`. */
-  #before = TEXT_START;
+  #before: TextPosition = { lines: 0, characters: 0 };
   #fields = 0;
   #containers = 0;
   #entityIds = 0;
@@ -387,7 +394,7 @@ class Reader {
 
   #exact(number: string): object {
     this.#containers += 1;
-    return rawJSON(number);
+    return JSON.rawJSON(number);
   }
 
   #word<T>(word: string, value: T): T {

@@ -3,7 +3,7 @@
  * encrypted, signed or hashed, so input that may not be base64 is refused, such as a card number with spaces. Leading and
  * trailing spaces come from pasting, and are ignored.
  */
-import { type Bytes, fromBase64Digits } from './bytes.ts';
+import { type Bytes, fromStandardBase64 } from './bytes.ts';
 
 const NO_DIGIT = /[^A-Za-z0-9+/\r\n]/g;
 const NO_LINE_END = /[^\r\n]/g;
@@ -14,7 +14,7 @@ export function strictBase64(given: string): Bytes | number {
   const begin = text.length - text.trimStart().length;
   const padding = text.indexOf('=');
   const end = padding < 0 ? text.length : padding;
-  const bytes = fromBase64Digits(text.slice(begin, end));
+  const bytes = fromStandardBase64(text.slice(begin, end), 'loose');
   if (bytes !== undefined) return paddingErrorAt(text, end, Math.ceil((bytes.length * 4) / 3) % 4) ?? bytes;
   // The search takes ten times as long as the decoding, so it runs only for invalid input.
   return Math.min(next(NO_DIGIT, text, begin), text.length - 1);

@@ -83,15 +83,17 @@ test('no file and a missing file stop the start', () => {
   );
 });
 
-test('a binary file is reported at its first invalid byte, and an empty one at its start', () => {
+test('a file that is not text is refused', () => {
+  using folder = folderWith({});
+  const file = join(folder.path, 'c.hcl');
+  for (const bytes of ['\xff\xfe\0', 'ui = true\n# \x80\n', 'a\xc3']) {
+    writeFileSync(file, bytes, 'latin1');
+    assert.deepEqual(problems([file]), [`cannot read configuration ${file}: not UTF-8 text`]);
+  }
+});
+
+test('a zero byte is reported at its position, and an empty file at its start', () => {
   const rows: readonly (readonly [Buffer, string])[] = [
-    [Buffer.from([0xff, 0xfe, 0x00]), '1:1: the file is not UTF-8 text: invalid byte here'],
-    [
-      Buffer.concat([Buffer.from('ui = true\n# é'), Buffer.from([0x80]), Buffer.from('\n')]),
-      '2:4: the file is not UTF-8 text: invalid byte here',
-    ],
-    // Cut off inside of a character.
-    [Buffer.from([0x61, 0xc3]), '1:2: the file is not UTF-8 text: invalid byte here'],
     [Buffer.from('a\0'), '1:2: unexpected character "\\u0000"'],
     [Buffer.from(''), '1:1: the file is empty: "storage" and "listener" must be given'],
     [Buffer.from('# later\n'), '1:1: the file is empty: "storage" and "listener" must be given'],

@@ -1,7 +1,7 @@
 /** Reads configuration files and folders. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { decodeText, NotText } from '@holdfast/api/text';
+import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
@@ -108,21 +108,13 @@ function isTemporary(name: string): boolean {
 
 /** The text of one file; undefined, with a finding, when it cannot be read. */
 export function readText(file: string, findings: Findings): string | undefined {
-  let bytes: Buffer;
   try {
     if (statSync(file).size > HCL_CHARACTERS_MAX) throw new Error('file is too large');
-    bytes = readFileSync(file);
-  } catch (error) {
-    findings.generalProblem(`cannot read configuration ${file}: ${messageOf(error)}`);
-    return undefined;
-  }
-  try {
-    const text = decodeText(bytes);
+    const text = decodeText(readFileSync(file));
     // In a file whose lines end with CR alone, the first comment would swallow the rest.
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
-    if (!(error instanceof NotText)) throw error;
-    findings.problem(sourcePosition(file, error), 'the file is not UTF-8 text: invalid byte here');
+    findings.generalProblem(`cannot read configuration ${file}: ${messageOf(error)}`);
     return undefined;
   }
 }

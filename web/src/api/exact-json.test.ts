@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { jsonBody, jsonText, parseJson, sameJson } from './exact-json.ts';
+import { jsonText, parseJson, sameJson } from './exact-json.ts';
 
 test('the line of the first fault is found', () => {
   for (const [text, line] of [
@@ -41,7 +41,7 @@ test('what the browser takes as JSON is read and written alike', () => {
 
 test('numbers keep their spelling at any depth', () => {
   const text = '{"a":[12345678901234567890,1.0,1e3,1E+3,-0,1e400,0.10000000000000000001,{"digits":"1.0"}]}';
-  assert.equal(jsonBody(parseJson(jsonText(parseJson(text)))), text);
+  assert.equal(JSON.stringify(parseJson(jsonText(parseJson(text)))), text);
   for (const [a, b] of [
     ['1.0', '1'],
     ['1.0', '{"digits":"1.0"}'],

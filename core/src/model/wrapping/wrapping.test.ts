@@ -146,7 +146,7 @@ test('exactly one of a hundred concurrent callers gets the response', async () =
 
 test('a number that no double holds comes out as it went in', async () => {
   const world = wrappingWorld();
-  const raw = (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON('12345678901234567890.10');
+  const raw = JSON.rawJSON('12345678901234567890.10');
   const { token } = await world.wrap({ envelope: { data: { n: raw } } });
   assert.equal(JSON.stringify(await world.unwrap(token)), '{"data":{"n":12345678901234567890.10}}');
 });

@@ -1,9 +1,10 @@
 /** An item as a loaded snapshot has it, with masked values. */
 import { READ_SNAPSHOT_PARAMETER } from '@holdfast/api/loaded-snapshot';
+import { isObject } from '@holdfast/api/values';
 import { useEffect, useState } from 'react';
 import { callPath, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
-import { exactData, isJsonObject } from '../../api/exact-json.ts';
+import { exactData } from '../../api/exact-json.ts';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ErrorNotice, Loading } from '../../components/page.tsx';
@@ -28,7 +29,7 @@ export function Preview({
     );
   }, [id, path]);
   const { data, metadata } = read?.data ?? {};
-  const isVersioned = path.includes('/data/') && isJsonObject(data) && isJsonObject(metadata);
+  const isVersioned = path.includes('/data/') && isObject(data) && isObject(metadata);
   return (
     <Dialog open onClose={onClose} title={path}>
       <div className="stack">

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { jsonBody, jsonText } from '../../api/exact-json.ts';
+import { jsonText } from '../../api/exact-json.ts';
 import {
   checkStorable,
   parseDocument,
@@ -13,7 +13,7 @@ import {
 
 test('every value comes back from its row unchanged', () => {
   const text = String.raw`{"7":1e400,"t":true,"u":"\ud800\t\r","__proto__":"x"," k ":" a\r\n\u0000 ","n":1.0,"s":"1.0","z":null,"o":{"__proto__":[-0]},"e":""}`;
-  assert.equal(jsonBody(readRows(rowsOf(parseDocument(text)) ?? []).document), text);
+  assert.equal(JSON.stringify(readRows(rowsOf(parseDocument(text)) ?? []).document), text);
 });
 
 test('keys that an input would lose do not fit into rows', () => {
@@ -42,7 +42,7 @@ test('input that is not a JSON object is refused with the line, and without the 
 });
 
 test('a patch holds only what changed, and refuses a new null', () => {
-  const patch = (a: string, b: string) => jsonBody(patchBetween(parseDocument(a), parseDocument(b)));
+  const patch = (a: string, b: string) => JSON.stringify(patchBetween(parseDocument(a), parseDocument(b)));
   assert.equal(
     patch('{"z":null,"gone":1,"n":1,"o":{"a":1,"b":2}}', '{"z":null,"n":1.0,"o":{"a":1},"__proto__":{}}'),
     '{"gone":null,"n":1.0,"o":{"b":null},"__proto__":{}}',

@@ -2,9 +2,9 @@
  * Converts a secret's document, the JSON object of its keys and values, to and from editor rows and JSON text, without changing
  * any value. Pure.
  */
-import { messageOf } from '@holdfast/api/values';
+import { isObject, messageOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
-import { isJsonObject, jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
+import { jsonText, parseJson, sameJson } from '../../api/exact-json.ts';
 import { type Pair, type PairErrors, pairsOf } from '../../components/pairs.ts';
 import { findOuterWhitespace } from '../../components/pasted.ts';
 
@@ -32,7 +32,7 @@ export function unseenIn(value: unknown): string | undefined {
 /** Parses a JSON object. Throws an Error that names the problem and its line, and never quotes the document. */
 export function parseDocument(text: string): Json {
   const value = parseJson(text.replace(/^\ufeff/, ''));
-  if (!isJsonObject(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
+  if (!isObject(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
   return value;
 }
 
@@ -88,7 +88,7 @@ export function patchBetween(before: Json, after: Json): Json {
     const old = Object.hasOwn(before, key) ? before[key] : undefined;
     if (sameJson(old, value)) patch.delete(key);
     else if (value === null) throw new Error(`A patch cannot store null: it would remove the key "${key}".`);
-    else patch.set(key, isJsonObject(value) ? patchBetween(isJsonObject(old) ? old : {}, value) : value);
+    else patch.set(key, isObject(value) ? patchBetween(isObject(old) ? old : {}, value) : value);
   }
   return Object.fromEntries(patch);
 }

@@ -3,7 +3,6 @@
  * dotenv libraries differ, the line is named in a remark or refused. No message quotes a value. Pure.
  */
 import type { Json } from '../../api/call.ts';
-import { jsonBody } from '../../api/exact-json.ts';
 import { LineError } from '../../api/line-error.ts';
 import { hasInvisible, parseDocument } from './document.ts';
 
@@ -52,7 +51,7 @@ function withTypesOf(before: Json, pasted: PastedKeys): PastedKeys {
   const remarks = [...pasted.remarks];
   const entries = Object.entries(pasted.document).map(([key, value]) => {
     if (!Object.hasOwn(before, key) || typeof before[key] === 'string') return [key, value];
-    if (jsonBody(before[key]) === value) return [key, before[key]];
+    if (JSON.stringify(before[key]) === value) return [key, before[key]];
     remarks.push({
       key,
       text: `${key}: the value is now text. To keep its type, choose JSON in its row.`,

@@ -2,7 +2,7 @@
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { call, type Json } from '../../api/call.ts';
-import { exactData, jsonBody } from '../../api/exact-json.ts';
+import { exactData } from '../../api/exact-json.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { createStore, type Store } from '../../session/store.ts';
 import type { Mount } from './mounts.ts';
@@ -32,7 +32,7 @@ export async function writeSecret(
   operation: 'update' | 'patch' = 'update',
 ): Promise<void> {
   const isV2 = mount.version === 2;
-  const document = jsonBody(isV2 ? { data, ...(cas !== undefined && { options: { cas } }) } : data);
+  const document = JSON.stringify(isV2 ? { data, ...(cas !== undefined && { options: { cas } }) } : data);
   try {
     await call(isV2 ? kvV2Data : kvV1Secret, operation, { path }, { mount: mount.path, document });
   } catch (error) {

@@ -1,7 +1,8 @@
 /** A response as the CLI prints it. Numbers keep their digits. Pure. */
 
+import { isObject } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
-import { isJsonObject, jsonText, parseJson } from '../../api/exact-json.ts';
+import { jsonText, parseJson } from '../../api/exact-json.ts';
 import { list, object } from '../../cluster/json-fields.ts';
 import { shownText } from '../secrets/document.ts';
 import type { ApiCommand } from './command.ts';
@@ -121,7 +122,7 @@ function tokenValues(auth: Json | undefined): Json {
 function parse(body: string): Json | undefined {
   try {
     const value = parseJson(body);
-    return isJsonObject(value) ? value : undefined;
+    return isObject(value) ? value : undefined;
   } catch {
     return undefined;
   }

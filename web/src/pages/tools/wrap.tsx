@@ -2,7 +2,6 @@
 import { sysWrappingWrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { jsonBody } from '../../api/exact-json.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { TextField } from '../../components/field.tsx';
 import { Card } from '../../components/page.tsx';
@@ -34,7 +33,9 @@ function WrapForm({ onDone }: { readonly onDone: (info: Json | undefined) => voi
   const wrong = isWrapTtl(wrapTtl) ? undefined : 'Enter a duration, such as 30m or 24h.';
   const wrap = async (document: Json): Promise<void> => {
     if (Object.keys(document).length === 0) throw new Error('Enter at least one key.');
-    onDone((await call(sysWrappingWrap, 'update', {}, { document: jsonBody(document), wrapTtl })).wrapInfo);
+    onDone(
+      (await call(sysWrappingWrap, 'update', {}, { document: JSON.stringify(document), wrapTtl })).wrapInfo,
+    );
   };
   return (
     <Card title="Wrap data">

@@ -1,8 +1,9 @@
 /** The JSON files that the commands for drills read. */
+
+import { syntaxErrorPosition } from '@holdfast/api/json-position';
 import { Failure } from '../../../../failure.ts';
 import type { Host } from '../../../../host.ts';
 import { fileCause } from '../../../../input/file-cause.ts';
-import { syntaxErrorPosition } from '../../../../input/json-position.ts';
 import { readTextFile } from '../../../../input/text-file.ts';
 
 /** Reads and parses a JSON file; "-" is the standard input. Throws Failure 1 with the cause, and without the content. */
