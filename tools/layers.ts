@@ -207,7 +207,7 @@ export function picture(counts: 'counts' | 'plain'): string {
     const sources = (all['core'] ?? []).filter(({ path }) => path.startsWith(`core/src/${name}/`));
     lines.push(row(name, what, String(lineCount(sources, false))));
   }
-  lines.push(` ${'═'.repeat(width)}`, edge('api', 'the contract: endpoints as data; imports nothing'));
+  lines.push(` ${'═'.repeat(width)}`, edge('api', 'the contract: endpoints as data'));
   lines.push('');
   if (counts === 'counts') {
     const production = Object.values(all).reduce((sum, sources) => sum + lineCount(sources, false), 0);
