@@ -34,7 +34,7 @@ export type RunOptions = { readonly purpose: Purpose; readonly seed: number; rea
 
 /** Variables with which a test checks less, or records its result in place of checking it. */
 const TEST_OPTIONS =
-  /^(?:UPDATE|ADVICE|PROCEDURES|SOURCES|AREAS|ROUNDS|USERS|LEASE_SEEDS|POLICY_CASES|CHAOS_OTHER|HOLDFAST_TEST_SHAPE)$/;
+  /^(?:UPDATE|ADVICE|PROCEDURES|SOURCES|AREAS|ROUNDS|USERS|LEASE_SEEDS|POLICY_CASES|HOLDFAST_TEST_SHAPE)$/;
 
 /** The files that a command line asks for. Ends this process with 2 when it names none, or a whole run would check less. */
 export function filesFor(purpose: Purpose, words: readonly string[]): readonly string[] {

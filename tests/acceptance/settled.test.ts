@@ -1,12 +1,9 @@
 /** The barrier of the system tests: what it waits for, and what it says meanwhile. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { type Part, settled, unsettled } from '../../tools/cluster/settled.ts';
-import { buildOf } from '../chaos/other-build.ts';
 import { Random } from '../chaos/random.ts';
 import { Relay } from '../chaos/relay.ts';
 import { insist, unseal } from './nodes/cluster.ts';
@@ -104,17 +101,5 @@ test('the barrier does not wait for a standby node that is prepared for a seal m
     await insist(standby, 'sys/unseal', { key, migrate: true });
   await becomesUnsealed(standby);
   assert.equal((await sealStatus(standby)).migration, true);
-  await settled(sites);
-});
-
-test('the barrier passes a Raft cluster of 0.3.0, whose hardened listener shows no replication status', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const { program } = buildOf({ folder: () => folder }, '6d6508ce');
-  const listenerConfig = 'disable_replication_status_endpoints = true';
-  const { sites, active } = await startRaftCluster(t, 'raft', 2, {
-    node: () => ({ listenerConfig, launch: { program } }),
-  });
-  assert.equal((await (await active()).call('GET', 'sys/replication/dr/status')).status, 404);
   await settled(sites);
 });

@@ -35,7 +35,6 @@ import { secondDisasterScenario } from './scenarios/second-disaster.ts';
 import { stormScenario } from './scenarios/storm.ts';
 import { switchoverScenario } from './scenarios/switchover.ts';
 import { tlsRotationScenario, tlsStrangersScenario } from './scenarios/tls.ts';
-import { upgradeScenario } from './scenarios/upgrade.ts';
 import { wanScenario } from './scenarios/wan.ts';
 import { witnessRaftScenario, witnessScenario } from './scenarios/witness.ts';
 import { linkCutScenario, siteLossScenario } from './scenarios/witness-agent.ts';
@@ -83,6 +82,5 @@ export const SCENARIOS: readonly Scenario[] = [
   processorScenario,
   hostsScenario,
   watchedEnableScenario,
-  upgradeScenario,
   conversionScenario,
 ];

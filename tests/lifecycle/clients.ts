@@ -26,11 +26,6 @@ export class Clients {
     this.#bulk = secrets;
   }
 
-  /** The first release has only KV. */
-  get #hasKeys(): boolean {
-    return this.#shape.release?.format !== 1;
-  }
-
   /** Creates the mounts, and the secrets that no later write changes. */
   async populate(server: Server): Promise<void> {
     for (const mount of this.#mounts)
@@ -40,16 +35,14 @@ export class Clients {
       await server.must('POST', 'team/sys/mounts/secret', KV);
       this.#mounts.push('team/secret');
     }
-    if (this.#hasKeys) {
-      for (const type of ['transit', 'pki']) await server.must('POST', `sys/mounts/${type}`, { type });
-      await server.must('POST', 'transit/keys/app', {});
-      await server.must('POST', 'pki/root/generate/internal', {
-        common_name: 'root',
-        key_type: 'ec',
-        ttl: '700h',
-      });
-      await server.must('POST', 'pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '100h' });
-    }
+    for (const type of ['transit', 'pki']) await server.must('POST', `sys/mounts/${type}`, { type });
+    await server.must('POST', 'transit/keys/app', {});
+    await server.must('POST', 'pki/root/generate/internal', {
+      common_name: 'root',
+      key_type: 'ec',
+      ttl: '700h',
+    });
+    await server.must('POST', 'pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '100h' });
     const names = Array.from({ length: this.#bulk }, (_, at) => `${BULK}${at}`);
     await inParallel(names, (name) => server.must('POST', `secret/data/${name}`, { data: { value: name } }));
     for (const name of names) this.model.startWith({ kind: 'secret', mount: 'secret', name });
@@ -76,8 +69,8 @@ export class Clients {
     await Promise.all([
       this.#useSecrets(server, random.fork()),
       this.#useTokens(server, random.fork()),
-      this.#hasKeys && this.#useTransit(server),
-      this.#hasKeys && this.#usePki(server, random.fork()),
+      this.#useTransit(server),
+      this.#usePki(server, random.fork()),
     ]);
   }
 

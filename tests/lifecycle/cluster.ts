@@ -15,8 +15,8 @@ export type ClusterOptions = {
   readonly isRaft: boolean;
   readonly seal: string;
   readonly software: Software;
-  /** Configuration that releases before 0.3.0 do not know. */
-  readonly newStanzas: string;
+  /** Further configuration of every node. */
+  readonly stanzas: string;
   create(name: string): Promise<Server>;
 };
 
@@ -30,18 +30,18 @@ export class Cluster extends Members<Server> {
   upgrades = 0;
   /** Whether a step had stopped half or more of the members since the last `takeErrors`. */
   #hadOutage = false;
-  readonly #newStanzas: string;
+  readonly #stanzas: string;
   readonly #create: ClusterOptions['create'];
 
   constructor(options: ClusterOptions) {
     super(options.name, [], options.isRaft);
     this.seal = options.seal;
     this.software = options.software;
-    this.#newStanzas = options.newStanzas;
+    this.#stanzas = options.stanzas;
     this.#create = options.create;
   }
 
-  /** Whether it is a Raft node that no other has joined. In the first release it names no leader while it is a DR secondary. */
+  /** Whether it is a Raft node that no other has joined. */
   override get isLone(): boolean {
     return this.isRaft && this.everyServer.length === 1;
   }
@@ -59,9 +59,15 @@ export class Cluster extends Members<Server> {
     await this.add(emptied ?? (await this.#newServer()));
   }
 
+  /** Restarts one node after the other with `software`, the active node last. */
+  async install(software: Software): Promise<void> {
+    this.software = software;
+    await this.restart([await this.restartStandbys()]);
+  }
+
   override async start(server: Server): Promise<void> {
     server.configure(
-      this.seal + (this.software.isReleased ? '' : this.#newStanzas),
+      this.seal + this.#stanzas,
       this.upgrades === 0 ? '' : `autopilot_upgrade_version = "100.${this.upgrades}.0"`,
     );
     server.node.launch = { ...server.node.launch, program: this.software.program };

@@ -1,7 +1,6 @@
 /** The clusters of a run in their present roles, and what their operator keeps: tokens, a snapshot and a backup. */
 
 import assert from 'node:assert/strict';
-import { isDeepStrictEqual } from 'node:util';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import type { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
@@ -49,6 +48,8 @@ export class Deployment {
   readonly folder: string;
   /** The build under test. */
   readonly software: Software;
+  /** What has created the clusters. */
+  readonly firstSoftware: Software;
   readonly clients: Clients;
   primary: Cluster;
   /** The DR secondary, or the former primary while it is down. */
@@ -78,6 +79,7 @@ export class Deployment {
     this.shape = parts.shape;
     this.folder = parts.folder;
     this.software = parts.software;
+    this.firstSoftware = parts.primary.software;
     this.clients = parts.clients;
     this.primary = parts.primary;
     this.other = parts.other;
@@ -146,8 +148,7 @@ export class Deployment {
 
   restored({ checkpoint, keys, movingPath, pluginMounts }: Saved): void {
     this.pluginMounts = pluginMounts;
-    if (this.primary.software.isReleased) this.clients.model.rollBack(checkpoint);
-    else this.clients.model.restore(checkpoint);
+    this.clients.model.restore(checkpoint);
     this.clients.movingPath = movingPath;
     this.hasRestoredKeys ||= `${keys}` !== `${this.primary.keys}`;
     this.primary.use(keys);
@@ -156,25 +157,9 @@ export class Deployment {
   /** Waits until each secondary has the primary's data, and with it the primary's key shares. */
   async settle(): Promise<void> {
     const secondaries = this.running().slice(1);
-    const isHidden = this.production && this.clusters().some(({ software }) => software.isReleased);
-    if (isHidden && this.secondary) await this.#compareTrees();
-    else await settled(this.primary, ...secondaries);
+    await settled(this.primary, ...secondaries);
     for (const cluster of secondaries) cluster.use(this.primary.keys);
     await this.#successorIsKnown();
-  }
-
-  /** A hardened listener of 0.3.0 shows the replication status to nobody. */
-  async #compareTrees(): Promise<void> {
-    const treesOf = async (cluster: Cluster, base: string) =>
-      (await cluster.operate('POST', `${base}/merkle-check`, {})).data.merkle_corruption_report
-        .corrupted_tree_map;
-    await eventually(
-      async () => [
-        await treesOf(this.primary, 'sys/replication'),
-        await treesOf(this.other, `${DR}/secondary`),
-      ],
-      ([ours, theirs]) => isDeepStrictEqual(ours, theirs),
-    );
   }
 
   /** The performance secondary learns where a new DR secondary listens with its next heartbeat. */

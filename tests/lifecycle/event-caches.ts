@@ -27,8 +27,7 @@ export function eventCachesOf(deployment: Deployment): () => Promise<void> {
   return async () => {
     for (const role of ['primary', 'performance'] as const) {
       const cluster = deployment[role];
-      // Releases before 0.3.0 have no events.
-      if (cluster === undefined || cluster.software.isReleased) continue;
+      if (cluster === undefined) continue;
       const active = await cluster.active();
       const current = new Map<string, string>();
       for (const path of deployment.clients.changingPaths()) {
@@ -83,7 +82,7 @@ class EventCache {
     while (!this.#isStopped) {
       const { servers } = cluster();
       const server = servers[at % servers.length];
-      if (server?.isReleased === false) this.#lastEnding = await this.#follow(server).catch(messageOf);
+      if (server !== undefined) this.#lastEnding = await this.#follow(server).catch(messageOf);
       this.#connection = undefined;
       await pause(RECONNECT_MS);
     }

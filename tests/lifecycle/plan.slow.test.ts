@@ -17,9 +17,10 @@ test('a seed always chooses the same steps, and their printed form replays them'
 
 test('impossible pairs follow from the preconditions', () => {
   const pairs = [...impossiblePairs(RAFT)];
-  const rebuilds = pairs.filter(([, why]) => why === 'the clusters have no description');
-  assert.equal(rebuilds.length, 2 * STEPS.length - 1);
-  assert.deepEqual(Object.fromEntries(pairs.filter((pair) => !rebuilds.includes(pair))), {
+  const otherShapes = ['the clusters have no description', 'no release has created the clusters'];
+  const never = pairs.filter(([, why]) => otherShapes.includes(why));
+  assert.equal(never.length, STEPS.length ** 2 - (STEPS.length - otherShapes.length) ** 2);
+  assert.deepEqual(Object.fromEntries(pairs.filter((pair) => !never.includes(pair))), {
     'switchover > follow': 'no former primary is down',
     'failover > switchover': 'there is no DR secondary',
     'failover > failover': 'there is no DR secondary',
@@ -39,7 +40,7 @@ test('impossible pairs follow from the preconditions', () => {
   });
 });
 
-for (const shape of ['raft', 'single', 'format-1'].map(shapeNamed)) {
+for (const shape of ['raft', 'single', 'single-upgrade'].map(shapeNamed)) {
   test(`runs that prefer uncovered pairs reach every possible pair on ${shape.name}`, () => {
     const covered = new Set<string>();
     for (let seed = 1; ; seed++) {

@@ -27,9 +27,9 @@ export function impossiblePairs(shape: Shape): ReadonlyMap<string, string> {
   const impossible = new Map<string, string>();
   for (const first of STEPS) {
     const never = reasons(first, reached);
-    const after = reached.filter(({ steps }) => steps.at(-1) === first);
+    const next = reached.filter(({ steps }) => steps.at(-1) === first);
     for (const second of STEPS) {
-      const why = never || reasons(second, after);
+      const why = never || reasons(second, next);
       if (why) impossible.set(pairOf(first.name, second.name), why);
     }
   }
@@ -73,7 +73,7 @@ export function mistakeIn(shape: Shape, moves: readonly Move[]): string | false 
   for (const [at, { step }] of moves.entries()) {
     const obstacle = obstacleOf(step, now, shape);
     if (obstacle) return `step ${at + 1} (${step.name}) cannot run: ${obstacle}`;
-    now = { ...now, ...step.effect?.(now, shape) };
+    now = after(step, now, shape);
   }
   return false;
 }
@@ -111,7 +111,7 @@ export async function shrink(
   return shortest;
 }
 
-function startOf({ nodes, release }: Shape): Situation {
+function startOf({ nodes, fromRelease }: Shape): Situation {
   return {
     nodes: nodes.start,
     otherNodes: nodes.start,
@@ -120,12 +120,17 @@ function startOf({ nodes, release }: Shape): Situation {
     hasSnapshot: false,
     hasBackup: false,
     stranded: 'none',
-    released: release === undefined ? 0 : 2,
+    released: fromRelease ? 2 : 0,
+    mayRollBack: fromRelease === true,
   };
 }
 
+function after(step: Step, now: Situation, shape: Shape): Situation {
+  return { ...now, mayRollBack: now.mayRollBack && step.onRelease === true, ...step.effect?.(now, shape) };
+}
+
 function obstacleOf(step: Step, now: Situation, shape: Shape): string | false {
-  const waits = now.released > 0 && (shape.release?.format ?? 0) < (step.fromFormat ?? Infinity);
+  const waits = now.released > 0 && !step.onRelease;
   return step.obstacle?.(now, shape) || (waits && 'a cluster still runs the release');
 }
 
@@ -136,7 +141,7 @@ function* pathsFrom(start: Path, shape: Shape, order: readonly Step[]): Generato
   for (const { now, steps } of queue) {
     for (const step of order) {
       if (obstacleOf(step, now, shape)) continue;
-      const path = { now: { ...now, ...step.effect?.(now, shape) }, steps: [...steps, step] };
+      const path = { now: after(step, now, shape), steps: [...steps, step] };
       yield path;
       const key = `${step.name} ${Object.values(path.now)}`;
       if (!seen.has(key)) queue.push(path);

@@ -24,7 +24,7 @@ export function clusterOf(production: Production, at: 0 | 1, software: Software)
     isRaft: true,
     seal: 'seal "static" {}',
     software,
-    newStanzas: '',
+    stanzas: '',
     create,
   });
   cluster.isHardened = true;

@@ -103,7 +103,7 @@ async function groupPolicies(
 }
 
 async function secondaryOf({ shape, performance }: Deployment): Promise<Server | undefined> {
-  return shape.namespaces && !shape.release ? performance?.active() : undefined;
+  return shape.namespaces ? performance?.active() : undefined;
 }
 
 function logIn(server: Server, role_id: string) {

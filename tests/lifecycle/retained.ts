@@ -12,8 +12,6 @@ export async function checkRetained({
   localTenants,
 }: Deployment): Promise<void> {
   if (performance === undefined || !shape.namespaces) return;
-  // 0.2.0 retains nothing.
-  if (primary.software.isReleased || performance.software.isReleased) return;
   const { keys } = (await primary.operate('GET', 'sys/namespaces?list=true')).data;
   const lost = localTenants.filter((name) => !keys.includes(`${name}/`));
   for (const name of localTenants.filter((one) => !lost.includes(one)))

@@ -12,7 +12,7 @@ import { STEPS } from './steps.ts';
 /** A failure that the proof finds is added here. The steps are written out, so that a new step changes no run. */
 const IN_GATE: readonly Run[] = [
   run('production', 58, 100, 'plugins:1,switchover:48,export:2,failover:66,follow:46'),
-  run('format-3', 748_853_653, 100, 'switchover:89,upgrade:46,upgrade:79,rotate-root:13'),
+  run('single-upgrade', 748_853_653, 100, 'upgrade:46,switchover:89,upgrade:79,rotate-root:13'),
 ];
 
 const IN_PROOF: readonly Run[] = [
@@ -29,6 +29,7 @@ const IN_PROOF: readonly Run[] = [
     'plugins:1,doctor:1,failover:21,move-mount:46,backup:72,reindex:29,change-filter:48,upgrade:64,restore-backup:67,put-back:85,follow:27,arm:2,migrate-seal:65,switchover:48,rekey:40,recover:1,rehearse:1,witness-outage:1,lose-site:1',
   ),
   run('production', 76, 100, 'rebuild-site:1,rekey:3,failover:66,rebuild-site:2,switchover:48'),
+  run('raft-upgrade', 1, 100, 'upgrade:1,switchover:2,upgrade:3,step-down:4,rotate:5,roll-back:6'),
   run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
 ];

@@ -1,6 +1,6 @@
 /** Builds the deployment of a shape. The seed chooses the seals, the settings, and when the further nodes join. */
 
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
@@ -11,9 +11,11 @@ import { install } from '../../tools/cluster/production/install.ts';
 import { Deployment as Production } from '../../tools/cluster/production.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { needEtcd, needPlugin } from '../../tools/need.ts';
-import { follow, joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
+import { joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import type { World } from '../chaos/world.ts';
+import { LAST_RELEASE } from '../release/corrections.ts';
+import { bundle } from '../release/program.ts';
 import { addChrootListener, setUpChroot } from './chroot.ts';
 import { Clients } from './clients.ts';
 import { Cluster } from './cluster.ts';
@@ -48,11 +50,13 @@ export async function prepare(
 ): Promise<Deployment> {
   const { authority } = await writeTlsFiles(folder);
   const programOf = (revision: string) => {
-    const { root, program } = buildOf(world, revision);
-    return shape.production ? install(root) : program;
+    const built = buildOf(world, revision);
+    if (shape.production) return install(built.root);
+    if (!isAbsolute(revision)) bundle(built);
+    return built.program;
   };
   const software = { program: programOf(build), isReleased: false };
-  const first = shape.release ? { program: programOf(shape.release.commit), isReleased: true } : software;
+  const first = shape.fromRelease ? { program: programOf(LAST_RELEASE), isReleased: true } : software;
   const plugins = hasPlugins
     ? { binary: needPlugin('test-plugin'), directory: new PluginDirectory() }
     : undefined;
@@ -71,7 +75,7 @@ export async function prepare(
     HOLDFAST_REQUEST_WORKERS: world.seed % 4 === 0 ? '2' : '1',
   };
   const extraConfig = world.seed % 3 === 0 ? 'disable_performance_standby = false' : '';
-  const cluster = async (name: string, type: Shape['storage'], newStanzas = ''): Promise<Cluster> => {
+  const cluster = async (name: string, type: Shape['storage'], stanzas = ''): Promise<Cluster> => {
     const storage = await startStorage(world, type);
     const options = {
       cluster: name,
@@ -87,14 +91,11 @@ export async function prepare(
       isRaft: type === 'raft',
       seal: (shape.seal ?? world.random.pick(['shamir', 'auto'])) === 'auto' ? staticSeal() : '',
       software: first,
-      newStanzas: newStanzas + pluginSetting,
+      stanzas: stanzas + pluginSetting,
       async create(id) {
         const node = await ClusterNode.create({ ...options, name: id, folder: join(folder, id) });
         world.after(() => node.retire());
-        return new Server(
-          node,
-          shape.namespaces && !shape.release ? await addChrootListener(node) : undefined,
-        );
+        return new Server(node, shape.namespaces ? await addChrootListener(node) : undefined);
       },
     });
   };
@@ -118,9 +119,8 @@ export async function setUp(deployment: Deployment): Promise<void> {
     while (cluster.servers.length < count) await cluster.join();
     await settled(cluster);
   };
-  // 0.2.0 fails most reads after it has converted a node with data. A migration is hardest into a whole cluster.
-  const joinsAfter =
-    shape.release || shape.migration ? 'init' : world.random.pick(['init', 'data', 'replication']);
+  // A migration is hardest into a whole cluster.
+  const joinsAfter = shape.migration ? 'init' : world.random.pick(['init', 'data', 'replication']);
   await onAll((cluster) => cluster.bootstrap());
   if (joinsAfter === 'init') await onAll(grow);
   if (shape.migration === undefined) await clients.populate(await primary.active());
@@ -152,8 +152,7 @@ async function replicate(deployment: Deployment): Promise<void> {
   const batch = { type: 'batch', policies: ['admin'], no_parent: true, ttl: '100h' };
   deployment.batchToken = (await server.must('POST', 'auth/token/create', batch)).auth.client_token;
   const door = await other.active();
-  // Released versions do not retry.
-  await (deployment.shape.release ? follow : followOverFlakyLink)(server, door, other.name);
+  await followOverFlakyLink(server, door, other.name);
   other.use(primary.keys, primary.token);
   other.drToken = deployment.batchToken;
   await other.unsealStandbys(door);

@@ -20,8 +20,8 @@ export type Shape = {
   readonly namespaces?: true;
   /** Where the clients start, and how the primary gets that server's data. */
   readonly migration?: Migration;
-  /** The release that creates the clusters, and runs them until they are upgraded. */
-  readonly release?: { readonly commit: string; readonly format: 1 | 2 | 3 | 4 };
+  /** The last release creates the clusters, and runs them until they are upgraded. */
+  readonly fromRelease?: true;
 };
 
 const ONE = { start: 1, min: 1, max: 1 };
@@ -29,18 +29,6 @@ const GROWING = { start: 1, min: 1, max: 3 };
 const THREE = { start: 3, min: 2, max: 4 };
 const TWO = { start: 2, min: 1, max: 3 };
 const FEATURES = { performance: 1, namespaces: true } as const;
-const FORMAT_1 = { release: { commit: 'bfbb7e1', format: 1 }, seal: 'shamir' } as const;
-const FORMAT_2 = { release: { commit: 'bb850ac', format: 2 }, seal: 'shamir' } as const;
-const FORMAT_3 = { release: { commit: 'de73b59', format: 3 } } as const;
-const FORMAT_4 = { release: { commit: '6d6508ce', format: 4 } } as const;
-const RELEASE_0_4 = { release: { commit: '03d203d9', format: 4 } } as const;
-const RELEASE_0_5 = { release: { commit: '1f8d84ee', format: 4 } } as const;
-const PRODUCTION = {
-  storage: 'raft',
-  nodes: { start: 3, min: 3, max: 3 },
-  seal: 'auto',
-  production: true,
-} as const;
 
 export const SHAPES: readonly Shape[] = [
   { name: 'raft', about: 'three Raft nodes', storage: 'raft', nodes: THREE, ...FEATURES },
@@ -56,30 +44,29 @@ export const SHAPES: readonly Shape[] = [
   { name: 'growing', about: 'one node that others join', storage: 'raft', nodes: GROWING, performance: 3 },
   { name: 'postgresql', about: 'two nodes on PostgreSQL', storage: 'postgresql', nodes: TWO, ...FEATURES },
   { name: 'etcd', about: 'two nodes on an external etcd', storage: 'etcd', nodes: TWO, ...FEATURES },
-  { name: 'format-1', about: 'one node of the first 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_1 },
-  { name: 'format-2', about: 'one node of the second 0.1.0', storage: 'raft', nodes: GROWING, ...FORMAT_2 },
-  { name: 'format-3', about: 'one node of 0.2.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_3 },
-  { name: 'format-3-raft', about: 'three Raft nodes of 0.2.0', storage: 'raft', nodes: THREE, ...FORMAT_3 },
-  { name: 'format-4', about: 'one node of 0.3.0', storage: 'raft', nodes: GROWING, ...FEATURES, ...FORMAT_4 },
-  { name: 'format-4-raft', about: 'three Raft nodes of 0.3.0', storage: 'raft', nodes: THREE, ...FORMAT_4 },
   {
-    name: 'format-4-0.4',
-    about: 'one node of 0.4.0',
+    name: 'single-upgrade',
+    about: 'one node of the last release',
     storage: 'raft',
     nodes: GROWING,
     ...FEATURES,
-    ...RELEASE_0_4,
+    fromRelease: true,
   },
   {
-    name: 'format-4-0.5',
-    about: 'one node of 0.5.0',
+    name: 'raft-upgrade',
+    about: 'three Raft nodes of the last release',
     storage: 'raft',
-    nodes: GROWING,
-    ...FEATURES,
-    ...RELEASE_0_5,
+    nodes: THREE,
+    fromRelease: true,
   },
-  { name: 'production', about: 'the generated deployment', ...PRODUCTION },
-  { name: 'production-upgrade', about: 'the generated deployment on 0.3.0', ...PRODUCTION, ...FORMAT_4 },
+  {
+    name: 'production',
+    about: 'the generated deployment',
+    storage: 'raft',
+    nodes: { start: 3, min: 3, max: 3 },
+    seal: 'auto',
+    production: true,
+  },
   {
     name: 'from-vault',
     about: 'three Raft nodes, promoted as the warm standby of a Vault',

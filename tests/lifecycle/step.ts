@@ -15,8 +15,10 @@ export type Situation = {
   readonly hasBackup: boolean;
   /** The writes that the last restore or failover lost. */
   readonly stranded: 'none' | 'reachable' | 'unreachable';
-  /** Clusters of the DR pair that still run a release. */
+  /** Clusters of the DR pair that run the last release. */
   readonly released: number;
+  /** The release has created the clusters, and no step has used a feature that it lacks. */
+  readonly mayRollBack: boolean;
 };
 
 export type Step = {
@@ -24,8 +26,8 @@ export type Step = {
   /** Why it cannot run now; false if it can. */
   obstacle?(now: Situation, shape: Shape): string | false;
   effect?(now: Situation, shape: Shape): Partial<Situation>;
-  /** The oldest format whose release it runs against. By default it waits until every cluster is upgraded. */
-  readonly fromFormat?: number;
+  /** It also runs on the last release, and uses no newer feature. By default it waits until every cluster is upgraded. */
+  readonly onRelease?: true;
   /** Writes that are acknowledged while it runs may be stranded. */
   readonly strands?: true;
   /** The 500s and log lines that are correct during this step. Each begins with the name of its node. Called before it runs. */

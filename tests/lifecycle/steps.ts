@@ -28,6 +28,7 @@ import { restartAll } from './steps/restart-all.ts';
 import { restartOne } from './steps/restart-one.ts';
 import { restoreBackup } from './steps/restore-backup.ts';
 import { restoreSnapshot } from './steps/restore-snapshot.ts';
+import { rollBack } from './steps/roll-back.ts';
 import { rotate } from './steps/rotate.ts';
 import { rotateRoot } from './steps/rotate-root.ts';
 import { snapshot } from './steps/snapshot.ts';
@@ -72,4 +73,5 @@ export const STEPS: readonly Step[] = [
   witnessOutage,
   loseSite,
   upgrade,
+  rollBack,
 ];

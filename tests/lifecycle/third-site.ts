@@ -37,15 +37,12 @@ export async function startThirdSite(world: World): Promise<ThirdSite> {
     witness[Symbol.dispose]();
   });
   const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
-  /** Roles that were taken under a release, which has no hooks. */
-  const unannounced = new Map<Cluster, string>();
   return {
     witness,
     stanzas: `\n${witness.stanza}\nhook "http" {\n  url = "${url}"\n  secret = "the life-cycle campaign"\n  events = ["dr.*"]\n}\n`,
     async checkHooks(cluster) {
       const observe = async () => {
         const { mode, epoch } = await (await cluster.active()).drStatus();
-        if (cluster.software.isReleased) unannounced.set(cluster, mode);
         return {
           mode,
           epoch: epoch?.counter,
@@ -54,9 +51,7 @@ export async function startThirdSite(world: World): Promise<ThirdSite> {
       };
       const { own } = await eventually(observe, ({ mode, epoch, own }) => {
         const last = own.at(-1);
-        return last === undefined
-          ? unannounced.get(cluster) === mode
-          : last.role === mode && last.epoch === epoch;
+        return last?.role === mode && last?.epoch === epoch;
       });
       const history = own
         .map((event) => `${event.sequence}: ${event.type} in epoch ${event.epoch}`)

@@ -198,7 +198,7 @@ async function checkReplication(primary: Reader, secondary: Reader): Promise<voi
   demand(theirs.merkle_root === ours.merkle_root, `the Merkle roots of ${name} and ${source} differ`);
 }
 
-/** Empty behind a hardened listener of 0.3.0, which shows the replication status to nobody. */
+/** Empty behind a hardened listener that refuses the token. */
 async function overviewOf(reader: Reader): Promise<AnyJson> {
   return (await askForStatus(reader, `${REPLICATION}/status`)).json.data ?? {};
 }

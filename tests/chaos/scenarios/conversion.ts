@@ -1,11 +1,10 @@
-/** C16: the folders of each release are converted, with too little space and with kills; and then downgraded (R27). */
+/** C16: the folders of 0.1.0 are converted while both sites are stopped, with too little space and with kills (R27). */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { follow, put, type Site, startSite } from '../../acceptance/site.ts';
+import { follow, put, type Site } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { Load } from '../load.ts';
@@ -15,7 +14,7 @@ import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
 import type { RelayedSite, World } from '../world.ts';
 
-const RELEASES: readonly string[] = (process.env['CHAOS_OTHER'] ?? 'bfbb7e1,bb850ac').split(',');
+const RELEASES: readonly string[] = ['bfbb7e1', 'bb850ac'];
 const DISK_MIB = 256;
 /** Less than the reserve of such a disk and the data need together. */
 const SCARCE_BYTES: number = 42 * 1024 * 1024;
@@ -26,7 +25,7 @@ const SYNC_DELAY_US = 400_000;
 export const conversionScenario: Scenario = {
   name: 'conversion',
   covers: 'C16 R27',
-  about: 'the folders of each release are converted: short of space, killed, whole; and the way back (root)',
+  about: 'the folders of 0.1.0 are converted: short of space, killed, whole (root)',
   rounds: 1,
   onRequest: 'it needs the commits of the releases, which a shallow clone lacks',
   withoutWorkers: 'the releases lack the setting',
@@ -38,7 +37,7 @@ export const conversionScenario: Scenario = {
 };
 
 async function upgradeFrom(world: World, release: string): Promise<string> {
-  const { name, program, root } = buildOf(world, release);
+  const { name, program } = buildOf(world, release);
   const old = { program };
   const a = await world.addSite('a', { launch: old, dataFolder: smallDisk(world, 'disk', DISK_MIB) });
   const b = await world.addSite('b', { launch: old });
@@ -56,8 +55,7 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
     await writeSome(world, a, history);
   };
   await writeSome(world, a, history);
-  await restart(b.site, {});
-  await settled(a.site, b.site);
+  await b.site.node.stop('SIGTERM');
 
   await a.site.node.stop('SIGKILL');
   fill(a.site, SCARCE_BYTES);
@@ -72,21 +70,13 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
   await serve(old);
   await killInConversion(a.site);
   await serve({});
+  await restart(b.site, {});
   await settled(a.site, b.site);
 
   await assert.rejects(restart(a.site, old), /format 3, which this version cannot read/);
   await serve({});
-  // The first release has neither snapshots nor PostgreSQL.
-  const hasWayBack = existsSync(join(root, 'server/src/storage/postgresql'));
-  if (hasWayBack) {
-    // A copy that finds a member of its set fences itself, or that member.
-    await b.site.node.stop('SIGTERM');
-    await backBySnapshot(world, a.site, old, history);
-    await backByDatabase(world, a.site, old, history);
-    for (const { site } of [a, b]) await restart(site, {});
-  }
   await checkBoth(world, a.site, b.site, history);
-  return `${name} is converted${hasWayBack ? ', and takes a snapshot and a database back' : ''}`;
+  return `${name} is converted`;
 }
 
 async function restart(site: Site, launch: Launch): Promise<void> {
@@ -113,50 +103,4 @@ async function killInConversion({ node }: Site): Promise<void> {
   await node.stop('SIGKILL');
   await ended;
   assert.doesNotMatch(log(), /the storage is converted/);
-}
-
-async function backBySnapshot(world: World, from: Site, old: Launch, history: History): Promise<void> {
-  const file = join(world.folder('snapshot'), 'all.snap');
-  const site = await startSite(world, 'restored', { launch: old });
-  await succeed(from, ['operator', 'raft', 'snapshot', 'save', file]);
-  await from.node.stop('SIGTERM');
-  await succeed(site, ['operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', file]);
-  await until(
-    'the restore seals',
-    async () => (await site.call('GET', 'sys/seal-status')).json.sealed === true,
-  );
-  await checkAs(world, site, from, history);
-}
-
-/** `from` is stopped. */
-async function backByDatabase(world: World, from: Site, old: Launch, history: History): Promise<void> {
-  await using database = await PostgresqlServer.start();
-  const config = join(world.folder('migrate'), 'migrate.hcl');
-  const source = `storage_source "raft" {\n  path = "${from.node.dataFolder}"\n}`;
-  writeFileSync(
-    config,
-    `${source}\nstorage_destination "postgresql" {\n  connection_url = "${database.url()}"\n}`,
-  );
-  await succeed(from, ['operator', 'migrate', `-config=${config}`]);
-  const { site } = await world.twin(
-    { name: 'database', site: from },
-    { storage: { postgresql: database.url() } },
-  );
-  site.node.launch = old;
-  await site.node.start();
-  await checkAs(world, site, from, history);
-}
-
-/** Unseals `site` with the keys of `like`, reads everything back, and stops it. */
-async function checkAs(world: World, site: Site, like: Site, history: History): Promise<void> {
-  Object.assign(site, { keys: like.keys, rootToken: like.rootToken });
-  await site.unseal();
-  await until('it serves', async () => (await site.call('GET', 'sys/health')).status === 200);
-  await checkNothingLost(world, site, history);
-  await site.node.stop('SIGKILL');
-}
-
-async function succeed(site: Site, args: readonly string[]): Promise<void> {
-  const { status, stderr } = await site.cli(args);
-  assert.equal(status, 0, stderr);
 }

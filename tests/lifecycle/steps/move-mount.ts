@@ -3,7 +3,7 @@ import type { Step } from '../step.ts';
 
 export const moveMount: Step = {
   name: 'move-mount',
-  fromFormat: 3,
+  onRelease: true,
   async run({ primary, clients }, random) {
     const server = random.pick(primary.servers);
     const to = clients.newName('moved');

@@ -50,7 +50,7 @@ async function startSpare({ world, folder, clients, primary, software }: Deploym
     isRaft: false,
     seal: primary.seal,
     software,
-    newStanzas: '',
+    stanzas: '',
     async create(name) {
       const node = await ClusterNode.create({ name, folder: join(folder, name), storage: 'file', ui: false });
       world.after(() => node.retire());

@@ -6,6 +6,7 @@ const POLICY = 'sys/policies/acl/expiring';
 
 export const restartAll: Step = {
   name: 'restart-all',
+  onRelease: true,
   async run(deployment, random) {
     const server = () => deployment.primary.servers[0] ?? assert.fail('the primary has no node');
     const { status, text } = await server().insist('POST', POLICY, { policy: '#', ttl: '24h' });

@@ -3,6 +3,7 @@ import type { Step } from '../step.ts';
 
 export const restartOne: Step = {
   name: 'restart-one',
+  onRelease: true,
   run: (deployment, random) =>
     deployment.onSome(random, (cluster, own) => cluster.restart([own.pick(cluster.servers)])),
 };

@@ -4,7 +4,7 @@ import type { Step } from '../step.ts';
 
 export const rotate: Step = {
   name: 'rotate',
-  fromFormat: 1,
+  onRelease: true,
   async run({ primary }, random) {
     const server = random.pick(primary.servers);
     const term = async () => (await server.must('GET', 'sys/key-status')).data.term;

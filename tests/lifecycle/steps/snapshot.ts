@@ -4,7 +4,7 @@ import type { Step } from '../step.ts';
 
 export const snapshot: Step = {
   name: 'snapshot',
-  fromFormat: 2,
+  onRelease: true,
   effect: () => ({ hasSnapshot: true }),
   async run(deployment, random) {
     const file = join(deployment.folder, deployment.clients.newName('snapshot'));

@@ -9,7 +9,7 @@ export function obstacleToTakeover({ hasSecondary }: Situation, shape: Shape): s
 
 export const switchover: Step = {
   name: 'switchover',
-  fromFormat: 3,
+  onRelease: true,
   obstacle: obstacleToTakeover,
   effect: ({ nodes, otherNodes }) => ({ nodes: otherNodes, otherNodes: nodes }),
   async run(deployment) {
