@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { allPages, brokenLinks, settingsOf, staleTexts } from './documents.ts';
+import { allPages, brokenLinks, earlierReleasesIn, settingsOf, staleTexts } from './documents.ts';
 import { ROOT } from './layers.ts';
 
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -27,6 +27,22 @@ test('the manual quotes no text that the sources lack', () => {
     .map((path) => read(path).replace(/\\'/g, "'"))
     .join('\n');
   assert.deepEqual(staleTexts(read('docs/errors.md'), sources), []);
+});
+
+test('in the manual, only the upgrade page and decision records name an earlier release', () => {
+  const sample = 'Since 0.1.0 and 0.1.x, but not 0.2.0, 0.1 s, 10.0.1.0 or `format 0.1.0`.';
+  assert.deepEqual(earlierReleasesIn(sample, '## 0.2.0\n\n## 0.1.0\n'), ['0.1.0', '0.1.x']);
+  const changelog = read('CHANGELOG.md');
+  const found = allPages()
+    .filter(({ path }) => /^(?:README|SECURITY|docs\/(?!upgrading|decisions))/.test(path))
+    .flatMap(({ path, text }) => earlierReleasesIn(text, changelog).map((version) => `${path}: ${version}`));
+  assert.deepEqual(found, [], 'describe the present here, and the earlier release in docs/upgrading.md');
+});
+
+test('the seven pages that every operator reads have at most 10,500 words', () => {
+  const pages = ['concepts', 'install', 'deploy', 'monitoring', 'backup', 'failover', 'runbook'];
+  const words = pages.flatMap((page) => read(`docs/${page}.md`).match(/\S+/g) ?? []).length;
+  assert.ok(words <= 10_500, `${words} words: move details to a reference page`);
 });
 
 /** The repository's files, without those that .gitignore names. */

@@ -52,6 +52,15 @@ export function brokenLinks(pages: readonly Page[]): readonly string[] {
   return found;
 }
 
+/** Returns the releases that a page names, of those before the changelog's newest. A code span may hold a stored name with a version. */
+export function earlierReleasesIn(page: string, changelog: string): readonly string[] {
+  const [, ...earlier] = changelog.match(/(?<=^## )\d+\.\d+/gm) ?? [];
+  const prose = page.replace(/`[^`\n]+`/g, '');
+  return [...prose.matchAll(/(?<![\d.])(\d+\.\d+)\.(?:\d+|x)\b(?!\.\d)/g)]
+    .filter(([, minor = '']) => earlier.includes(minor))
+    .map(([version]) => version);
+}
+
 /** Returns the texts that the page quotes and that no source contains any more. */
 export function staleTexts(page: string, sources: string): readonly string[] {
   const found: string[] = [];
