@@ -8,8 +8,7 @@ import { unreachableOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import type { ApiReply, ApiRequest, Member, OldRows, RaftHost } from '../cluster/raft/host.ts';
 import { createRaftNode } from '../cluster/raft/raft-node.ts';
-import { cleanUp } from '../cluster/raft/upgrade/cleanup.ts';
-import { Upgrade } from '../cluster/raft/upgrade/upgrade.ts';
+import * as upgrade from '../cluster/raft/upgrade/upgrade.ts';
 import { Replica } from '../cluster/replica/replica.ts';
 import { MemoryLog } from '../cluster/replica/testing/memory-log.ts';
 import { MemoryMembers } from '../cluster/replica/testing/memory-peers.ts';
@@ -62,6 +61,7 @@ export class Machine {
   member: Consensus | undefined;
   retryJoin: readonly string[] = [];
   seals: SealSettings | undefined;
+  version = '0.5.0';
   hasEtcd = true;
   hasFreeSpace = true;
   /** `readConsensus` waits for it. */
@@ -147,7 +147,7 @@ export class RaftNodes extends SeveralNodes {
           haEnabled: true,
           performanceStandby,
           storageType: 'raft',
-          version: '0.3.0',
+          version: machine.version,
         },
         network: network?.(`${name}.test:8201`) ?? {
           connect: nobody,
@@ -282,7 +282,7 @@ export class RaftNodes extends SeveralNodes {
       resumeMember: (self) => become('resuming the member', self, machine.member),
       createClusterNode,
       startReplica: async (deps) => Replica.start(deps),
-      loadUpgrade: async () => ({ Upgrade, cleanUp }),
+      loadUpgrade: async () => upgrade,
       checkTarget: async () => undefined,
       addressesOf: async (target) => (target.kind === 'address' ? [target.address] : this.discovered),
       call: node.through((request) => this.intercept(request, (sent) => this.#send(sent))),

@@ -20,6 +20,7 @@ const node = (change: Partial<Report>, isSealed = false): ObservedNode => ({
   report: {
     active: false,
     hasLeader: true,
+    savedVoters: '',
     disk: { room: 'enough', freeBytes: 1 },
     raft: { term: 1, appliedIndex: 1 },
     store,

@@ -5,10 +5,11 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
+import { compareVersions, OLDEST_PEER } from '@holdfast/core/cluster/autopilot/upgrade';
 import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
 import type { Dialler } from '../raft/member/dialler.ts';
 import { type NodeRecord, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
-import { type Inspected, requestStatus, statusConnection } from '../raft/member/status.ts';
+import { type Inspected, requestStatus, statusConnection, TOO_OLD } from '../raft/member/status.ts';
 import type { Check } from './check.ts';
 
 export type ObservedNode = { readonly id: string; readonly isVoter: boolean } & (
@@ -44,6 +45,8 @@ export async function checkQuorum(
     query(self),
     ...nodes.filter((node) => node !== self).map((node) => query(node)),
   ]);
+  const old = nodes.find(({ version }) => compareVersions(version, OLDEST_PEER) < 0);
+  if (old !== undefined) check.warn(`node "${old.id}": ${TOO_OLD}`);
   reportRestartSafety(check, own, peers);
 }
 
@@ -91,9 +94,7 @@ function fitnessOf(node: ObservedNode, newest: number): Fitness {
   const unknown = (reason: string): Fitness => ({ kind: 'unknown', reason });
   if (node.kind === 'unreachable') return unfit(node.problem);
   if (node.kind !== 'report' || node.isSealed === undefined)
-    return unknown(
-      'it is unknown whether it is unsealed and has caught up; versions up to 0.3.0 do not report that',
-    );
+    return unknown('it is unknown whether it is unsealed and has caught up');
   const { raft, store, disk } = node.report;
   // A non-voter may have no etcd member.
   if (raft === undefined && node.isVoter) return unfit('its etcd does not respond');

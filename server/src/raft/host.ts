@@ -62,10 +62,7 @@ export class MachineHost implements RaftHost {
   call: RaftHost['call'] = async (...args) => (await calls()).call(...args);
   startReplica: RaftHost['startReplica'] = async (deps) =>
     (await import('@holdfast/core/cluster/replica/replica')).Replica.start(deps);
-  loadUpgrade: RaftHost['loadUpgrade'] = async () => ({
-    ...(await import('@holdfast/core/cluster/raft/upgrade/upgrade')),
-    ...(await import('@holdfast/core/cluster/raft/upgrade/cleanup')),
-  });
+  loadUpgrade: RaftHost['loadUpgrade'] = () => import('@holdfast/core/cluster/raft/upgrade/upgrade');
 
   get isIsolated(): boolean {
     return this.#isIsolated;
@@ -143,12 +140,7 @@ export class MachineHost implements RaftHost {
       const isSealed = () => ['sealed', 'uninitialized'].includes(this.#node?.core.nodeState() ?? 'sealed');
       const started = await start({ ...options, isSealed, performanceMultiplier });
       await this.readIsolation();
-      const member = withStorage(
-        env,
-        started,
-        (reason) => this.#node?.storeWentBack(reason),
-        this.#isIsolated,
-      );
+      const member = withStorage(env, started);
       // Close the listener last: until another node is active, it tells standby nodes that their requests did not run here.
       return { ...member, close: () => member.close().finally(() => listener.close()) };
     } catch (error) {

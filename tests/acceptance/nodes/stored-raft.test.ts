@@ -42,7 +42,6 @@ async function convert(sample: Sample, names: readonly string[]): Promise<void> 
     async () => /the data of the earlier format is deleted/.test(sample.log),
   );
   await assertWhole(sample, nodes);
-  assert.match(sample.log, REBUILT);
   assert.equal(
     sample.log.match(/is converted to format 4.*needs_copy=false/g)?.length,
     names.length,

@@ -10,6 +10,9 @@ import type { RaftCandidate } from '../../model/ha/raft.ts';
 import { upgradeVersionOf } from '../../model/ha/raft.ts';
 import { isHealthy, type ServerHealth } from './health.ts';
 
+/** The oldest release that can be a node of the same Raft cluster. */
+export const OLDEST_PEER = '0.5.0';
+
 /** A migration that has begun. It is stored, because the active node changes before it ends. */
 export type Migration = {
   readonly version: string;

@@ -52,8 +52,6 @@ export type ClusterNodeDeps = {
 export interface ClusterNode extends Vault {
   /** Reports that the storage shows an older state than this node wrote. The node restarts from what is stored. */
   storeWentBack(reason: string): void;
-  /** Replaces the `Vault` instance with one over a newly opened ledger. An active node finishes its requests, and keeps the lease. */
-  reopen(): Promise<void>;
 }
 
 /** Opens the storage and starts as a sealed standby. The storage stays open when the node is closed. */
@@ -138,7 +136,6 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
     cors: () => vault().cors?.(),
     uiHeaders: () => vault().uiHeaders?.(),
     storeWentBack: (reason) => loop.storeWentBack(reason),
-    reopen: () => loop.reopen(),
     close: () => loop.close(),
   };
 }

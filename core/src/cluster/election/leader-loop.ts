@@ -54,17 +54,14 @@ const REOPEN_MS_MAX = 5000;
 const UNFIT_DRAIN_MS_MAX = 500;
 
 const SHUTTING_DOWN = 'this node is shutting down';
-const REOPENING = 'this node is reopening its storage';
 /** Reasons that an operator caused. All others are logged as warnings. */
-const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN, REOPENING]);
+const REQUESTED: ReadonlySet<string> = new Set(['step-down', 'sealed', SHUTTING_DOWN]);
 
 export class LeaderLoop {
   readonly #deps: LeaderLoopDeps;
   readonly #log: Log;
   readonly #scope = createScope();
   #state: ElectionState;
-  #campaign: Scope | undefined;
-  #reopening: PromiseWithResolvers<void> | undefined;
 
   constructor(deps: LeaderLoopDeps, instance: VaultInstance) {
     this.#deps = deps;
@@ -105,14 +102,6 @@ export class LeaderLoop {
     else this.#state.leadership.end('restarting', reason);
   }
 
-  /** Resolves when a vault over a new ledger has replaced the current one. An active node finishes its requests, and keeps the lease. */
-  reopen(): Promise<void> {
-    this.#reopening ??= Promise.withResolvers();
-    if (this.#state.kind === 'standby') void this.#campaign?.end();
-    else this.#state.leadership.end('restarting', REOPENING);
-    return this.#reopening.promise;
-  }
-
   #become(next: ElectionState): void {
     assertTransition(this.#state.kind, next.kind);
     const replaced = next.instance !== this.#state.instance;
@@ -122,31 +111,13 @@ export class LeaderLoop {
     );
     this.#state = next;
     this.#deps.consensus?.setActive(next.kind === 'taking-over' || next.kind === 'active');
-    if (!replaced) return;
-    next.instance.vault.core.seal.start();
-    this.#reopening?.resolve();
-    this.#reopening = undefined;
+    if (replaced) next.instance.vault.core.seal.start();
   }
 
   async #run(signal: Signal): Promise<void> {
     for (let kept: Term | undefined; !signal.aborted;) {
-      const term = kept ?? (await this.#standBy(signal));
+      const term = kept ?? (await this.#deps.election.campaign(this.#state.instance, signal));
       kept = await this.#lead(term, signal);
-    }
-  }
-
-  async #standBy(signal: Signal): Promise<Term> {
-    for (;;) {
-      if (this.#reopening !== undefined) await this.#replaceVault(signal);
-      const campaign = createScope(signal);
-      this.#campaign = campaign;
-      try {
-        return await this.#deps.election.campaign(this.#state.instance, campaign.signal);
-      } catch (error) {
-        if (signal.aborted || !campaign.signal.aborted) throw error;
-      } finally {
-        void campaign.end();
-      }
     }
   }
 
@@ -173,7 +144,6 @@ export class LeaderLoop {
     const { leadership } = leading;
     const shutDown = () => leadership.end('resigning', SHUTTING_DOWN);
     if (signal.aborted) shutDown();
-    if (this.#reopening !== undefined) leadership.end('restarting', REOPENING);
     signal.addEventListener('abort', shutDown, { once: true });
     const setupFailed = stopwatch(this.#deps.env, 'vault.core.leadership_setup_failed');
     const leadershipLost = stopwatch(this.#deps.env, 'vault.core.leadership_lost');
@@ -217,8 +187,7 @@ export class LeaderLoop {
     assert(leadership.status !== 'held', 'a node steps down only after its leadership has ended');
     this.#become({ kind: 'stepping-down', ...leading });
     // Requests in flight end sooner when they stop waiting for a storage that takes no commit from this node.
-    const isOrderly =
-      leadership.status === 'resigning' || (leadership.status === 'restarting' && this.#reopening);
+    const isOrderly = leadership.status === 'resigning';
     if (!isOrderly || this.#deps.fitness.isHung()) storage.retreat();
     const reopening = createScope(signal);
     const draining = createScope(reopening.signal);
@@ -246,16 +215,13 @@ export class LeaderLoop {
   }
 
   /** Closes the `Vault` instance, runs `between`, and opens a new instance as a standby, with the same root key. */
-  async #replaceVault(signal: Signal, between?: () => Promise<void>): Promise<void> {
+  async #replaceVault(signal: Signal, between: () => Promise<void>): Promise<void> {
     const { vault, ledger } = this.#state.instance;
-    const retire = () => vault.core.seal.retire();
-    const rootKey = await (this.#reopening === undefined
-      ? retire()
-      : vault.node.drain(retire, { closesAtOnce: true, waitsForRequests: true }));
+    const rootKey = await vault.core.seal.retire();
     try {
       this.#deps.storage.retreat();
       await ledger.close();
-      await between?.();
+      await between();
       this.#become({ kind: 'standby', instance: await this.#reopen(ledger, rootKey, signal) });
     } finally {
       if (rootKey !== undefined) wipe(rootKey);

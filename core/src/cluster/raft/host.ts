@@ -15,8 +15,7 @@ import type { Leaser } from '../lease/lease.ts';
 import type { CommitLog } from '../replica/commit-log.ts';
 import type { Peers } from '../replica/peers.ts';
 import type { Replica, ReplicaDeps } from '../replica/replica.ts';
-import type { cleanUp } from './upgrade/cleanup.ts';
-import type { Upgrade } from './upgrade/upgrade.ts';
+import type * as upgrade from './upgrade/upgrade.ts';
 
 /** The data of a cluster that version 0.2.0 created, which is stored as rows in etcd. */
 export interface OldRows {
@@ -84,7 +83,7 @@ export interface RaftHost {
   /** These three load their modules on demand, so a node without a cluster never does. */
   createClusterNode(deps: ClusterNodeDeps): Promise<ClusterNode>;
   startReplica(deps: ReplicaDeps): Promise<Replica>;
-  loadUpgrade(): Promise<{ readonly Upgrade: typeof Upgrade; readonly cleanUp: typeof cleanUp }>;
+  loadUpgrade(): Promise<typeof upgrade>;
 
   /** Throws Refusal 400 for an address, a query or certificates that can never work. */
   checkTarget(target: JoinTarget): Promise<void>;

@@ -89,11 +89,6 @@ export class Lifecycle {
     return this.#scope.signal;
   }
 
-  /** Returns why the data still has the storage format of 0.2.0, or undefined if it does not. */
-  upgradeStatus(): string | undefined {
-    return 'data' in this.#state ? this.#state.data.upgradeStatus() : undefined;
-  }
-
   start(): void {
     const state = this.#state;
     if (state.kind !== 'connecting') return;
@@ -278,15 +273,15 @@ export class Lifecycle {
     const scope = createScope(signal);
     const failed = (error: unknown) => this.#deps.failed(messageOf(error));
     scope.run(async (until) => {
-      const opened = await data.open(this.pause, until);
       const opening = createScope(until);
       opening.run(
         (ended) => showProgress(env, { member, local, progress: () => data.progress() }, ended),
         failed,
       );
-      const node = await openMemberNode({ ...opened, env, host, vault, member }, until).finally(() =>
-        opening.end(),
-      );
+      const node = await data
+        .open(until)
+        .then((storage) => openMemberNode({ env, host, vault, member, storage }, until))
+        .finally(() => opening.end());
       await this.#adopt(state, node, until);
       scope.run(() => data.finishUpgrade(node, until), failed);
       await keepSealEntries(env, store, () => node.core.barrier.ledger, until);

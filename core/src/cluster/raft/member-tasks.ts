@@ -27,7 +27,7 @@ export const NO_QUORUM_YET = 'waiting for a quorum of the Raft cluster';
 
 /** Opens the cluster's data as a sealed standby. */
 export async function openMemberNode(
-  deps: Pick<ClusterNodeDeps, 'storage' | 'leaser'> & {
+  deps: Pick<ClusterNodeDeps, 'storage'> & {
     readonly env: Env;
     readonly host: RaftHost;
     readonly vault: LocalVaultDeps;
@@ -35,7 +35,7 @@ export async function openMemberNode(
   },
   signal: Signal,
 ): Promise<ClusterNode> {
-  const { env, host, member, storage, leaser } = deps;
+  const { env, host, member, storage } = deps;
   const { apiAddress, clusterAddress, apiLevel: version } = deps.vault.config;
   const info = { id: member.cluster.nodeId, hostname: host.hostname, apiAddress, clusterAddress, version };
   const vault = { ...deps.vault, raft: member.cluster, standIn: undefined };
@@ -47,7 +47,15 @@ export async function openMemberNode(
   for (; ; await env.timers.sleep(pauseMs(), signal)) {
     try {
       return await track(() =>
-        host.createClusterNode({ env, storage, leaser, info, vault, consensus: member, signal }),
+        host.createClusterNode({
+          env,
+          storage,
+          leaser: member.leaser,
+          info,
+          vault,
+          consensus: member,
+          signal,
+        }),
       );
     } catch (error) {
       if (signal.aborted) throw signal.reason;

@@ -49,7 +49,6 @@ export async function createRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
     challenge: (serverId) => admission.challenge(serverId),
     answer: (answer) => admission.answer(answer),
     isRemoved: () => life?.state.kind === 'removed',
-    upgradeStatus: () => life?.upgradeStatus(),
   };
   const vault: LocalVaultDeps = {
     keyProofs: new QuorumSubmissions(),

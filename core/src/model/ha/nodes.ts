@@ -12,15 +12,6 @@ export type NodeInfo = {
   readonly version: string;
 };
 
-/**
- * The progress of a node that converts its Raft storage from the format of version 0.2.0 (`raft/upgrade`). `detail` is for
- * operators.
- */
-export type ConversionReport = {
-  readonly state: 'copying' | 'ready' | 'blocked' | 'damaged';
-  readonly detail: string;
-};
-
 /** Whether a node finds the backup files, by the ID of their destination (`backup/node-access.ts`). */
 export type BackupAccess = Readonly<Record<string, NodeAccess['access']>>;
 
@@ -42,7 +33,6 @@ export type BinaryReport = {
 export type Echo = NodeInfo & {
   readonly sealed?: boolean;
   readonly features?: readonly string[];
-  readonly conversion?: ConversionReport;
   /** From an unsealed node: a request for the next root key (`cluster/election/key-handover.ts`). */
   readonly keyTicket?: string;
   readonly backups?: BackupAccess;

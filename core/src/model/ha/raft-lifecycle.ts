@@ -45,6 +45,4 @@ export interface RaftLifecycle {
   answer(answer: JoinAnswer): Promise<string>;
   /** Whether this node has been removed from its cluster. */
   isRemoved(): boolean;
-  /** Why the storage still has the format of 0.2.0. Undefined if it does not. */
-  upgradeStatus(): string | undefined;
 }

@@ -43,7 +43,9 @@ export async function upgradeToLog(client: EtcdClient, waiting?: Partial<WaitOpt
     // Finish a commit that the former writer has staged. One that it stages after this advances the writer row, which fails the
     // takeover.
     await applyStaged(client, layout, withDefaults(waiting));
-    return { log: emptyLogAfter(0), operations: [{ delete: layout.pieces }] };
+    // A node that still held the lease of that format loses it with its key.
+    const unused = [layout.pieces, layout.nodes, { key: layout.lease }];
+    return { log: emptyLogAfter(0), operations: unused.map((span) => ({ delete: span })) };
   });
 }
 

@@ -9,7 +9,7 @@ test('writes alone do not count as a change of the cluster, and an election does
   const later = (term: number, appliedIndex: number, hasLeader = true) => {
     ms += 5000;
     return pace.activityOf(
-      [{ active: true, disk: UNKNOWN_DISK, hasLeader, raft: { term, appliedIndex } }],
+      [{ active: true, disk: UNKNOWN_DISK, hasLeader, savedVoters: '', raft: { term, appliedIndex } }],
       '',
     );
   };

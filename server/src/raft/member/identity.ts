@@ -17,10 +17,7 @@ export type StoredCertificate = { readonly certificate: string; readonly private
 
 export type Credentials = { readonly authority: StoredCertificate; readonly identity: StoredCertificate };
 
-/**
- * The other end of a connection: `pin` identifies its node, and `instance` its process. All processes of a node of version 0.2.0
- * have the same `instance`.
- */
+/** The other end of a connection: `pin` identifies its node, and `instance` its process. */
 export type Remote = { readonly pin: string; readonly instance: string };
 
 const PROFILE = { ...ALWAYS_VALID, curve: 'P-256' } as const;

@@ -68,8 +68,8 @@ export class Membership implements RaftCluster {
     const { options, roster } = parts;
     this.nodeId = options.self.id;
     this.#parts = parts;
-    this.#voters = new StoredVoters(roster.registry, options.performanceMultiplier ?? 1);
-    roster.onChange(() => this.#voters.follow(roster.registry, options.env.clock.monotonic()));
+    this.#voters = new StoredVoters(roster.registry);
+    roster.onChange(() => this.#voters.follow(roster.registry));
   }
 
   /** The number of recoveries with `peers.json` so far. */
@@ -184,7 +184,7 @@ export class Membership implements RaftCluster {
       if (key !== this.#wait.key) this.#wait = { key, until: clock.monotonic() + VOTERS_MS_MAX };
       const [own] = await Promise.all([report(), peers.refresh()]);
       const reports = new Map(peers.reports).set(roster.pin, own);
-      this.#voters.observe(key, reports, clock.monotonic());
+      this.#voters.observe(key, reports);
       const isPending = roster.registry.nodes.some(
         (node) => votes(node) && reports.get(node.pin)?.raft !== undefined && !this.#voters.areOn(node.pin),
       );

@@ -44,8 +44,6 @@ export interface RaftMember {
   readonly logCheck: { confirm(): Promise<void>; suspect(from?: number): void };
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
-  /** Whether this `node_id`, at this host and port, is this process or one that it has accepted. */
-  hasNode(id: string, address: string): boolean;
   /** Reports whether this node is active. etcd's leadership follows the active node. */
   setActive(active: boolean): void;
   /** Returns the reason if the cluster should accept no writes now, because too few voters have disk space. */

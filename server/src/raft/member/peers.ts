@@ -24,9 +24,9 @@ import type { MemberOptions } from './options.ts';
 import { asRegistry, isNewer, type LivePins, type RegistryVersion, removalNotice } from './registry.ts';
 import type { Roster } from './roster.ts';
 import {
-  claimOf,
   type Inspection,
   isRemoval,
+  isTooOld,
   type Report,
   registryVersionOf,
   requestStatus,
@@ -35,6 +35,7 @@ import {
   type StatusResponse,
   send,
   statusConnection,
+  TOO_OLD,
   within,
 } from './status.ts';
 import type { Tunnels } from './tunnels.ts';
@@ -69,8 +70,6 @@ type Link = {
   asking?: Promise<void> | undefined;
   /** Where the node may have moved. */
   hint?: string | undefined;
-  /** The `cluster_addr` of the process that was accepted last. */
-  address?: string;
   answeredAt?: number;
   warnedAt?: number;
   /** Undefined after a failed exchange. */
@@ -119,11 +118,6 @@ export class Peers {
   /** A node's store status from its last report, even if it has been silent since. */
   lastStoreOf(pin: string): StoreStatus | undefined {
     return this.#links.get(pin)?.store;
-  }
-
-  /** Whether an accepted process has this `cluster_addr`. */
-  hasNodeAt(address: string): boolean {
-    return [...this.#links.values()].some((link) => link.address === address);
   }
 
   hasAnswered(pin: string): boolean {
@@ -215,7 +209,7 @@ export class Peers {
         );
         continue;
       }
-      if (!isKnown) break;
+      if (!isKnown || isTooOld(request)) break;
       const answer = await this.#handleStatusRequest(request, caller);
       await send(connection, {
         ...answer,
@@ -229,10 +223,10 @@ export class Peers {
   async #handleStatusRequest(
     request: StatusRequest,
     caller: Remote,
-  ): Promise<Omit<StatusResponse, 'edition'>> {
+  ): Promise<Omit<StatusResponse, 'edition' | 'claim'>> {
     const { roster, tunnels, report } = this.#parts;
     const { pin } = caller;
-    const claim = claimOf(request, request.address);
+    const { claim } = request;
     if (roster.peer(pin) === undefined) {
       if (this.#claim().isolated && !claim.isolated)
         return { objection: { kind: 'isolated', hasLeader: false } };
@@ -309,9 +303,9 @@ export class Peers {
       tunnels.disconnect(remote.pin);
       throw new Fault('no answer');
     }
-    const claim = claimOf(answer, address);
-    if (!tunnels.isBound(remote) || answer.claim === undefined)
-      await this.#checkClaim(session, claim, answer);
+    if (isTooOld(answer)) throw new Fault(TOO_OLD);
+    const { claim } = answer;
+    if (!tunnels.isBound(remote)) await this.#checkClaim(session, claim, answer);
     if (answer.objection !== undefined) {
       const reason = `refused by the node at ${address}: ${OBJECTIONS[answer.objection.kind]}`;
       // A node with an older registry may be the outdated one itself.
@@ -321,7 +315,6 @@ export class Peers {
     if (answer.registry !== undefined) roster.learn(asRegistry(answer.registry));
     if (answer.report === undefined) throw new Fault('it has removed this node');
     tunnels.bind(remote, address);
-    this.#link(remote.pin).address = claim.address;
     const index = answer.report.raft?.appliedIndex;
     if (index !== undefined) roster.sight(remote.pin, { address: claim.address, index });
     return answer.report;
@@ -392,7 +385,7 @@ export class Peers {
   #failed(pin: string, link: Link, error: unknown): void {
     const problem = messageOf(error);
     if (this.#roster.peer(pin) !== undefined && problem !== link.problem) {
-      const level = link.report === undefined ? 'debug' : 'warn';
+      const level = link.report === undefined && problem !== TOO_OLD ? 'debug' : 'warn';
       this.#options.env.log.write(level, 'cannot reach Raft peer', { ...this.#named(pin), reason: problem });
     }
     if (link.report !== undefined) this.#roster.keepObservations();

@@ -122,10 +122,7 @@ export class Roster {
     this.#listeners.push(listener);
   }
 
-  /**
-   * Returns the registry if it is newer than the version `edition`. Never returns a removal notice, which version 0.2.0 would
-   * apply to itself.
-   */
+  /** Returns the registry if it is newer than the version `edition`. A removal notice is meant only for this node. */
   newerThan(edition: RegistryVersion): Registry | undefined {
     return isNewer(this.registry, edition) && !isRemovalNotice(this.registry) ? this.registry : undefined;
   }
@@ -133,7 +130,6 @@ export class Roster {
   /** Adopts `registry` if it is newer. */
   learn(registry: Registry): void {
     if (!isNewer(registry, this.registry)) return;
-    // A removed node of version 0.2.0 passes its own notice on.
     if (isRemovalNotice(registry) && !registry.removed.includes(this.pin)) return;
     const isRemoval = this.self !== undefined && nodeWithPin(registry, this.pin) === undefined;
     this.#state = { ...this.#state, registry, ...(isRemoval && { former: this.registry }) };

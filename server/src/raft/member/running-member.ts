@@ -249,11 +249,6 @@ export class RunningMember implements RaftMember {
     );
   }
 
-  hasNode(id: string, address: string): boolean {
-    const { self } = this.#options;
-    return id === self.id ? address === self.address : this.peers.hasNodeAt(address);
-  }
-
   setActive(active: boolean): void {
     this.#active = active;
     this.#jobs.wake();

@@ -1,7 +1,7 @@
 /**
  * The messages of the status exchange, in which Raft nodes poll each other (docs/formats/raft-directory.md). Each has the version
  * (`edition`) of the sender's registry, which is its list of nodes, and a claim that tells the sender from a copy of it. An
- * objection refuses such a copy. Version 0.2.0 sends no claim and no objection.
+ * objection refuses such a copy.
  */
 import type { TLSSocket } from 'node:tls';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
@@ -18,6 +18,9 @@ import type { LogEnd } from './wal.ts';
 export const SILENCE_MS = 3000;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
+export const TOO_OLD =
+  'it runs a release before 0.5.0: upgrade every node to 0.5.0 first, or stop all nodes and upgrade them together';
+
 export type Report = {
   readonly active: boolean;
   readonly disk: Disk;
@@ -26,9 +29,9 @@ export type Report = {
   /** The revision of its etcd's keys. */
   readonly revision?: number | undefined;
   readonly hasLeader: boolean;
-  /** `votersKey` of the registry on its disk. Version 0.4.0 and earlier send none. */
-  readonly savedVoters?: string | undefined;
-  /** Undefined until its store has been compared with the log. Version 0.2.0 has none. */
+  /** `votersKey` of the registry on its disk. */
+  readonly savedVoters: string;
+  /** Undefined until its store has been compared with the log. */
   readonly store?: StoreStatus | undefined;
   /** Set while it recovers with `peers.json`. A node whose data is in etcd has no `holdings`. */
   readonly recovery?:
@@ -42,22 +45,19 @@ export type Report = {
 
 type Message = {
   readonly edition: RegistryVersion;
-  readonly claim?: Claim;
+  readonly claim: Claim;
   readonly registry?: Registry | undefined;
 };
 
 export type StatusRequest = Message & { readonly address: string };
 
-/**
- * The response of a status exchange. One with an objection has no report and no registry, so a caller of version 0.2.0 takes
- * nothing from it.
- */
+/** The response of a status exchange. One with an objection has no report and no registry. */
 export type StatusResponse = Message & {
   readonly report?: Report;
   readonly objection?: { readonly kind: Objection; readonly hasLeader: boolean };
 };
 
-/** A status request from `operator diagnose`, which has a node's key and is not that node. Version 0.3.0 closes the connection. */
+/** A status request from `operator diagnose`, which has a node's key and is not that node. */
 export type Inspection = { readonly inspect: true };
 
 export type Inspected =
@@ -89,9 +89,9 @@ export async function requestStatus<T extends StatusResponse | Inspected = Statu
   return frame === 'late' ? frame : JSON.parse(text(frame));
 }
 
-/** The message's claim, or a substitute for a sender of version 0.2.0. */
-export function claimOf({ claim, edition }: Message, address: string): Claim {
-  return claim ?? { address, generation: edition.generation };
+/** Whether the sender runs a release before 0.5.0, which omits one of these fields. Such a node gets no tunnels. */
+export function isTooOld({ claim, report }: Partial<StatusResponse>): boolean {
+  return claim === undefined || (report !== undefined && report.savedVoters === undefined);
 }
 
 /** Whether the response means that the other node has removed this one from the cluster. */

@@ -9,23 +9,14 @@
 import { type Registry, votersKey } from './registry.ts';
 import type { Report } from './status.ts';
 
-/**
- * Version 0.4.0 and earlier do not report what they saved. They save at least once a second, so they are assumed to have saved
- * after this long, ms.
- */
-const UNREPORTED_SAVE_MS = 3000;
-
 export class StoredVoters {
-  readonly #multiplier: number;
   #key: string;
-  #changedAt = Number.NEGATIVE_INFINITY;
   /** An index of etcd's log at or after the record of these voters. */
   #index: number | undefined;
   /** The pins (public key hashes) of the nodes that have stored the voters. A node stays here even if it misses an exchange. */
   readonly #holders = new Set<string>();
 
-  constructor(registry: Registry, multiplier: number) {
-    this.#multiplier = multiplier;
+  constructor(registry: Registry) {
     this.#key = votersKey(registry);
   }
 
@@ -34,9 +25,10 @@ export class StoredVoters {
   }
 
   /** Starts over if the registry's voters have changed. */
-  follow(registry: Registry, now: number): void {
+  follow(registry: Registry): void {
     if (votersKey(registry) === this.#key) return;
-    [this.#key, this.#changedAt, this.#index] = [votersKey(registry), now, undefined];
+    this.#key = votersKey(registry);
+    this.#index = undefined;
     this.#holders.clear();
   }
 
@@ -44,18 +36,13 @@ export class StoredVoters {
    * Updates the set from the nodes' reports, by pin, which were requested while the voters were `key`. The highest applied index
    * among them covers the entry that recorded these voters.
    */
-  observe(
-    key: string,
-    reports: ReadonlyMap<string, Pick<Report, 'raft' | 'savedVoters'>>,
-    now: number,
-  ): void {
+  observe(key: string, reports: ReadonlyMap<string, Pick<Report, 'raft' | 'savedVoters'>>): void {
     const applied = [...reports.values()].flatMap(({ raft }) => raft?.appliedIndex ?? []);
     if (key !== this.#key || applied.length === 0) return;
     this.#index ??= Math.max(...applied);
-    const isOld = now - this.#changedAt >= UNREPORTED_SAVE_MS * this.#multiplier;
     for (const [pin, { raft, savedVoters }] of reports) {
-      const isSaved = savedVoters === undefined ? isOld : savedVoters === key;
-      if (isSaved && raft !== undefined && raft.appliedIndex >= this.#index) this.#holders.add(pin);
+      if (savedVoters === key && raft !== undefined && raft.appliedIndex >= this.#index)
+        this.#holders.add(pin);
     }
   }
 

@@ -2,19 +2,17 @@
  * Gives the upgrade (`core/src/cluster/raft/upgrade`) access to the data rows that a cluster of version 0.2.0 keeps in its etcd:
  * reading them, switching to the commit log (`raise`), deleting them, and compacting etcd.
  */
+import type { Log } from '@holdfast/core/base/env';
 import type { OldRows } from '@holdfast/core/cluster/raft/host';
 import { revisionOf, withPrefix } from '../../storage/etcd/api.ts';
 import type { EtcdClient } from '../../storage/etcd/client.ts';
-import type { EtcdEngine } from '../../storage/etcd/engine.ts';
 import { Layout, RAFT_PREFIX } from '../../storage/etcd/layout.ts';
-import { type OpenOptions, openEtcdEngine } from '../../storage/etcd/open.ts';
+import { openEtcdEngine } from '../../storage/etcd/open.ts';
 import { OUTAGE_WAIT_MS_MAX } from '../../storage/remote-engine.ts';
 import { upgradeToLog } from '../log/format.ts';
 
-export type EtcdRows = OldRows & { readonly engine: EtcdEngine };
-
-export function openOldRows(client: EtcdClient, options: Omit<OpenOptions, 'type'>): EtcdRows {
-  const engine = openEtcdEngine(client, { ...options, type: 'raft' });
+export function openOldRows(client: EtcdClient, log: Log): OldRows {
+  const engine = openEtcdEngine(client, { log, type: 'raft' });
   const layout = new Layout(RAFT_PREFIX);
   const largeValues = [layout.large, withPrefix(`${RAFT_PREFIX}part/`)];
   return {

@@ -6,7 +6,6 @@
 
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Log, Signal } from '@holdfast/core/base/env';
-import { Mutex } from '@holdfast/core/base/mutex';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
   type Entry,
@@ -44,12 +43,8 @@ export type EngineOptions = {
   readonly requestLimits: RequestLimits;
   readonly timeoutMs?: number;
   readonly log?: Log;
-  /** Returns the reason if the members' disks have no space for a commit. */
-  readonly whyDiskFull?: (need: SpacePriority) => string | undefined;
   /** Called when etcd has lost a revision that this engine has seen. Commits are refused until the next `acquire`. */
   readonly lost?: (reason: string) => void;
-  /** Implements `StorageEngine.compact`. Absent for an externally managed cluster. */
-  readonly erase?: () => Promise<boolean>;
 };
 
 /** The state that exists only while this engine is the writer. */
@@ -67,7 +62,6 @@ export class EtcdEngine extends RemoteEngine {
   readonly #views: Views;
   readonly #ranges: RangeReader;
   readonly #stop: WriteStop;
-  readonly #erasures = new Mutex();
   #writing: WriterState | undefined;
   /** How many bytes ordinary commits may still add, and the reason to report beyond that. */
   #allowance = { bytes: Number.POSITIVE_INFINITY, why: '' };
@@ -100,8 +94,9 @@ export class EtcdEngine extends RemoteEngine {
     this.#added = 0;
   }
 
-  compact(): Promise<boolean> {
-    return this.#erasures.run(async () => (await this.#options.erase?.()) ?? false);
+  /** The files belong to an externally managed cluster, so nothing is erased from them. */
+  async compact(): Promise<boolean> {
+    return false;
   }
 
   /** Gives up the writer's role, and stops waiting for pending writes. */
@@ -154,8 +149,6 @@ export class EtcdEngine extends RemoteEngine {
     const needsSpace = need === 'ordinary' && added > 0;
     if (needsSpace && added > this.#allowance.bytes)
       throw this.#stop.refuse(this.#allowance.why, 'space is freed');
-    const diskFull = added > 0 ? this.#options.whyDiskFull?.(need) : undefined;
-    if (diskFull !== undefined) throw this.#stop.refuse(diskFull, 'the disk is writable again');
     this.#allowance.bytes -= added;
     this.#added += added;
     try {

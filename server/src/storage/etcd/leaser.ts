@@ -27,8 +27,6 @@ export type LeaserOptions = {
   readonly clock: Clock;
   /** The key prefix. Defaults to that of a Raft cluster. */
   readonly prefix?: string;
-  /** Filters the reported holder. The lease of an unknown holder still has to expire. */
-  readonly isKnown?: (node: NodeInfo) => boolean;
 };
 
 type StoredLease = { readonly holder: string; readonly node: NodeInfo };
@@ -52,7 +50,6 @@ class EtcdLeaser implements Leaser {
   readonly #client: EtcdClient;
   readonly #clock: Clock;
   readonly #key: Buffer;
-  readonly #isKnown: (node: NodeInfo) => boolean;
   readonly #heartbeats: Heartbeats;
   readonly #process = `${randomBytes(16).toString('hex')}/`;
   #leases = 0;
@@ -61,11 +58,10 @@ class EtcdLeaser implements Leaser {
   #storeRevision = 0;
   #term = { number: 0, since: Number.NEGATIVE_INFINITY };
 
-  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX, isKnown = () => true }: LeaserOptions) {
+  constructor(client: EtcdClient, { clock, prefix = RAFT_PREFIX }: LeaserOptions) {
     const layout = new Layout(prefix);
     this.#client = client;
     this.#clock = clock;
-    this.#isKnown = isKnown;
     this.#key = layout.lease;
     this.#heartbeats = new Heartbeats(client, layout, clock);
   }
@@ -98,8 +94,7 @@ class EtcdLeaser implements Leaser {
   async holder(): Promise<NodeInfo | undefined> {
     const response = await this.#client.range({ key: this.#key, serializable: true }, CALL_OPTIONS);
     this.#observe(response, response.kvs[0]);
-    const holder = this.#liveHolder();
-    return holder !== undefined && this.#isKnown(holder) ? holder : undefined;
+    return this.#liveHolder();
   }
 
   echo: Leaser['echo'] = (info) => this.#heartbeats.send(info);

@@ -97,11 +97,6 @@ export class QuorumLeaser implements Leaser {
     this.#listener = listener;
   }
 
-  /** Sets the heartbeat that this node's messages carry, and sends nothing. */
-  describe(info: Echo): void {
-    this.#parts.contacts.echo = info;
-  }
-
   /**
    * Sets this node's heartbeat, and exchanges it with the other nodes: at once if it has changed or no lease is being renewed,
    * and otherwise every STANDBY_ECHO_MS.
@@ -113,7 +108,7 @@ export class QuorumLeaser implements Leaser {
       contacts.echo?.keyTicket === info.keyTicket &&
       isSameReport(contacts.echo?.fitness, info.fitness) &&
       (promiser.state().promise?.ageMs ?? NODE_ECHO_MS) < NODE_ECHO_MS;
-    this.describe(info);
+    contacts.echo = info;
     contacts.exchangeHeartbeats(isUnchanged ? STANDBY_ECHO_MS : 0);
   }
 

@@ -14,12 +14,13 @@ import { tooOldText } from '../../../replication/link/program.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
 import { readSealEntries, type SealEntries } from '../../../storage/seal/seal-entries.ts';
 import { encodeCopies } from '../../../storage/seal/wrapped-root-key.ts';
+import { compareVersions, OLDEST_PEER } from '../../autopilot/upgrade.ts';
 import type { RaftHost } from '../host.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { LocalVaultDeps } from '../local-vault.ts';
 import { describeSelf, type RaftSettings } from '../self.ts';
 import { Challenges } from './challenges.ts';
-import { COMMIT_LOG_FEATURE, encrypt, grantKey } from './join-protocol.ts';
+import { encrypt, grantKey } from './join-protocol.ts';
 import { WrappedSecret } from './wrapped-secret.ts';
 
 export type AdmissionDeps = {
@@ -73,11 +74,14 @@ export class JoinAdmission {
     }
   }
 
-  /** Refuses a candidate that lacks a required feature. It would otherwise become a member, and then refuse the data. */
+  /** Refuses a candidate that is too old, or lacks a required feature. It would otherwise become a member, and then refuse the data. */
   #mustSupportFeatures({ candidate, features = [] }: JoinAnswer): void {
     const { life } = this.#deps;
-    const format = life.upgradeStatus() === undefined ? [COMMIT_LOG_FEATURE] : [];
-    const lacking = unsupported([...life.vault.core.barrier.ledger.features(), ...format], features);
+    if (compareVersions(candidate.version, OLDEST_PEER) < 0)
+      throw badRequest(
+        `node "${candidate.id}" runs a release before ${OLDEST_PEER}: upgrade it, and join again`,
+      );
+    const lacking = unsupported(life.vault.core.barrier.ledger.features(), features);
     if (lacking.length > 0) throw badRequest(tooOldText(`node "${candidate.id}"`, lacking));
   }
 

@@ -13,7 +13,7 @@ import type { Env } from '../../../base/env.ts';
 import type { RaftCandidate } from '../../../model/ha/raft.ts';
 import type { JoinAnswer } from '../../../model/ha/raft-lifecycle.ts';
 
-/** The feature that a joining node announces if it can follow a commit log. */
+/** A joining node announces this feature, without which an active node of 0.5.0 refuses it. */
 export const COMMIT_LOG_FEATURE = 'raft-format-4';
 
 type CryptoEnv = Pick<Env, 'crypto' | 'entropy'>;

@@ -7,7 +7,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { keyAfter, prefixEnd, type StorageEngine, type Write } from '../../../storage/engine/engine.ts';
+import { keyAfter, prefixEnd, type StorageEngine } from '../../../storage/engine/engine.ts';
 import {
   CURRENT_ROW,
   decodeDocument,
@@ -23,10 +23,28 @@ const FROZEN = '4 (Raft storage of Holdfast 0.3.0)';
 const DELETED_ROWS_MAX = 2048;
 const DELETION_PAUSE_MS = 20;
 
-export type CurrentRows = { readonly keys: RowKeys; readonly isFrozen: boolean };
+/** Freezes the rows, unless they are frozen, and returns their keys. Nodes that try at once fence each other, and the last one succeeds. */
+export async function freezeRows(env: Env, engine: StorageEngine): Promise<RowKeys> {
+  const found = await currentRows(env, engine);
+  if (found.isFrozen) return found.keys;
+  try {
+    const fence = await engine.acquire();
+    // The former writer may have replaced the generation until it was fenced.
+    const { keys } = await currentRows(env, engine);
+    const frozen = { format: FROZEN, generation: keys.generation };
+    const value = encodeDocument(frozen, (bytes) => env.crypto.sha256(bytes));
+    await engine.commit([{ key: CURRENT_ROW, value }], fence, 'urgent');
+    return keys;
+  } finally {
+    engine.retreat?.();
+  }
+}
 
 /** Reads the row `current`, which needs a quorum. Later reads of the engine are at least as new. */
-export async function currentRows({ crypto }: Env, engine: StorageEngine): Promise<CurrentRows> {
+export async function currentRows(
+  { crypto }: Env,
+  engine: StorageEngine,
+): Promise<{ readonly keys: RowKeys; readonly isFrozen: boolean }> {
   const [row] = (await engine.latest?.([CURRENT_ROW])) ?? [await engine.get(CURRENT_ROW)];
   if (row === undefined) throw new Fault('the row that names the current generation is missing');
   // Its hash has been checked, and both formats have these fields.
@@ -35,14 +53,6 @@ export async function currentRows({ crypto }: Env, engine: StorageEngine): Promi
     generation: number;
   };
   return { keys: new RowKeys(generation), isFrozen: format === FROZEN };
-}
-
-/** Returns the write that freezes the rows. */
-export function freezeWrite({ crypto }: Env, { generation }: RowKeys): Write {
-  return {
-    key: CURRENT_ROW,
-    value: encodeDocument({ format: FROZEN, generation }, (bytes) => crypto.sha256(bytes)),
-  };
 }
 
 export async function deleteFrozenRows(env: Env, rows: OldRows, signal: Signal): Promise<void> {

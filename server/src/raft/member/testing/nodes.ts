@@ -125,7 +125,7 @@ export class TestNode {
 
   #options(): MemberOptions {
     const { env, folder, etcd, id, address } = this;
-    const self = { id, address, nonVoter: false, version: '0.2.0', upgradeVersion: '', zone: '' };
+    const self = { id, address, nonVoter: false, version: '0.5.0', upgradeVersion: '', zone: '' };
     const port = clusterPort([{ host: this.host, port: this.port }], env.log);
     return { env, folder, etcd, self, port, embedded: this.embedded, seeds: async () => this.seeds };
   }

@@ -12,8 +12,7 @@ const show: SystemHandler<typeof sysStorageRaftConfiguration> = async ({ core })
     voter,
     protocol_version: '3',
   }));
-  const upgrade = core.raftLifecycle?.upgradeStatus();
-  return { data: { config: { servers, index: 0 } }, ...(upgrade !== undefined && { warnings: [upgrade] }) };
+  return { data: { config: { servers, index: 0 } } };
 };
 
 export const storageRaftConfigurationRoute = systemRoute(sysStorageRaftConfiguration, {
