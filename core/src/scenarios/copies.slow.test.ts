@@ -240,13 +240,18 @@ for (const role of ['secondary', 'former primary'] as const)
     const c = await sites.add('c');
     await sites.enable(a, c);
     await a.write('sys/auth/userpass', { type: 'userpass' });
-    const setPassword = (site: Site, password: string) =>
-      sites.settle(site.write('auth/userpass/users/ann', { password }));
-    await setPassword(a, 'first');
+    await a.write('sys/auth/approle', { type: 'approle' });
+    const restrict = async (site: Site, password: string, ...paths: string[]) => {
+      await sites.settle(site.write('auth/userpass/users/ann', { password }));
+      await sites.settle(site.write('auth/approle/role/app', { role_id: password }));
+      const rules = paths.map((path) => `path "kv/${path}" { capabilities = ["read"] }`);
+      await sites.settle(site.write('sys/policies/acl/app', { policy: rules.join('\n') }));
+    };
+    await restrict(a, 'first', 'x', 'y', 'z');
     const [lost, rehearsed] = [await tokenOf(a), await tokenOf(a)];
     await sites.part(a, c);
     await sites.settle(a.write('auth/token/revoke', { token: lost }));
-    await setPassword(a, 'second');
+    await restrict(a, 'second', 'x', 'y');
     await sites.inSync(a, b);
     const left = role === 'secondary' ? b : a;
     if (left === b) await sites.settle(b.operate('disable'));
@@ -258,14 +263,20 @@ for (const role of ['secondary', 'former primary'] as const)
       await sites.settle(a.write(`${DR}/primary/disable`, { force: true }));
     }
     await sites.settle(left.write('auth/token/revoke', { token: rehearsed }));
-    await setPassword(left, 'third');
+    await restrict(left, 'third', 'x');
     await sites.enable(c, left);
     await clock.advance(20_000);
     assert.deepEqual([await lives(c, lost), await lives(c, rehearsed)], [false, true]);
     await sites.settle(c.write('auth/userpass/login/ann', { password: 'second' }));
-    assert.match(String(await unapplied(c)), /^token \S+ at auth\/token\/create$/);
-    const writes = (await c.read(await firstSet(c))).rows('data.writes', 'state', 'path');
-    assert.ok(writes.includes('conflict auth/userpass/users/ann'), 'the later password awaits a decision');
+    assert.match(
+      String(await unapplied(c)),
+      /^token \S+ at auth\/token\/create,password at auth\/userpass\/users\/ann,role-id at auth\/approle\/role\/app,policy at sys\/policies\/acl\/app$/,
+    );
+    await sites.settle(c.write('auth/token/revoke', { token: rehearsed }));
+    assert.match((await drop(sites, left)).text('errors'), /revocations? that (is|are) not applied/);
+    await sites.settle(c.write(await firstSet(c), { all: true }));
+    await sites.settle(c.write('auth/userpass/login/ann', { password: 'third' }));
+    assert.deepEqual(await unapplied(c), []);
   });
 
 test("the original repeats none of a rehearsal's revocations when the copy rejoins it", async () => {

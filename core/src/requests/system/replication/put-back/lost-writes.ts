@@ -195,6 +195,7 @@ export async function lostWrites(
       holders,
       fork: forkOf(stranded),
       mark: markKey(core, stranded, draft.id),
+      markInSet: markKey(core, { set: stranded.set }, draft.id),
       time: time || undefined,
       firstIndex: walPoints.length > 0 ? firstIndex : undefined,
       lastIndex: [...walPoints, ...draft.changes].reduce(

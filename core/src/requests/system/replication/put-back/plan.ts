@@ -54,6 +54,8 @@ export type LostWrite = {
   readonly fork: Fork | undefined;
   /** The storage key of the mark that records its put-back. */
   readonly mark: string;
+  /** Its mark in the whole set. It differs if the write is of a part, whose later writes must know what was applied. */
+  readonly markInSet: string;
   /** The time of its last change. */
   readonly time: number | undefined;
   /** The write was made with or after the lost disable of its mount. */
@@ -110,7 +112,7 @@ export function rowsOf({ changes }: Pick<LostWrite, 'changes'>): LostRows {
 
 /** Plans the put-back of a write. Undefined if it holds nothing to put back. */
 export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<WritePlan | undefined> {
-  const { owner, how, changes, mark, item, related, fork } = write;
+  const { owner, how, changes, mark, markInSet, item, related, fork } = write;
   const wasPutBack = await hasMark(tx, mark);
   const found = await putBackContextOf(core, tx, owner, changes, { wasPutBack, related, fork });
   const at = found && (await withoutOwnNarrowing(core, tx, write, found));
@@ -127,7 +129,8 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
   };
   const noted = (narrow: () => Promise<void>) => async () => {
     await narrow();
-    if (at.untouched && item === undefined) tx.put(mark + NARROWED, await digestOfRows(core, at.tx, write));
+    if (at.untouched && item === undefined)
+      tx.put(markInSet + NARROWED, await digestOfRows(core, at.tx, write));
   };
   const displaced = isDisplaced({
     origins: write.origins ?? [at.mount],
@@ -154,7 +157,7 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
     ...(deletion && { danger: deletion }),
     ...(isCollateral && { danger: OF_DISABLED }),
     async apply() {
-      await gated(plan.apply)();
+      await (mark === markInSet ? gated(plan.apply) : noted(gated(plan.apply)))();
       if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
         throw badRequest(
           `this cluster lacks its ${isBuiltin(owner.mount) ? 'namespace' : 'mount'}: put back ${pathToPutBack(owner.mount)} first`,
@@ -239,7 +242,7 @@ async function withoutOwnNarrowing(
   write: LostWrite,
   at: PutBackContext,
 ): Promise<PutBackContext> {
-  const digest = at.untouched ? undefined : await tx.get(write.mark + NARROWED);
+  const digest = at.untouched ? undefined : await tx.get(write.markInSet + NARROWED);
   return digest && sameValue(digest, await digestOfRows(core, at.tx, write))
     ? { ...at, untouched: true, touched: new Set() }
     : at;

@@ -25,7 +25,11 @@ const DIGITS = 32;
  * Returns the storage key of a mark. `name` begins with the UUID of a mount or with its storage prefix, so that a mark survives a
  * move.
  */
-export function markKey({ env }: Core, { set, upTo }: LocatedStrandedSet, name: string): string {
+export function markKey(
+  { env }: Core,
+  { set, upTo }: Pick<LocatedStrandedSet, 'set' | 'upTo'>,
+  name: string,
+): string {
   // A part of a set has marks of its own, which must not hide a later write of the same item.
   const hashed = upTo === undefined ? name : `${name} up to ${upTo}`;
   return `${MARKS_PREFIX}${set.id}/${toHex(env.crypto.sha256(utf8(hashed))).slice(0, DIGITS)}`;
