@@ -15,6 +15,8 @@ import { isPrimary, witnessedPair } from '../testing/witnessed-pair.ts';
 
 const leaseOf = async (site: Site, path: string) => ({ lease_id: (await site.read(path)).text('lease_id') });
 
+const seal = () => assert.fail('a restore in place does not seal');
+
 function hosts() {
   const [sites, plugin] = [new RecoveryWorld(), new CachingPlugin()];
   const [ofA, ofB] = [plugin.install(), plugin.install()];
@@ -164,16 +166,38 @@ test('lost leases are put back and can be revoked, and lost entries count as pos
   assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations'), []);
 });
 
-test("the report of a restore says that a plugin's revocations were not kept", async () => {
-  const { sites, a, clock } = await pair();
-  await a.write('acme/role', { value: 'wide' });
+for (const [later, revivesCredentials, values] of [
+  [undefined, false, [undefined, 'new', 'new']],
+  ['disabled', false, [undefined, 'new', 'new']],
+  [undefined, true, ['old', 'old', 'old']],
+] as const)
+  test(`a restore ${revivesCredentials ? 'that revives credentials undoes' : 'keeps'} the last state of a plugin${later ? ` whose mount was ${later}` : ''}`, async () => {
+    const { sites, a } = await pair();
+    const paths = ['acme/role', 'acme/password', 'acme/own/x'];
+    for (const path of paths) await a.write(path, { value: 'old' });
+    const file = fileOf(await sites.settle(snapshotOf(a.vault.core)));
+    for (const path of paths) await a.write(path, { value: 'new' });
+    await a.send('delete', 'acme/role');
+    if (later) await sites.settle(a.send('delete', 'sys/mounts/acme'));
+    await sites.settle(a.vault.core.replication.restore({ file, force: false, seal, revivesCredentials }));
+    assert.deepEqual(
+      await Promise.all(paths.map(async (path) => (await a.read(path)).at('data.value'))),
+      values,
+    );
+  });
+
+test("a restore is refused if it could keep a plugin's revocations only with another tenant's data", async () => {
+  const { sites, a } = await pair();
+  await a.write('acme/role', { value: 'old' });
+  await a.write('sys/namespaces/shop');
   const file = fileOf(await sites.settle(snapshotOf(a.vault.core)));
-  await a.send('delete', 'acme/role');
-  const seal = () => assert.fail('a restore in place does not seal');
-  await sites.settle(a.vault.core.replication.restore({ file, force: false, seal }));
-  await clock.advance(5000);
-  const id = (await a.read(`${DR}/reports`)).text('data.all.0.report_id');
-  assert.match((await a.read(`${DR}/reports/${id}`)).text('data.text'), /were kept, except .*plugin/);
+  await sites.settle(a.write('sys/remount', { from: 'acme', to: 'shop/acme' }));
+  await sites.until('it has moved', async () => (await a.read('shop/acme/role')).status === 200);
+  await a.write('shop/acme/role', { value: 'theirs' });
+  await assert.rejects(
+    sites.settle(a.vault.core.replication.restore({ file, force: false, seal })),
+    /another tenant's/,
+  );
 });
 
 test("a database plugin's lost users can be dropped after the put-back, also one whose lease arrived without its name", async () => {

@@ -1,12 +1,22 @@
 /**
- * Describes a plugin's storage keys, for putting back stranded writes and for recovery from a backup. The server cannot read the
- * entries: any of them may be a revocation, or depend on another. So they are recovered all together, or not at all.
+ * Describes a plugin's storage keys, for put-back, recovery and restore. The server cannot read the entries: any of them may be
+ * a revocation, or depend on another. So they keep their last state all together, unless a restore revives credentials.
  */
+import { sameValue } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type KeyRow, type KeyTable, keyTable } from '../../model/logical/key-table.ts';
 import { asLastWritten, type Recovery } from '../../model/logical/recovery.ts';
+import { lastWritten, type RestoreKey } from '../../model/logical/restore.ts';
 import { RAW_ENTRIES, VALUE_PIECES_PREFIX } from './entries.ts';
 import { isBelow, LOCAL_ENTRIES, PATHS_KEY, storedPaths } from './storage-paths.ts';
+
+const keepLastState: RestoreKey = async (at, key, value) => {
+  const last = at.live ? await at.live.view.get(key) : lastWritten(at, key, value);
+  if (sameValue(last, value)) return;
+  if (at.isDisplaced) throw badRequest("its plugin's later data may be another tenant's");
+  if (last === undefined) at.view.delete(key);
+  else at.view.put(key, last);
+};
 
 /** A plugin's keys may be secret, so reports name only the mount. */
 const ENTRIES: KeyRow = {
@@ -19,10 +29,11 @@ const ENTRIES: KeyRow = {
   staysLost:
     'Only their plugin can read these storage entries, so they return only with a lost mount. They may have revoked or restricted access. Find the requests in the audit log of the cluster that served them, and repeat them.',
   recover: asLastWritten,
-  restore: 'omit',
+  restore: keepLastState,
+  holdsKeys: false,
 };
 /** Shared settings of the auxiliary keys, which are recovered together with the entries. */
-const AUXILIARY = { class: 'index', path: '', recover: asLastWritten } as const;
+const AUXILIARY = { class: 'index', path: '', recover: asLastWritten, restore: keepLastState } as const;
 
 export const pluginKeys: KeyTable = keyTable([
   ENTRIES,

@@ -100,8 +100,8 @@ export type KeyRow = Keys &
     readonly revokes?: true;
     /** What a restore in place keeps of the later writes, in place of the default of the class. With `omit` they are undone. */
     readonly restore?: RestoreKey | 'omit';
-    /** Its restore rule keeps keys, and so runs even if credentials are revived. It is implied by the class `key-material`. */
-    readonly holdsKeys?: true;
+    /** Its restore rule keeps keys, and so runs even if credentials are revived. It is the default of the class `key-material`. */
+    readonly holdsKeys?: boolean;
     /** Each entry is somebody who can log in. After its deletion it returns only if the operator asks for that. */
     readonly isLogin?: true;
   };

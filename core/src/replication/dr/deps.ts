@@ -15,7 +15,6 @@ import type { QuorumSubmissions } from '../../storage/seal/key-proofs.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
 import type { WalFollower } from '../sync/retention.ts';
 import type { SiteBinaries } from './protocol/heartbeat.ts';
-import type { Unkept } from './restore-notes.ts';
 import type { SafetySettings } from './safety/settings.ts';
 import type { SourceReader } from './source/follower.ts';
 import type { WitnessStore } from './witness/store.ts';
@@ -103,7 +102,7 @@ export type ReplicationDeps = SkeletonDeps & {
 /** Writes to the restored data what a restore in place does not undo. No role runs meanwhile. */
 export type Keep = () => Promise<{
   readonly warnings: readonly string[];
-  readonly unkept: readonly Unkept[];
+  readonly hasUnreadSet: boolean;
 }>;
 
 /** `point` is the last WAL entry of the restored data. */

@@ -15,9 +15,6 @@ export type RestoreOrder = {
   readonly point?: string;
 };
 
-/** A place in which a restore could not keep the revocations. */
-export type Unkept = 'plugin' | 'stranded-set';
-
 export type UnreportedRestore = {
   /** `foreign` is a restore of another cluster's data, and `conversion` that of Vault's or OpenBao's. */
   readonly kind: 'in-place' | 'foreign' | 'conversion';
@@ -33,8 +30,8 @@ export type UnreportedRestore = {
   readonly stranded?: string | undefined;
   /** In place: the later revocations were undone too. */
   readonly revivesCredentials?: boolean | undefined;
-  /** In place: the exceptions, if they were not. */
-  readonly unkept?: readonly Unkept[] | undefined;
+  /** In place: a stranded set could not be read, so its revocations were not kept. */
+  readonly hasUnreadSet?: boolean | undefined;
   /** For another cluster's data: what `unresolvedIn` found in the snapshot. */
   readonly unresolved?: number | undefined;
 };

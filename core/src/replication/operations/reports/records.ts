@@ -2,7 +2,7 @@
 import type { Report } from '@holdfast/api/failover';
 import type { OperationRecord, ReportEntry, SignedReport, StoredReport } from '@holdfast/api/report';
 import { rfc3339 } from '../../../base/time.ts';
-import { type Unkept, type UnreportedRestore, unresolvedText } from '../../dr/restore-notes.ts';
+import { type UnreportedRestore, unresolvedText } from '../../dr/restore-notes.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { utc } from '../../skeleton/words.ts';
 import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
@@ -21,11 +21,6 @@ const NO_PRESENT: Omit<CurrentState, 'state'> = {
   shortfall: undefined,
   hooks: [],
   publicUrl: undefined,
-};
-
-const UNKEPT: Readonly<Record<Unkept, string>> = {
-  plugin: 'in the data of a plugin',
-  'stranded-set': 'in a stranded set that could not be read',
 };
 
 /** The record of a run that is done, or that no request will resume. */
@@ -68,14 +63,13 @@ export function recordOfRestore(restore: UnreportedRestore, self: Peer, software
   ]
     .filter(Boolean)
     .join(' ');
-  const exceptions = restore.unkept?.map((place) => UNKEPT[place]).join(' or ');
   const undone = [
     ['Undone', stranded ? `the writes in the stranded set ${stranded}` : 'no writes'],
     [
       'Revocations',
       revivesCredentials
         ? 'those after the restore point were undone'
-        : `those after the restore point were kept${exceptions ? `, except any ${exceptions}` : ''}`,
+        : `those after the restore point were kept${restore.hasUnreadSet ? ', except any in a stranded set that could not be read' : ''}`,
     ],
   ];
   const rows = [

@@ -12,7 +12,6 @@ import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import { createScope, withDeadline } from '../../../../base/scope.ts';
 import type { MountEntry } from '../../../../model/mounts/mount.ts';
 import type { Keep, KeepOptions } from '../../../../replication/dr/deps.ts';
-import type { Unkept } from '../../../../replication/dr/restore-notes.ts';
 import { storeFirstUse } from '../../../../replication/link/first-use.ts';
 import type { BarrierControl } from '../../../../storage/barrier/barrier.ts';
 import { isSetReadOnly, READ_ONLY_KEY } from '../../../../storage/barrier/set-keys.ts';
@@ -52,16 +51,11 @@ export async function prepareKeeping(
   const readHistory = historyReader(core, point, past, mounts);
   const earlier = await readHistory();
   const warnings = new Set<string>();
-  const unkept = new Set<Unkept>();
-  const warn: Restoring['warn'] = (text, place) => {
-    warnings.add(text);
-    if (place !== undefined) unkept.add(place);
-  };
   const lostRevocations = revivesCredentials
     ? undefined
     : await readLostRevocations(core, point, past, mounts).catch((error: unknown) => {
         if (!(error instanceof Refusal || error instanceof Fault)) throw error;
-        warn(STRANDED_UNREAD, 'stranded-set');
+        warnings.add(STRANDED_UNREAD);
         return undefined;
       });
   return async () => {
@@ -75,7 +69,7 @@ export async function prepareKeeping(
       lostRevocations,
       revives: revivesCredentials,
       pace,
-      warn,
+      warn: (text) => warnings.add(text),
     };
     // A performance secondary serves the restored shared data until it has compared it with its primary's.
     const isReadOnly = await restored.read(isSetReadOnly);
@@ -94,7 +88,8 @@ export async function prepareKeeping(
       );
     }
     if (isReadOnly) await restored.transact(async (tx) => restored.followSet(tx));
-    return { warnings: [...warnings, ...(revivesCredentials ? [REVIVED] : [])], unkept: [...unkept] };
+    if (revivesCredentials) warnings.add(REVIVED);
+    return { warnings: [...warnings], hasUnreadSet: warnings.has(STRANDED_UNREAD) };
   };
 }
 

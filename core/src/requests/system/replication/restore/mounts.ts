@@ -57,7 +57,7 @@ export async function mountsWithRules(core: Core, tx: ReadTx, pace: Pace): Promi
     identityMountsInUse(store),
   ]) {
     for await (const mount of source) {
-      if (mount.plugin || keyTableOf(core.backends, mount)?.families.some(({ restore }) => restore))
+      if (keyTableOf(core.backends, mount)?.families.some(({ restore }) => restore))
         mounts.set(trackingKeyOf(mount), mount);
     }
   }
@@ -80,15 +80,15 @@ export async function keepInMounts(restoring: Restoring, restored: readonly Moun
     const now = later.get(trackingKeyOf(past)) ?? (await mountByUuid(live, past, past.uuid));
     const pair = { past, now, differing: keysOf(past) };
     later.delete(trackingKeyOf(past));
-    if (past.plugin && pair.now && pair.differing.size > 0)
-      warn(
-        `Only the plugin at ${mountRequestPath(past)} can read its data, which went back entirely. Repeat its later revocations.`,
-        'plugin',
-      );
     const writes = restoring.history?.writesTo(past) ?? (await netWrites(restoring, pair));
     await keepKeys(restoring, pair, writes);
-    if (!restoring.revives)
-      hasRevoked = (await applyRules(restoring, pair, writes, (family) => !family.holdsKeys)) || hasRevoked;
+    if (!restoring.revives) {
+      const isKept = await applyRules(restoring, pair, writes, (family) => !family.holdsKeys);
+      const path = mountRequestPath(past);
+      if (isKept && past.plugin)
+        warn(`${path} keeps its last state, because any write of its plugin may be a revocation.`);
+      hasRevoked ||= isKept;
+    }
   }
   for (const now of later.values()) {
     if (!holdsKeys(core, now, keysOf(now))) continue;

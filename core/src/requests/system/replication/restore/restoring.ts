@@ -2,7 +2,6 @@
 
 import type { Pace } from '../../../../base/pace.ts';
 import { featureOfEntry } from '../../../../model/mounts/restrictions.ts';
-import type { Unkept } from '../../../../replication/dr/restore-notes.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Feature } from '../../../../storage/ledger/features.ts';
@@ -25,8 +24,8 @@ export type Restoring = {
   /** The operator wants the later revocations undone too. */
   readonly revives: boolean;
   readonly pace: Pace;
-  /** Adds a warning to the response. `unkept` also goes into the report. */
-  readonly warn: (text: string, unkept?: Unkept) => void;
+  /** Adds a warning to the response. */
+  readonly warn: (text: string) => void;
 };
 
 /** A transaction ends after the item that reaches one of these limits. */
