@@ -17,6 +17,11 @@ import { foldersAmong, type GroupHead, groupHead, groupsAbove } from './group.ts
 /** An identity, and the namespace of its entity. */
 export type NamespacedIdentity = IdentityOfToken & { readonly namespace: Namespace | undefined };
 
+/** What makes an identity a member of groups. A group alone has no entity. */
+export type Member = Pick<NamespacedIdentity, 'namespace' | 'entityIds'> & {
+  readonly template: { readonly groups: readonly { readonly id: string }[] };
+};
+
 /** The groups that an entity is in within one namespace, and the policies that they grant. */
 export type Membership = {
   readonly namespace: Namespace | undefined;
@@ -102,10 +107,7 @@ export async function possiblyIndexed(
  * Returns everything through which the identity can be a group member: its entities, its own groups, and the groups of
  * `memberships`.
  */
-export function membersOf(
-  identity: NamespacedIdentity,
-  memberships: readonly Membership[],
-): readonly GroupMember[] {
+export function membersOf(identity: Member, memberships: readonly Membership[]): readonly GroupMember[] {
   const from = namespaceId(identity.namespace);
   const entities = identity.entityIds.map((id): GroupMember => ({ namespaceId: from, kind: 'entity', id }));
   const own = { namespace: identity.namespace, groups: identity.template.groups };
@@ -113,6 +115,8 @@ export function membersOf(
 }
 
 /** Returns the groups of one namespace as members, to look up the groups that contain them. */
-export function groupsAsMembers(held: Pick<Membership, 'namespace' | 'groups'>): readonly GroupMember[] {
+export function groupsAsMembers(
+  held: Pick<Member, 'namespace'> & Member['template'],
+): readonly GroupMember[] {
   return held.groups.map(({ id }) => ({ namespaceId: namespaceId(held.namespace), kind: 'group', id }));
 }

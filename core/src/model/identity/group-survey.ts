@@ -17,10 +17,10 @@ import {
   CROSSINGS_MAX,
   groupCount,
   groupsAsMembers,
+  type Member,
   type Membership,
   membershipIn,
   membersOf,
-  type NamespacedIdentity,
   possiblyIndexed,
 } from './foreign-groups.ts';
 import { GROUPS_FOLDER, type GroupMember, memberFolder } from './foreign-members.ts';
@@ -36,7 +36,7 @@ const SURVEYED_PER_CHILD_MAX = 2000;
 /** Finds the memberships whose policies apply, parents first. `childrenMax` bounds the subtrees that it enters. */
 export async function surveyMemberships(
   tx: ReadTx,
-  identity: NamespacedIdentity,
+  identity: Member,
   pace: Pace,
   childrenMax?: number,
 ): Promise<Survey> {

@@ -158,7 +158,7 @@ async function cleanChildren(
   for (const child of children) {
     if (child === undefined) continue;
     if (note.children === 'orphan') {
-      putJson(tx, tokenKey(child.id), { ...child, parent: '' });
+      putJson(tx, tokenKey(child.id), { ...child, parent: '', creators: { [id]: child.creationTime } });
     } else {
       // The child's own children, leases and cubbyhole are later steps under its own note.
       await revokeOne(tx, child, 'die', 0);

@@ -78,6 +78,7 @@ export async function issueToken(
     type,
     policies,
     parent,
+    creator: caller.token,
     path: pathOf(call, role),
     displayName: displayName(fields.display_name),
     metadata: fields.meta ?? {},

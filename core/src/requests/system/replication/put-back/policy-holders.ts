@@ -6,8 +6,10 @@
 
 import { type Namespace, namespaceId, namespacePath } from '../../../../base/namespace.ts';
 import { type Pace, paceOf } from '../../../../base/pace.ts';
-import { entityOfToken, getEntity, policiesOf } from '../../../../model/identity/entity.ts';
-import { groupHead } from '../../../../model/identity/group.ts';
+import { type Entity, entityOfToken, getEntity, identityOf } from '../../../../model/identity/entity.ts';
+import type { Member } from '../../../../model/identity/foreign-groups.ts';
+import { groupsAbove } from '../../../../model/identity/group.ts';
+import { surveyMemberships } from '../../../../model/identity/group-survey.ts';
 import { ENTITIES, GROUPS } from '../../../../model/identity/keys.ts';
 import { EVERY_MOUNT } from '../../../../model/mounts/sort-orders.ts';
 import { mountsAfter } from '../../../../model/mounts/table.ts';
@@ -23,16 +25,11 @@ import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { policiesOfEntries, policiesOfGroups } from './login-policies.ts';
 
-type Names = ReadonlySet<string>;
+/** Policies, each as the ID of its namespace, a slash and its name. */
+type Policies = readonly string[];
 
-/** The holders of one namespace. */
-type Holders = {
-  readonly namespace: Namespace | undefined;
-  /** Each policy of one side may be held with each of the other. */
-  readonly pairs: (readonly [Names, Names])[];
-  /** The policies of groups that have members from other namespaces. */
-  readonly foreign: Set<string>;
-};
+/** Each policy of one side may be held with each of the other. */
+type Pair = readonly [ReadonlySet<string>, ReadonlySet<string>];
 
 /** With more holders than this, any two policies count as held together. */
 const HOLDERS_MAX = 20_000;
@@ -40,12 +37,18 @@ const PAGE = 500;
 /** A login to these auth methods gets the policies of several mappings. */
 const MAPPING_TYPES = ['ldap', 'github'];
 
+const named = (namespace: Namespace | undefined, names: readonly string[]): Policies =>
+  names.map((name) => `${namespaceId(namespace)}/${name}`);
+
 /** Lasts for one pass over a stranded set, and reads the holders at most once. */
 export class PolicyHolders {
   readonly #core: Core;
   readonly #pace: Pace;
   readonly #grants = new Map<string, readonly Grant[] | undefined>();
-  #all: readonly Holders[] | undefined;
+  readonly #namespaces = new Map<string, Namespace | undefined>();
+  #pairs: readonly Pair[] | undefined;
+  /** Somebody is in more groups of other namespaces than a survey reads. */
+  #isIncomplete = false;
 
   constructor(core: Core) {
     this.#core = core;
@@ -58,23 +61,18 @@ export class PolicyHolders {
     const after = await this.#rulesOf(tx, text);
     if (before === undefined || after === undefined) return true;
     if (before.map(({ id }) => id).join() === after.map(({ id }) => id).join()) return false;
-    this.#all ??= await this.#read(tx);
-    const own = this.#all.find(({ namespace }) => namespaceId(namespace) === namespaceId(tx.namespace));
-    for (const holders of this.#all) {
-      const there = inNamespace(tx, holders.namespace);
-      // Members from other namespaces come from the ancestors.
-      const mayBeMember =
-        own?.foreign.has(name) && namespacePath(tx.namespace).startsWith(namespacePath(holders.namespace));
-      const met = holders.pairs.flatMap(([left, right]) => {
-        if (holders === own) return [...(left.has(name) ? right : []), ...(right.has(name) ? left : [])];
-        return mayBeMember ? [...left, ...right] : [];
-      });
-      for (const other of new Set([...met, ...holders.foreign])) {
-        if (holders === own && other === name) continue;
-        const rules = await this.#rulesOf(there, (await getPolicy(there, other))?.text);
-        if (rules === undefined || mayGainBeside(rules, before, after)) return true;
-        await this.#pace();
-      }
+    this.#pairs ??= await this.#read(inNamespace(tx, undefined));
+    const [own = ''] = named(tx.namespace, [name]);
+    const met = this.#pairs.flatMap(([left, right]) => [
+      ...(left.has(own) ? right : []),
+      ...(right.has(own) ? left : []),
+    ]);
+    for (const other of new Set(met).difference(new Set([own]))) {
+      const slash = other.indexOf('/');
+      const there = inNamespace(tx, this.#namespaces.get(other.slice(0, slash)));
+      const rules = await this.#rulesOf(there, (await getPolicy(there, other.slice(slash + 1)))?.text);
+      if (rules === undefined || mayGainBeside(rules, before, after)) return true;
+      await this.#pace();
     }
     return false;
   }
@@ -86,73 +84,83 @@ export class PolicyHolders {
     return this.#grants.get(text)?.map((rule) => ({ ...rule, id: base + rule.id, stem: base + rule.stem }));
   }
 
-  async #read(whole: Tx): Promise<readonly Holders[]> {
-    const root = inNamespace(whole, undefined);
-    const namespaces = [undefined, ...(await Array.fromAsync(eachDescendant(root, undefined)))];
-    const all = new Map<string, Holders>(
-      namespaces.map((namespace) => [namespaceId(namespace), { namespace, pairs: [], foreign: new Set() }]),
-    );
-    const seen = new Set<string>();
+  async #read(root: Tx): Promise<readonly Pair[]> {
+    for (const namespace of [undefined, ...(await Array.fromAsync(eachDescendant(root, undefined)))])
+      this.#namespaces.set(namespaceId(namespace), namespace);
+    const pairs = new Map<string, Pair>();
     let count = 0;
-    for await (const [namespace, left, right = left] of this.#each(root, all)) {
-      if (++count > HOLDERS_MAX) {
-        for (const { namespace, foreign } of all.values())
-          for (const name of await listPolicies(inNamespace(root, namespace))) foreign.add(name);
-        break;
-      }
-      const id = JSON.stringify([namespaceId(namespace), left, right]);
-      if (!seen.has(id))
-        all.get(namespaceId(namespace))?.pairs.push([new Set(left), new Set([...right, 'default'])]);
-      seen.add(id);
+    for await (const [namespace, left, others = left] of this.#each(root)) {
+      if (++count > HOLDERS_MAX || this.#isIncomplete) return [await this.#allPolicies(root)];
+      const right = [...others, ...named(namespace, ['default'])];
+      pairs.getOrInsertComputed(JSON.stringify([left, right]), () => [new Set(left), new Set(right)]);
       await this.#pace();
     }
-    return [...all.values()];
+    return [...pairs.values()];
   }
 
-  /** Yields the policies of each holder, and any others that may join them. It fills `foreign`. */
-  async *#each(
-    root: Tx,
-    all: ReadonlyMap<string, Holders>,
-  ): AsyncGenerator<readonly [Namespace | undefined, readonly string[], (readonly string[])?]> {
+  async #allPolicies(root: Tx): Promise<Pair> {
+    const all = new Set<string>();
+    for (const namespace of this.#namespaces.values())
+      for (const name of named(namespace, await listPolicies(inNamespace(root, namespace)))) all.add(name);
+    return [all, all];
+  }
+
+  /** Yields the policies of each holder, and any others that may join them. */
+  async *#each(root: Tx): AsyncGenerator<readonly [Namespace | undefined, Policies, Policies?]> {
     for await (const key of eachKey(root, TOKEN_PREFIX, PAGE)) {
       const { namespace, policies = [], entityId } = (await getJson<TokenEntry>(root, key)) ?? {};
       const tx = inNamespace(root, namespace);
       const entity = entityId ? await entityOfToken(tx, entityId) : undefined;
-      yield [namespace, [...policies, ...(entity ? await policiesOf(tx, entity) : [])]];
+      yield [namespace, [...named(namespace, policies), ...(await this.#ofEntity(tx, entity))]];
     }
-    for (const { namespace, foreign } of all.values()) {
+    for (const namespace of this.#namespaces.values()) {
       const tx = inNamespace(root, namespace);
       /** The policies of the entities that have an alias, by the accessor of its auth method. */
       const aliased = new Map<string, Set<string>>();
       for await (const key of eachKey(tx, ENTITIES, PAGE)) {
         const entity = await getEntity(tx, key.slice(ENTITIES.length));
-        const names = entity ? await policiesOf(tx, entity) : [];
+        const names = await this.#ofEntity(tx, entity);
         for (const { mountAccessor } of entity?.aliases ?? [])
           for (const name of names) aliased.getOrInsert(mountAccessor, new Set()).add(name);
         yield [namespace, names];
       }
       for await (const key of eachKey(tx, GROUPS, PAGE)) {
         const id = key.slice(GROUPS.length);
-        const names = await policiesOfGroups(tx, [id]);
-        if ((await groupHead(tx, id))?.ancestorMembers?.length) for (const name of names) foreign.add(name);
-        yield [namespace, names];
+        const groups = [id, ...(await groupsAbove(tx, [id]))].map((id) => ({ id }));
+        const policies = await policiesOfGroups(tx, [id]);
+        yield [namespace, await this.#withForeign(tx, { policies, entityIds: [], template: { groups } })];
       }
       for (let page = await mountsAfter(tx, 'auth', EVERY_MOUNT, '', PAGE); page.length > 0;) {
         for (const mount of page) {
           const view = await this.#core.mounts.of(mount).view(tx);
-          const named = new Set<string>();
+          const ofMount = new Set<string>();
           for await (const names of policiesOfEntries(this.#core, view, mount)) {
-            for (const name of names) named.add(name);
-            yield [namespace, names];
+            for (const name of named(namespace, names)) ofMount.add(name);
+            yield [namespace, named(namespace, names)];
           }
           const joining = [
             ...(aliased.get(mount.accessor) ?? []),
-            ...(MAPPING_TYPES.includes(mount.type) ? named : []),
+            ...(MAPPING_TYPES.includes(mount.type) ? ofMount : []),
           ];
-          yield [namespace, [...named], joining];
+          yield [namespace, [...ofMount], joining];
         }
         page = await mountsAfter(tx, 'auth', EVERY_MOUNT, page.at(-1)?.path ?? '', PAGE);
       }
     }
+  }
+
+  async #ofEntity(tx: Tx, entity: Entity | undefined): Promise<Policies> {
+    return entity ? this.#withForeign(tx, await identityOf(tx, entity)) : [];
+  }
+
+  /** The policies of an identity, and those of its groups in other namespaces. */
+  async #withForeign(
+    tx: Tx,
+    identity: Omit<Member, 'namespace'> & { readonly policies: readonly string[] },
+  ): Promise<Policies> {
+    const own = { ...identity, namespace: tx.namespace };
+    const { memberships, isComplete } = await surveyMemberships(tx, own, this.#pace);
+    this.#isIncomplete ||= !isComplete;
+    return [own, ...memberships].flatMap(({ namespace, policies }) => named(namespace, policies));
   }
 }

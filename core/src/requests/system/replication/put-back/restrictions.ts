@@ -55,6 +55,7 @@ export type SetFindings = {
   /** The lost writes of ACL policies. */
   readonly policies: LostWrite[];
   readonly interim: InterimRules;
+  readonly revokedSince: Endings['revokedSince'];
 };
 
 /** Returns the restrictions of one set that are not in force. Throws Refusal if the set cannot be read. */
@@ -64,8 +65,17 @@ export async function restrictionsIn(
   known?: MountWrites,
 ): Promise<SetFindings> {
   const mounts = known ?? (await mountWrites(core, stranded));
-  const findings = { noted: [], overwrites: [], grants: [], policies: [], interim: new InterimRules() };
-  await findCredentials(core, stranded, findings, mounts);
+  const endings = new Endings(tokenDeps(core));
+  const { revokedSince } = endings;
+  const findings = {
+    noted: [],
+    overwrites: [],
+    grants: [],
+    policies: [],
+    interim: new InterimRules(),
+    revokedSince,
+  };
+  await findCredentials(core, stranded, findings, mounts, endings);
   await findRestrictions(core, stranded, findings, mounts);
   return findings;
 }
@@ -100,8 +110,8 @@ async function findCredentials(
   stranded: LocatedStrandedSet,
   findings: SetFindings,
   { recovered }: MountWrites,
+  endings: Endings,
 ): Promise<void> {
-  const endings = new Endings(tokenDeps(core));
   /** The WAL index at which the set disabled a mount, by its uuid. */
   const disabled = new Map<string, number>();
   const changes = await lostChanges(core, stranded, {

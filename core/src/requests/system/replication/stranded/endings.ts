@@ -12,12 +12,12 @@ import { JOBS, type PrefixJob, repeatPrefixJob } from '../../../../model/leases/
 import { type RevivedCredential, usesLeft } from '../../../../model/logical/lost-writes.ts';
 import type { TokenDeps } from '../../../../model/tokens/deps.ts';
 import {
-  authLeaseId,
   childKey,
   LEASE_EXPIRES_PREFIX,
   LEASE_PREFIX,
   leaseKey,
   PARENT_PREFIX,
+  TOKEN_LEASE_ID_PATTERN,
   TOKEN_PREFIX,
   tokenKey,
 } from '../../../../model/tokens/keys.ts';
@@ -36,8 +36,11 @@ type Ending = { readonly time: number; readonly how: 'expired' | 'revoked' };
 const CHILDREN_PER_PAGE = 500;
 
 export class Endings {
+  /** The time since which each token is revoked, by its ID. `revived` adds to it, also if the token has ended here too. */
+  readonly revokedSince: Map<string, number> = new Map();
   readonly #deps: TokenDeps;
-  readonly #byLease = new Map<string, Ending>();
+  /** By the ID of a token, or of a secret's lease. */
+  readonly #endings = new Map<string, Ending>();
   /** Tokens that were revoked without their children. */
   readonly #orphaning = new Set<string>();
   /**
@@ -73,8 +76,9 @@ export class Endings {
         if (written.has(tokenKey(child))) this.#orphaning.add(parent);
       } else if (key.startsWith(LEASE_EXPIRES_PREFIX)) {
         const { id, expireTime } = dueLeaseAt(key);
-        if (!renewed.has(id) && !this.#byLease.has(id))
-          this.#byLease.set(id, { time, how: expireTime > time ? 'revoked' : 'expired' });
+        const how = expireTime > time ? 'revoked' : 'expired';
+        if (!renewed.has(id))
+          this.#endings.getOrInsert(TOKEN_LEASE_ID_PATTERN.exec(id)?.[1] ?? id, { time, how });
       }
     }
   }
@@ -126,8 +130,10 @@ export class Endings {
   }
 
   async #token(tx: Tx, id: string, time: number, since: number): Promise<RevivedCredential | undefined> {
+    if (await this.#hadExpired(tx, id, time)) return undefined;
+    this.revokedSince.set(id, since);
     const token = await revocableToken(tx, this.#deps, id);
-    if (token === undefined || (await this.#hadExpired(tx, id, time))) return undefined;
+    if (token === undefined) return undefined;
     const revoke = () =>
       this.#orphaning.has(id) ? this.#orphan(tx, id, since) : revokeTree(tx, this.#deps, id);
     const kind = isWrappingToken(token) ? 'wrapping-token' : 'token';
@@ -144,7 +150,7 @@ export class Endings {
   }
 
   async #lease(tx: Tx, id: string): Promise<RevivedCredential | undefined> {
-    const ending = this.#byLease.get(id);
+    const ending = this.#endings.get(id);
     if (ending?.how !== 'revoked') return undefined;
     const lease = await getJson<LeaseRow>(tx, leaseKey(id));
     if (lease?.kind !== 'secret' || lease.attempts !== undefined || lease.cancelled) return undefined;
@@ -155,11 +161,9 @@ export class Endings {
   /** Whether a token, or one above it, had expired there by `time`. */
   async #hadExpired(tx: Tx, tokenId: string, time: number): Promise<boolean> {
     for (let id = tokenId, depth = 0; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
-      const token = await getJson<TokenEntry>(tx, tokenKey(id));
-      if (token === undefined) break;
-      const ending = this.#byLease.get(authLeaseId(token));
+      const ending = this.#endings.get(id);
       if (ending?.how === 'expired' && ending.time <= time) return true;
-      id = token.parent;
+      id = (await getJson<TokenEntry>(tx, tokenKey(id)))?.parent ?? '';
     }
     return false;
   }

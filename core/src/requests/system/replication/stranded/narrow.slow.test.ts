@@ -458,6 +458,66 @@ test('the batch tokens that a revived token has created end with it', async () =
   assert.deepEqual(await living(), [false, false]);
 });
 
+test('the orphans that descend from a revived token or login end, also without their creators', async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/policies/acl/admin', policy('* "update", "sudo"'));
+  await a.write('sys/auth/apps', { type: 'approle' });
+  await a.write('auth/apps/role/app', { role_id: 'app', token_policies: 'admin' });
+  const login = { role_id: 'app', secret_id: 'leaked' };
+  await a.write('auth/apps/role/app/custom-secret-id', login);
+  const orphanOf = (site: Site, creator: string) => tokenOf(site, { no_parent: true }, creator);
+  const [revoked, leaving, parent] = [await tokenOf(a), await tokenOf(a), await tokenOf(a)];
+  const expiring = await tokenOf(a, { ttl: '20s', policies: ['admin'] });
+  const [earlier, child] = [await orphanOf(a, revoked), await tokenOf(a, {}, parent)];
+  await clock.advance(1000);
+  await sites.part(a, b);
+  for (const token of [revoked, leaving]) await a.write('auth/token/revoke', { token });
+  await a.write('auth/token/revoke-orphan', { token: parent });
+  await a.write('auth/apps/role/app/secret-id/destroy', login);
+  await b.operate('promote');
+  let last = await tokenOf(b, {}, revoked);
+  for (let hops = 0; hops < 20; hops++) {
+    const creator = last;
+    last = await orphanOf(b, creator);
+    await b.write('auth/token/revoke-self', {}, creator);
+  }
+  const ended = [
+    last,
+    await tokenOf(b, {}, last),
+    await tokenOf(b, {}, leaving),
+    await orphanOf(b, (await b.write('auth/apps/login', login)).text('auth.client_token')),
+  ];
+  await b.write('auth/token/revoke-orphan', { token: leaving });
+  const staying = [earlier];
+  for (const creator of [earlier, child, expiring]) staying.push(await orphanOf(b, creator));
+  await clock.advance(25_000);
+  const living = (tokens: string[]) => Promise.all(tokens.map((token) => lives(b, token)));
+  assert.deepEqual(await living(ended), [true, true, true, true]);
+  await rejoin(sites, b, a);
+  assert.deepEqual(await living(ended), [false, false, false, false]);
+  assert.deepEqual(await living(staying), [true, true, true, true]);
+});
+
+test("a lost removal from a tenant's group waits only if a member would gain by a policy of its own namespace", async () => {
+  const { sites, a, b } = await Sites.pair();
+  await a.write('sys/namespaces/shop');
+  await a.write('sys/policies/acl/admin', policy('* "read", "update"'));
+  const groups = { staff: [], admins: ['admin'] };
+  for (const [name, policies] of Object.entries(groups)) {
+    const id = (await a.write('identity/entity', { name, policies })).text('data.id');
+    await a.write(`shop/sys/policies/acl/${name}`, policy('kv/* "read"'));
+    await a.write('shop/identity/group', { name, policies: [name], member_entity_ids: [id] });
+  }
+  await sites.part(a, b);
+  for (const name of Object.keys(groups))
+    await a.write(`shop/identity/group/name/${name}`, { member_entity_ids: [] });
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+  const members = async (name: string) =>
+    (await b.read(`shop/identity/group/name/${name}`)).at('data.member_entity_ids.length') ?? 0;
+  assert.deepEqual([await members('staff'), await members('admins'), (await waiting(b)).length], [0, 1, 1]);
+});
+
 test('a lost removal from a group is applied, unless it lifts a deny rule or comes with a new member', async () => {
   const { sites, a, b } = await Sites.pair();
   const entity = async (name: string) => (await a.write('identity/entity', { name })).text('data.id');

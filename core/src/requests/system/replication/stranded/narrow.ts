@@ -17,12 +17,12 @@ import { type Finding, restrictionsIn } from '../put-back/restrictions.ts';
 import { governsLogin, policyOf } from '../put-back/revived-access.ts';
 import { inBatches } from './apply.ts';
 import { keyOfOwner } from './lost-changes.ts';
-import { revivedLogins } from './revived-logins.ts';
+import { revivedLogins, revokeOrphansOf } from './revived-logins.ts';
 
 export type Narrowed = {
   readonly applied: readonly Finding[];
   readonly failed: readonly (Finding & { readonly reason: string })[];
-  /** The number of tokens that were revoked because their login used a revived credential. */
+  /** The number of tokens that were revoked because a revived credential had obtained them. */
   readonly logins: number;
 };
 
@@ -32,7 +32,11 @@ export async function applyRestrictions(
   stranded: LocatedStrandedSet,
   signal?: Signal,
 ): Promise<Narrowed> {
-  const { noted, grants } = await restrictionsIn(core, stranded, await mountWrites(core, stranded, []));
+  const { noted, grants, revokedSince } = await restrictionsIn(
+    core,
+    stranded,
+    await mountWrites(core, stranded, []),
+  );
   const needed = await policiesOfWaiting(core, noted);
   const chosen = noted.filter((finding) => finding.narrows && !deletesOneOf(needed, finding));
   // The logins are identified by comparing the credentials, so they go first. The second pass gets those made meanwhile.
@@ -50,10 +54,14 @@ export async function applyRestrictions(
     ...(await apply(chosen.filter((one) => !isLast(one)))),
     ...(await apply(chosen.filter(isLast))),
   ];
+  const logins = [...early, ...(chosen.length > 0 ? await revokeLogins() : [])];
+  for (const id of logins) revokedSince.set(id, 0);
+  // The tokens of restored data are older than its revocations.
+  const orphans = stranded.set.cause === 'restore' ? 0 : await revokeOrphansOf(core, revokedSince);
   return {
     applied: outcomes.flatMap(({ applied }) => applied),
     failed: outcomes.flatMap(({ failed }) => failed),
-    logins: early + (chosen.length > 0 ? await revokeLogins() : 0),
+    logins: logins.length + orphans,
   };
 }
 

@@ -1,13 +1,18 @@
 /**
  * Revokes the tokens of logins that this cluster accepted only because it lacked a lost restriction: those with a replaced
  * password, a destroyed secret ID or a deleted role, and those that got a policy which a role had lost. Their children and leases
- * end with them. A batch token is not stored, so it lasts until it expires.
+ * end with them, and so do the orphans that they or other revived tokens have created. A batch token is not stored, so it lasts until it expires.
  */
 
 import { paceOf } from '../../../../base/pace.ts';
 import type { LoginTest } from '../../../../model/logical/lost-writes.ts';
 import { mountRequestPath } from '../../../../model/mounts/mount.ts';
-import { LEASE_PREFIX, TOKEN_LEASE_ID_PATTERN, tokenKey } from '../../../../model/tokens/keys.ts';
+import {
+  LEASE_PREFIX,
+  TOKEN_LEASE_ID_PATTERN,
+  TOKEN_PREFIX,
+  tokenKey,
+} from '../../../../model/tokens/keys.ts';
 import { revokeTree } from '../../../../model/tokens/revoke.ts';
 import type { TokenEntry } from '../../../../model/tokens/token.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
@@ -19,17 +24,17 @@ import type { Finding } from '../put-back/restrictions.ts';
 import { inBatches } from './apply.ts';
 import { putBackContextOf } from './lost-changes.ts';
 
-const LEASES_PER_PAGE = 500;
+const KEYS_PER_PAGE = 500;
 
 /**
- * Identifies the logins while the credentials are still revived, and returns a function that revokes and counts their tokens.
+ * Identifies the logins while the credentials are still revived, and returns a function that revokes their tokens, and lists their IDs.
  * `writes` are those of the logins in a set, and `applied` the restrictions that are about to be put in force.
  */
 export async function revivedLogins(
   core: Core,
   writes: readonly LostWrite[],
   applied: readonly Finding[],
-): Promise<() => Promise<number>> {
+): Promise<() => Promise<readonly string[]>> {
   const narrowed = new Set(applied.filter(({ kind }) => kind !== 'password').map(({ source }) => source));
   const byPath = new Map<string, LoginTest[]>();
   const pace = paceOf(core.env);
@@ -40,16 +45,25 @@ export async function revivedLogins(
     await pace();
   }
   return async () => {
-    let count = 0;
     const until = core.env.clock.now();
-    for (const [path, tests] of byPath)
-      count += await revokeBelow(
-        core,
-        path,
-        (token) => token.creationTime <= until && tests.some((test) => test(token)),
-      );
-    return count;
+    const ids: (readonly string[])[] = [];
+    for (const [path, tests] of byPath) {
+      const matches: LoginTest = (token) => token.creationTime <= until && tests.some((test) => test(token));
+      ids.push(await revokeMatching(core, LEASE_PREFIX + path, matches));
+    }
+    return ids.flat();
   };
+}
+
+/** Revokes the orphans that descend from one of these tokens since its time. No index leads to them, so it reads every token. */
+export async function revokeOrphansOf(
+  core: Core,
+  revokedSince: ReadonlyMap<string, number>,
+): Promise<number> {
+  if (revokedSince.size === 0) return 0;
+  const matches: LoginTest = ({ creators = {} }) =>
+    Object.entries(creators).some(([id, time]) => time >= (revokedSince.get(id) ?? Infinity));
+  return (await revokeMatching(core, TOKEN_PREFIX, matches)).length;
 }
 
 async function testOf(
@@ -86,19 +100,19 @@ async function testOf(
   };
 }
 
-/** Revokes the matching tokens that the auth method at `path` has issued. */
-async function revokeBelow(core: Core, path: string, matches: LoginTest): Promise<number> {
-  const revoke = (key: string) =>
-    core.store.transact(async (tx) => {
-      const id = TOKEN_LEASE_ID_PATTERN.exec(key)?.[1];
-      const token = id === undefined ? undefined : await getJson<TokenEntry>(tx, tokenKey(id));
-      return token !== undefined && matches(token) && revokeTree(tx, tokenDeps(core), token.id);
-    });
-  let count = 0;
+/** Revokes the matching tokens whose entries or leases are below `prefix`, and returns their IDs. */
+async function revokeMatching(core: Core, prefix: string, matches: LoginTest): Promise<readonly string[]> {
+  const revoked: string[] = [];
+  const revoke = async (key: string) => {
+    const id = prefix === TOKEN_PREFIX ? key.slice(prefix.length) : TOKEN_LEASE_ID_PATTERN.exec(key)?.[1];
+    const token = id && (await core.store.read((tx) => getJson<TokenEntry>(tx, tokenKey(id))));
+    if (token && matches(token) && (await core.store.transact((tx) => revokeTree(tx, tokenDeps(core), id))))
+      revoked.push(id);
+  };
   for (let keys: readonly string[] = []; ;) {
     const after = keys.at(-1);
-    keys = await core.store.read((tx) => tx.scan(LEASE_PREFIX + path, LEASES_PER_PAGE, after));
-    count += (await inBatches(core.env, keys, revoke)).filter(Boolean).length;
-    if (keys.length < LEASES_PER_PAGE) return count;
+    keys = await core.store.read((tx) => tx.scan(prefix, KEYS_PER_PAGE, after));
+    await inBatches(core.env, keys, revoke);
+    if (keys.length < KEYS_PER_PAGE) return revoked;
   }
 }
