@@ -186,7 +186,7 @@ export function unusedFiles(files: readonly File[]): readonly string[] {
       if (door !== null) imported.add(`${door[1]}/src/${door[2] ?? 'index'}.ts`);
     }
   }
-  const entries = /(?:^|\/)(?:[a-z-]+-)?(?:main|index)\.tsx?$|-worker\.ts$|vite\.config\.ts$/;
+  const entries = /(?:^|\/)(?:[a-z-]+-)?(?:main|index)\.tsx?$|-worker\.ts$|\.d\.ts$|vite\.config\.ts$/;
   const loadedByName = /^tests\/(?:acceptance\/workers|proof\/convert\/(?:export-)?areas)\//;
   return code
     .filter(

@@ -14,7 +14,7 @@ export const KEY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transit-declares-no-versions',
-    file: 'backends/engines/transit/storage-keys.ts',
+    file: 'backends/engines/transit/backend.ts',
     find: "keys: 'version/',",
     replace: "keys: 'no-version/',",
     breaks: 'a transit key version is used before a secondary has it',

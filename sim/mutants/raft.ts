@@ -117,7 +117,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-repair-settles-on-one-node',
-    file: 'cluster/replica/apply.ts',
+    file: 'cluster/replica/follower.ts',
     find: 'if (settled !== undefined) draft.moveTo(settled);',
     replace: '',
     breaks: 'standby nodes keep the head from before a repair',

@@ -58,7 +58,7 @@ export const WORKER_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a-worker-does-not-catch-up',
-    file: 'requests/workers/read-source.ts',
+    file: 'requests/workers/session.ts',
     find: "await this.#deps.writer.call('catchUp', cohort);",
     replace: '',
     breaks: 'a worker of a standby node serves a read without the last acknowledged write',

@@ -89,7 +89,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'mfa/method.tsx': { screens: ['mfa-method-create'] },
   'mfa/setup.tsx': { screens: ['mfa-setup'] },
   'performance/add-secondary.tsx': { screens: ['performance-secondary-add'] },
-  'performance/promote.tsx': { screens: ['performance-promote-dialog'], unguarded: 'a dialog' },
+  'performance/manage.tsx': { screens: ['performance-promote-dialog'], unguarded: 'a dialog' },
   'performance/update-primary.tsx': {
     screens: ['performance-secondary-manage'],
     valid: { 'Secondary activation token': 'other' },
@@ -168,11 +168,13 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   },
   'start/join.tsx': { screens: ['init-join'] },
   'start/login-namespace.tsx': { screens: ['login-userpass'], unguarded: 'a login' },
-  'start/login.tsx': { screens: ['login-userpass', 'login-oidc'], unguarded: 'a login' },
+  'start/login.tsx': {
+    screens: ['login-userpass', 'login-oidc', 'login-approle', 'login-kubernetes'],
+    unguarded: 'a login',
+  },
   // It shows only during a login with MFA, which the tour has not: mfa.test.ts fills it in.
   'start/second-factor.tsx': { screens: [] },
   'start/unseal.tsx': { screens: ['unseal'], unguarded: 'a key that somebody holds' },
-  'start/login-fields.tsx': { screens: ['login-approle', 'login-kubernetes'], unguarded: 'a login' },
   'tasks/application.tsx': {
     screens: ['task-application'],
     valid: { 'Application name': 'other', Folder: 'other', 'First secret': 'other', 'AppRole path': 'other' },

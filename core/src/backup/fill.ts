@@ -4,19 +4,21 @@
  * (the clusters that descend from the same initialization) is also authenticated. If the plan `bypasses` a gap in the files, its
  * WAL entries must pass through the given position.
  */
-
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { hasValidChecksumMac } from '../replication/dr/snapshot.ts';
+import { REPORTS_PREFIX } from '../replication/operations/reports/store.ts';
 import { rotationAt } from '../replication/rotation-times.ts';
 import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
-import { readMessages, readState, type StateRead } from '../storage/archive/read.ts';
+import { newestFirst, readMessages, readState, type StateRead } from '../storage/archive/read.ts';
 import { IncrementalReplay } from '../storage/archive/replay.ts';
 import { entriesIn } from '../storage/archive/write.ts';
+import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
+import { rootKeyInfoIn } from '../storage/barrier/root-keys.ts';
+import type { Entry } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
 import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
-import { FileKeys } from './file-keys.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, partialRestoreHint } from './gap.ts';
 import { type LoadPlan, NOT_BACKED_UP } from './loaded/before-deletion.ts';
@@ -145,4 +147,41 @@ function verifiedFile(
   if (!hasValidChecksumMac(barrier, read, rotation))
     throw badRequest('the file is dated after a root key rotation, but was written without the new key');
   return read;
+}
+
+type Keys = Pick<StateRead, 'own' | 'wrappedRootKeys'>;
+
+/**
+ * Chooses the file that supplies the keys of a restore. Each file ends with the cluster's unreplicated entries (below `own/`) and a
+ * wrapped root key. The last file may end after a root key rotation that is later than the restored time, so that the keys of that
+ * time cannot decrypt them. An earlier file supplies them then.
+ */
+class FileKeys {
+  /**
+   * The keys of the last file under each root key ID. The full backup precedes every restored time, so it is stored under
+   * undefined.
+   */
+  readonly #byRootKey = new Map<string | undefined, Keys>();
+  #last: Keys = { own: [], wrappedRootKeys: [] };
+
+  /** Adds a file. Call it in the order of the restore. Only some files have the signed reports, which the next ones inherit. */
+  add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
+    const isReport = ({ key }: Entry) => key.startsWith(REPORTS_PREFIX);
+    this.#last = {
+      own: own.some(isReport) ? own : [...own, ...this.#last.own.filter(isReport)],
+      wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys),
+    };
+    this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);
+  }
+
+  /**
+   * Returns the keys of the last file that was written under the root key of `restored`, or else under the newest key that it has
+   * retired. Falls back to the full backup.
+   */
+  async of(restored: Ledger): Promise<Keys> {
+    const stored = await restored.begin().get(ROOT_KEYS_KEY);
+    const info = stored && rootKeyInfoIn(stored);
+    const newest = [info?.id, ...(info?.retired ?? [])].find((id) => this.#byRootKey.has(id));
+    return this.#byRootKey.get(newest) ?? this.#last;
+  }
 }

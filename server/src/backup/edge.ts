@@ -3,7 +3,8 @@
  * storage, and parsing of the HTTP requests that are sent to a drill.
  */
 
-import { join } from 'node:path';
+import { accessSync, constants, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import type { Env } from '@holdfast/core/base/env';
 import { paceOf, runPaced } from '@holdfast/core/base/pace';
@@ -19,7 +20,6 @@ import { STORE_FOLDERS } from '../storage/embedded.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import { folderDestination } from './folder.ts';
 import { SCRATCH_FOLDER, scratchStorages } from './scratch-storage.ts';
-import { suggestedDirectory } from './suggested-directory.ts';
 
 export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
   const forbidden =
@@ -60,4 +60,28 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
       return runPaced(readRequest(incoming, env.entropy), paceOf(env));
     },
   };
+}
+
+/** The Debian package creates it, and its unit allows writing there. */
+const PACKAGED = '/var/backups/holdfast';
+
+/** Chooses a directory for backups that this server can write to, which clients offer as the default. Nothing is created. */
+function suggestedDirectory(storage: StorageConfig): string {
+  if (isWritable(PACKAGED)) return PACKAGED;
+  if (storage.kind !== 'embedded') return resolve(process.env['HOME'] ?? '', 'holdfast-backups');
+  // Beside the data, backups outlast a wipe of the node. But in a container only the storage path may be a volume.
+  const data = resolve(storage.path);
+  const device = (path: string) => statSync(path, { throwIfNoEntry: false })?.dev;
+  const parent = dirname(data);
+  const isBeside = isWritable(parent) && (device(data) ?? device(parent)) === device(parent);
+  return isBeside ? `${data}-backups` : resolve(data, 'backups');
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -2,13 +2,13 @@
  * `operator diagnose`: tries what a start would do with a configuration, beside the running server.
  * No check takes a lock, a lease or a vote, creates a table, or writes to the storage or the witness.
  */
-
 import { messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { type Environment, withGivenNames, withHoldfastVariables } from '../config/assemble.ts';
 import { ConfigError } from '../config/findings.ts';
 import { loadConfig } from '../config/load.ts';
 import type { ServerConfig } from '../config/server-config.ts';
+import type { WitnessConfig } from '../config/witness-stanza.ts';
 import { bcrypt } from '../crypto/password.ts';
 import { hookEdge } from '../hooks/edge.ts';
 import { tlsFileErrors } from '../http/tls.ts';
@@ -17,6 +17,8 @@ import { descriptorLimit, lowLimitWarning, shareDescriptors } from '../process/d
 import { disableReports, restrictFileMode } from '../process/hardening.ts';
 import { logFileAt } from '../process/log-file.ts';
 import { checkNewNode, sourcesOf } from '../self-init.ts';
+import { isMissingTable } from '../storage/postgresql/tables.ts';
+import { openWitness } from '../witness/open.ts';
 import { checkOutgoingCertificates } from './certificates.ts';
 import { Check, type CheckResult } from './check.ts';
 import { mustBeWritable } from './folder.ts';
@@ -24,7 +26,6 @@ import { checkListeners } from './listeners.ts';
 import { checkRaft } from './raft.ts';
 import { checkSeals } from './seals.ts';
 import { checkStorage } from './storage.ts';
-import { checkWitness } from './witness.ts';
 
 export type DiagnoseOptions = {
   readonly configPaths: readonly string[];
@@ -136,4 +137,20 @@ async function checkFiles(
   hookEdge({ ...env, log: check.log }, config);
   if (config.log.file !== undefined) await mustBeWritable(logFileAt(config.log.file), 'file');
   return atStart;
+}
+
+/** Checks that the witness can be read. Write permission is not checked, because that would need a write. */
+async function checkWitness(check: Check, config: WitnessConfig | undefined): Promise<void> {
+  if (config === undefined) return check.skip('no witness is configured');
+  const createsTable = config.type === 'postgresql' && config.createTables;
+  const witness = await openWitness(createsTable ? { ...config, createTables: false } : config, check.log);
+  check.note(`${config.type} at ${config.location}`);
+  try {
+    await witness.read('diagnose', new AbortController().signal);
+  } catch (error) {
+    if (!createsTable || !isMissingTable(error)) throw error;
+    check.warn('its table is missing: the first use creates it, if the role may');
+  } finally {
+    witness.close();
+  }
 }

@@ -7,17 +7,18 @@
  * Requests that arrive in one event loop iteration are started together, as a batch called a cohort, which makes better use of
  * the processor's caches.
  */
-
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
 import { anonymous, type Charge, COPIES } from '@holdfast/core/base/charge';
 import type { Entropy } from '@holdfast/core/base/env';
 import { FairQueue } from '@holdfast/core/base/fair-queue';
+import { exactNumberText } from '@holdfast/core/base/json';
 import { type Pace, runPaced, type Steps } from '@holdfast/core/base/pace';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { OverShare, type Owner } from '@holdfast/core/base/shares';
 import type { HandedOver, Request } from '@holdfast/core/model/logical/request';
 import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type { RequestLimits } from '../config/listener-stanza.ts';
 import { archiveFile } from '../snapshot/open.ts';
 import { SNAPSHOT_PATHS, Upload } from '../snapshot/upload.ts';
 import { BodyAborted, readBody, release } from './body.ts';
@@ -37,7 +38,6 @@ import type { HttpRequest, HttpResponse } from './messages.ts';
 import type { RequestTarget } from './path.ts';
 import type { Peer } from './proxy-header.ts';
 import { API_PREFIX, type Incoming, readRequest, takesBody, tokenOf } from './read-request.ts';
-import { checkLimits } from './request-limits.ts';
 import { runAtSuccessor } from './run-at-successor.ts';
 import { type Relayed, runRequest } from './run-request.ts';
 import { startingRefusal } from './starting.ts';
@@ -308,4 +308,47 @@ function handleWithDeadline(handler: RequestHandler, request: Request, msMax: nu
       .then(resolve, reject)
       .then(() => clearTimeout(timer));
   });
+}
+
+/** Values that are checked in one step. */
+const STEP_VALUES = 2000;
+
+/**
+ * The limits that a listener sets on JSON bodies and tokens. They narrow the fixed ones, and never widen them. Checks a request's
+ * body and token against `limits`. Throws Refusal 413 that names the setting, or 431 for the token.
+ */
+function* checkLimits({ body, token }: Request, limits: RequestLimits): Steps<void> {
+  const check = (name: keyof RequestLimits, count: number, status = 413): void => {
+    const max = limits[name];
+    if (max !== undefined && count > max)
+      throw new Refusal(status, `the request exceeds ${name} of this listener, which is ${max}`);
+  };
+  check('max_token_header_size', token?.length ?? 0, 431);
+  // As Go's decoder counts them: each bracket, key and plain value is a token.
+  let tokens = 0;
+  let strings = 0;
+  let seen = 0;
+  const waiting: (readonly [value: unknown, depth: number])[] = [[body, 1]];
+  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    const [value, depth] = next;
+    tokens += 1;
+    if (typeof value === 'string') {
+      strings += 1;
+      check('max_json_string_value_length', Buffer.byteLength(value));
+    } else if (typeof value === 'object' && value !== null && exactNumberText(value) === undefined) {
+      const isList = Array.isArray(value);
+      const children = Object.values(value);
+      const keys = isList ? 0 : children.length;
+      tokens += 1 + keys;
+      strings += keys;
+      check('max_json_depth', depth);
+      check(isList ? 'max_json_array_element_count' : 'max_json_object_entry_count', children.length);
+      for (const child of children) waiting.push([child, depth + 1]);
+    }
+    check('max_json_token', tokens);
+    check('max_json_token_count', tokens);
+    check('max_request_json_strings', strings);
+    seen += 1;
+    if (seen % STEP_VALUES === 0) yield;
+  }
 }

@@ -11,6 +11,7 @@ import {
 } from 'node:http';
 import { createServer as createHttps, Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
+import { anonymous, Charge, type Charges } from '@holdfast/core/base/charge';
 import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
@@ -26,7 +27,7 @@ import type { Front } from './front.ts';
 import { canParseAgain, parseWithoutUpgrade, stopAtUpgrade } from './ignored-upgrade.ts';
 import { destroyAfter, LINGER_SILENCE_MS_MAX, lingerAfterEarlyResponse } from './linger.ts';
 import { continueWithList, type HttpSocket, restoreMethod, socketOf } from './list-method.ts';
-import { takeTurns } from './pipelined.ts';
+import { headBytes } from './messages.ts';
 import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
 import { refusalResult } from './write-response.ts';
@@ -301,3 +302,48 @@ const REASON: Readonly<Record<number, string>> = {
   413: 'Payload Too Large',
   431: 'Request Header Fields Too Large',
 };
+
+/** Node stops reading a connection whose waiting responses have more bytes than its buffer. This reports such bytes. */
+type Waiting = ServerResponse & { _onPendingData?(bytes: number): void };
+
+/**
+ * Requests that a client sends before it has the response to an earlier one (RFC 9112, 9.3.2). Node would start them all at once,
+ * and keep their responses. Here they run one after the other, as in Go, and the connection is not read while they wait. Returns
+ * the function that calls `serve` once all earlier responses of the request's connection are sent.
+ */
+function takeTurns(
+  charges: Charges,
+  serve: (request: IncomingMessage, response: ServerResponse) => void,
+): (request: IncomingMessage, response: Waiting) => void {
+  const ofConnection = new WeakMap<Socket, Charge>();
+  const open = (socket: Socket): Charge => {
+    const address = socket.remoteAddress ?? '';
+    const charge = new Charge(charges, address);
+    charge.hold();
+    charge.identify(anonymous('pipelined', address));
+    socket.once('close', () => charge.release());
+    return charge;
+  };
+  return (request, response) => {
+    if (response.socket !== null) return serve(request, response);
+    const { socket } = request;
+    // Node parses all that one read has brought, which can be thousands of requests.
+    const charge = ofConnection.getOrInsertComputed(socket, open);
+    const bytes = headBytes(request) + Math.min(Number(request.headers['content-length'] ?? 0), READ_BYTES);
+    try {
+      charge.add(bytes);
+    } catch {
+      socket.destroy();
+      return;
+    }
+    response._onPendingData?.(socket.writableHighWaterMark + 1);
+    response.once('socket', () => {
+      charge.add(-bytes);
+      response._onPendingData?.(-socket.writableHighWaterMark - 1);
+      serve(request, response);
+    });
+  };
+}
+
+/** The most that Node reads at once, and so buffers of a waiting body. */
+const READ_BYTES = 64 * 1024;

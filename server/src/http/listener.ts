@@ -1,12 +1,15 @@
 /** A listening socket, over TCP or a unix socket. Its connections are served by this thread, or by a request worker. */
+import { hash } from 'node:crypto';
 import { chmodSync, chownSync, lstatSync, unlinkSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { messageOf } from '@holdfast/api/values';
 import { hostPortText } from '../config/address.ts';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
+import type { TlsConfig } from '../config/tls-settings.ts';
 import { portOwner } from '../process/port-owner.ts';
 import { createHttpServer, type HttpServerDeps, type HttpSettings, socketOptions } from './http-server.ts';
 import { loadTls } from './tls.ts';
-import { watchTlsFiles } from './tls-watch.ts';
 
 export type Listener = {
   /** The bound address, with the real port where the configuration says 0. */
@@ -125,4 +128,49 @@ function boundAddress(server: Server, config: ListenerConfig): string {
   const bound: AddressInfo | string | null = server.address();
   if (bound === null || typeof bound === 'string') return config.address;
   return hostPortText({ host: bound.address, port: bound.port });
+}
+
+/**
+ * Implements `tls_auto_reload`. It polls the contents of the TLS files, because Kubernetes replaces them through a symbolic link.
+ * Calls `reload` when the files hold a valid certificate or client CA that differs from the one being served. Returns the function
+ * that ends the watch.
+ */
+function watchTlsFiles(
+  { config: { address, tls: config }, tls: served }: HttpSettings,
+  { clock, log }: Pick<HttpServerDeps, 'clock' | 'log'>,
+  reload: () => void,
+): () => void {
+  if (config?.reloadMs === undefined) return () => undefined;
+  let isStopped = false;
+  let examined: string | undefined;
+  const check = async (): Promise<void> => {
+    const digest = await digestOf(config);
+    if (isStopped) return;
+    timer.refresh();
+    if (digest === examined) return;
+    examined = digest;
+    try {
+      const { options } = loadTls(config, clock.now());
+      if (options.cert === served?.cert && options.ca === served?.ca) return;
+      reload();
+      log.write('info', 'reloaded the changed TLS files', { listener: address });
+    } catch (error) {
+      // The certificate may have been replaced and its key not yet. The next change is tried again.
+      log.write('warn', 'could not reload the changed TLS files; the listener keeps its certificate', {
+        listener: address,
+        error: messageOf(error),
+      });
+    }
+  };
+  const timer = setTimeout(() => void check(), config.reloadMs).unref();
+  return () => {
+    isStopped = true;
+    clearTimeout(timer);
+  };
+}
+
+async function digestOf({ certFile, keyFile, clientCaFile }: TlsConfig): Promise<string> {
+  const files = [certFile, keyFile, clientCaFile].filter((file) => file !== undefined);
+  const contents = await Promise.all(files.map((file) => readFile(file).catch(messageOf)));
+  return contents.map((content) => hash('sha256', content)).join();
 }

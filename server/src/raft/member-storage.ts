@@ -2,10 +2,9 @@
  * Builds the storage of a Raft node on the client of its etcd member: the commit log, etcd's maintenance and the leader lease.
  * "Rows" are the data that version 0.2.0 kept in etcd itself, which remain until an upgrade has converted them.
  */
-
-import type { Env } from '@holdfast/core/base/env';
+import type { Env, Metrics } from '@holdfast/core/base/env';
 import type { Member, OldRows } from '@holdfast/core/cluster/raft/host';
-import { withPrefix } from '../storage/etcd/api.ts';
+import { type EtcdStatus, withPrefix } from '../storage/etcd/api.ts';
 import { eraseDeleted } from '../storage/etcd/erase.ts';
 import { OWN_QUOTA_BYTES } from '../storage/etcd/flags.ts';
 import { RAFT_PREFIX } from '../storage/etcd/layout.ts';
@@ -14,7 +13,6 @@ import { QUORUM_READ } from './lease/record.ts';
 import { etcdCommitLog } from './log/commit-log.ts';
 import { formatOf } from './log/format.ts';
 import type { RaftMember } from './member/options.ts';
-import { memberReporter } from './member-metrics.ts';
 
 /** Counting all rows of a large cluster takes etcd a while. */
 const ROWS_READ = { timeoutMs: 15_000, repeatable: true } as const;
@@ -83,5 +81,25 @@ export function withStorage(env: Env, member: RaftMember): Member {
         await member.close();
       }
     },
+  };
+}
+
+/**
+ * The status of this node's etcd member under the names of Vault's Raft metrics. Returns a function that reports each status. It is
+ * called with undefined when the member gave none.
+ */
+function memberReporter(metrics: Metrics, nodeId: string): (status: EtcdStatus | undefined) => void {
+  const peer = { peer_id: nodeId };
+  let counted = '';
+  return (status) => {
+    if (status === undefined) return metrics.withdraw(/^vault\.raft_storage\.stats\./);
+    const { raftIndex, raftAppliedIndex, raftTerm, leader, header } = status;
+    metrics.gauge('vault.raft_storage.stats.applied_index', raftAppliedIndex, peer);
+    metrics.gauge('vault.raft_storage.stats.commit_index', raftIndex, peer);
+    metrics.gauge('vault.raft_storage.stats.fsm_pending', Math.max(0, raftIndex - raftAppliedIndex), peer);
+    metrics.gauge('vault.raft_storage.stats.term', raftTerm, peer);
+    const state = leader === header?.memberId ? 'leader' : 'follower';
+    if (state !== counted) metrics.increment(`vault.raft.state.${state}`);
+    counted = state;
   };
 }

@@ -6,18 +6,16 @@
  * content of `state.bin`, is written to an unlinked temporary file, and sent from there. A slow client then blocks nothing, and a
  * failure is an error response rather than a partial file.
  */
-
 import { createHash, randomUUID } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { crc32, gzipSync } from 'node:zlib';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { Archive, ArchiveSummary } from '@holdfast/core/storage/archive/archive';
 import { isOutOfSpace } from '../storage/free-space.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
 import { SNAPSHOT_ID } from './open.ts';
-import { storedGzip } from './stored-gzip.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 
 /** The reader of the file encrypts or hashes this much in one step. */
@@ -133,4 +131,34 @@ function refuseWhenFull(error: unknown): never {
   throw isOutOfSpace(error)
     ? new Refusal(507, 'there is not enough disk space on the server to create a snapshot')
     : error;
+}
+
+/** Deflate, no flags, no time, written on Unix. */
+const HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3);
+const BLOCK_BYTES_MAX = 0xffff;
+
+/**
+ * A gzip member (RFC 1952) of stored blocks (RFC 1951, section 3.2.4). Ciphertext does not compress, and zlib would copy it twice,
+ * with a trip to the thread pool for each piece. Here the pieces pass as they are, between the headers.
+ */
+async function* storedGzip(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let crc = 0;
+  let size = 0;
+  yield HEADER;
+  for await (const piece of pieces) {
+    for (let at = 0; at < piece.length; at += BLOCK_BYTES_MAX) {
+      const block = piece.subarray(at, at + BLOCK_BYTES_MAX);
+      crc = crc32(block, crc);
+      yield* [blockHeader(block.length, false), block];
+    }
+    size += piece.length;
+  }
+  const trailer = Buffer.alloc(8);
+  trailer.writeUInt32LE(crc, 0);
+  trailer.writeUInt32LE(size % 2 ** 32, 4);
+  yield* [blockHeader(0, true), trailer];
+}
+
+function blockHeader(length: number, isLast: boolean): Uint8Array {
+  return Uint8Array.of(Number(isLast), length, length >> 8, ~length, ~length >> 8);
 }

@@ -10,7 +10,6 @@ import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import type { Versioned, WitnessStore } from '@holdfast/core/replication/dr/witness/store';
 import type { WitnessConfig } from '../config/witness-stanza.ts';
-import { withoutIdentities } from './redact.ts';
 
 /** The most calls in progress, including those that their callers have abandoned. */
 const CALLS_MAX = 16;
@@ -28,6 +27,30 @@ export interface Session {
   remove(name: string): Promise<void>;
   /** Closes the connection. A call in progress fails. */
   close(): void;
+}
+
+/** What the configuration does not name: ARNs, AWS key IDs, service accounts, and the role behind a pooler. */
+const IDENTITIES = /\barn:[^\s"']+|\bA[KS]IA[A-Z\d]+|[\w.+-]{1,64}@[\w.-]+|(?<=\b(?:user|role) ")[^"]+/g;
+
+/**
+ * The errors of a witness appear in the DR status, which needs no token. They must not reveal whose credentials it uses. Replaces
+ * user names, key IDs and other identities in `message` with "[redacted]".
+ */
+function withoutIdentities(message: string, config: WitnessConfig): string {
+  const names = namesIn(config).flatMap((name) => name?.replace(/\W/g, '\\$&') || []);
+  const patterns = [IDENTITIES, ...names.map((name) => new RegExp(`(?<!\\w)${name}(?!\\w)`, 'g'))];
+  return patterns.reduce((text, pattern) => text.replace(pattern, '[redacted]'), message);
+}
+
+function namesIn(config: WitnessConfig): readonly (string | undefined)[] {
+  switch (config.type) {
+    case 'etcd':
+      return [config.login?.username];
+    case 'postgresql':
+      return [config.address.user];
+    case 's3':
+      return [config.bucket.aws_access_key_id, config.bucket.aws_s3_kms_key];
+  }
 }
 
 export class Witness implements WitnessStore {

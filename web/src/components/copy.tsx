@@ -1,13 +1,11 @@
 /** Components that copy text to the clipboard, show masked secrets and CLI commands, and download files. */
-
 import { type ReactNode, useEffect, useState } from 'react';
 import { useGuard } from '../leaving/use-guard.ts';
 import { copiedStore, isCopied, noteCopied } from '../session/secrets.ts';
 import { createStore, type Store } from '../session/store.ts';
 import { useStore } from '../session/use-store.ts';
-import { browserClipboard } from './browser-clipboard.ts';
 import { Button, type ButtonKind } from './button.tsx';
-import { copyTo } from './clipboard.ts';
+import { type ClipboardAccess, copyTo } from './clipboard.ts';
 import { Segments } from './segments.tsx';
 
 export function CopyButton({
@@ -170,4 +168,29 @@ export function downloadFile(name: string, file: Blob): void {
   link.download = name;
   link.click();
   URL.revokeObjectURL(url);
+}
+
+const fallbackClipboard: ClipboardAccess = {
+  async writeText(text) {
+    const answer = (event: ClipboardEvent): void => {
+      event.clipboardData?.setData('text/plain', text);
+      event.preventDefault();
+    };
+    document.addEventListener('copy', answer, true);
+    const isDone = document.execCommand('copy');
+    document.removeEventListener('copy', answer, true);
+    if (!isDone) throw new Error('The browser does not allow copying.');
+  },
+  async readText() {
+    throw new Error('The browser does not allow reading the clipboard.');
+  },
+};
+
+/**
+ * Access to the browser's clipboard. The Clipboard API is available only on localhost or over TLS. Elsewhere a page can still issue
+ * a copy command, and handle the resulting event itself.
+ */
+function browserClipboard(): ClipboardAccess {
+  const board: ClipboardAccess | undefined = navigator.clipboard;
+  return board ?? fallbackClipboard;
 }

@@ -1,10 +1,17 @@
 import './daily.css';
 import { Eye, EyeOff } from 'lucide-react';
-import { type ClipboardEventHandler, useId, useRef, useState } from 'react';
+import {
+  type ClipboardEvent,
+  type ClipboardEventHandler,
+  type RefObject,
+  type TextareaHTMLAttributes,
+  useEffect,
+  useId,
+  useRef,
+  useState,
+} from 'react';
 import { useWhitespaceNote } from './edge-note.tsx';
-import { withLf } from './line-ends.ts';
-import { goToLine, NumberedArea } from './numbered-area.tsx';
-import { useExactArea } from './use-exact-area.ts';
+import { edited, selected, spliced, withLf } from './line-ends.ts';
 
 /** A multi-line input that is masked until the user reveals it. A password input would lose the line breaks. */
 export function SecretArea({
@@ -107,4 +114,90 @@ export function SecretArea({
       )}
     </div>
   );
+}
+
+// A text area with numbered lines. The policy editor cannot serve here: it neither masks its text nor keeps CRs.
+
+function NumberedArea({
+  ref,
+  marked,
+  ...rest
+}: TextareaHTMLAttributes<HTMLTextAreaElement> & {
+  readonly ref: RefObject<HTMLTextAreaElement | null>;
+  /** The line numbers to highlight, ascending and starting at 1. The cursor moves to the last one. */
+  readonly marked: readonly number[];
+}) {
+  const gutter = useRef<HTMLSpanElement>(null);
+  const last = marked.at(-1);
+  useEffect(() => {
+    if (last !== undefined) goToLine(ref.current, last);
+  }, [last, ref]);
+  const numbers = String(rest.value)
+    .split('\n')
+    .map((_, at) => `${at + 1}\n`);
+  return (
+    <span className="numbered-area">
+      <span className="line-numbers" aria-hidden="true" ref={gutter}>
+        {marked.flatMap((line, at) => [
+          numbers.slice(marked[at - 1], line - 1).join(''),
+          <mark key={line}>{line}</mark>,
+        ])}
+        {numbers.slice(last).join('')}
+      </span>
+      <textarea
+        {...rest}
+        ref={ref}
+        wrap="off"
+        onScroll={({ currentTarget }) => gutter.current?.scrollTo(0, currentTarget.scrollTop)}
+      />
+    </span>
+  );
+}
+
+/** Moves the caret to `line`. It selects nothing, so that a stray key cannot replace a masked line. */
+function goToLine(area: HTMLTextAreaElement | null, line: number): void {
+  if (area === null) return;
+  const start = area.value.split('\n', line - 1).reduce((sum, text) => sum + text.length + 1, 0);
+  area.setSelectionRange(start, start);
+  area.focus();
+  area.scrollTo(0, line * Number.parseFloat(getComputedStyle(area).lineHeight) - area.clientHeight / 2);
+}
+
+/** Earlier values that are remembered, because the browser's undo restores text without its CRs. */
+const UNDO_STEPS_MAX = 200;
+
+/** Returns the props for a text area that preserves every character that the user did not edit, such as CRLF line endings. */
+function useExactArea(
+  value: string,
+  onChange: (value: string) => void,
+): Pick<TextareaHTMLAttributes<HTMLTextAreaElement>, 'value' | 'onChange' | 'onPaste' | 'onCopy' | 'onCut'> {
+  const earlier = useRef<readonly string[]>([]);
+  // The browser would copy the dots of a masked value.
+  const copy = (event: ClipboardEvent<HTMLTextAreaElement>): void => {
+    const { selectionStart: start, selectionEnd: end } = event.currentTarget;
+    if (start === end) return;
+    event.preventDefault();
+    event.clipboardData.setData('text/plain', selected(value, start, end));
+    // Delete through the browser instead of setting the value, so that the user can undo the cut.
+    if (event.type === 'cut') document.execCommand('delete');
+  };
+  return {
+    onCopy: copy,
+    onCut: copy,
+    value: withLf(value),
+    onChange: ({ target, nativeEvent }) => {
+      const isUndo = nativeEvent instanceof InputEvent && nativeEvent.inputType.startsWith('history');
+      const restored = isUndo ? earlier.current.findLast((old) => withLf(old) === target.value) : undefined;
+      if (value.includes('\r')) earlier.current = [...earlier.current, value].slice(-UNDO_STEPS_MAX);
+      onChange(restored ?? edited(value, target.value, target.selectionEnd));
+    },
+    onPaste: (event) => {
+      const text = event.clipboardData.getData('text/plain');
+      if (event.isDefaultPrevented() || text === '' || !/[\r\0]/.test(value + text)) return;
+      event.preventDefault();
+      const { selectionStart: start, selectionEnd: end } = event.currentTarget;
+      event.currentTarget.setRangeText(withLf(text), start, end, 'end');
+      onChange(spliced(value, start, end, text));
+    },
+  };
 }

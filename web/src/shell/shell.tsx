@@ -1,7 +1,15 @@
 /** The frame around every page: the cluster's identity, the navigation, the logged-in user, and any awaited change. */
-
 import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
-import { type ComponentType, lazy, type ReactNode, Suspense, useEffect, useRef, useState } from 'react';
+import {
+  type ComponentType,
+  lazy,
+  type ReactNode,
+  type RefObject,
+  Suspense,
+  useEffect,
+  useRef,
+  useState,
+} from 'react';
 import { Link, useLocation } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { usePeerProbe } from '../cluster/lookout.ts';
@@ -27,7 +35,6 @@ import { RoleTag } from './role-tag.tsx';
 import { SearchButton } from './search-button.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 import { UnreachableNotice } from './unreachable-notice.tsx';
-import { useArrival } from './use-arrival.ts';
 import { useOffered } from './use-offered.ts';
 
 /** Loads a component lazily. `standIn` replaces it if its code cannot be fetched. */
@@ -274,4 +281,37 @@ function Logo() {
       <path d="M10 7v18M22 7v18M10 16h12" strokeWidth="4" strokeLinecap="round" fill="none" />
     </svg>
   );
+}
+
+/** The time allowed for the new page to render. */
+const RENDER_MS = 150;
+
+/**
+ * After a navigation, scrolls to the top, and focuses `main` if the focused element is gone. Going back keeps the scroll
+ * position, which the browser restores.
+ */
+function useArrival(main: RefObject<HTMLElement | null>): void {
+  const [path] = useLocation();
+  const before = useRef(path);
+  const wentBack = useRef(false);
+  const lastPath = useRef(location.pathname);
+  useEffect(() => {
+    const back = (): void => {
+      // A jump within the page, such as to its main part, does not count.
+      wentBack.current = location.pathname !== lastPath.current;
+    };
+    window.addEventListener('popstate', back);
+    return () => window.removeEventListener('popstate', back);
+  }, []);
+  useEffect(() => {
+    if (before.current === path) return;
+    before.current = path;
+    lastPath.current = location.pathname;
+    if (!wentBack.current) window.scrollTo(0, 0);
+    wentBack.current = false;
+    const timer = setTimeout(() => {
+      if (document.activeElement === document.body) main.current?.focus({ preventScroll: true });
+    }, RENDER_MS);
+    return () => clearTimeout(timer);
+  }, [path, main]);
 }

@@ -1,10 +1,12 @@
 /** The storage keys of an LDAP connection, for the key tables of the LDAP secrets engine and the LDAP auth method. */
-
 import type { KeyRow } from '../../model/logical/key-table.ts';
+import type { PutBack } from '../../model/logical/lost-writes.ts';
+import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
+import { deletePassword } from '../accounts/password.ts';
+import { adoptSeed, passwordPutBack } from '../accounts/put-back.ts';
 import { recoverPassword, withLastAccount } from '../accounts/recovery.ts';
 import { agendaRows, seedRow } from '../accounts/storage-keys.ts';
-import { CONNECTIONS, type Connection, DIRECTORY, ROOT } from './connection.ts';
-import { connectionPutBack } from './put-back.ts';
+import { CONNECTIONS, type Connection, DIRECTORY, getConnection, ROOT } from './connection.ts';
 
 /**
  * The settings that determine where, and for which account, the bind password is sent. If one has changed since a snapshot,
@@ -47,4 +49,26 @@ export function connectionRows(rotationPath: string): readonly KeyRow[] {
     seedRow('config'),
     ...agendaRows('config'),
   ];
+}
+
+/**
+ * Put-back for the LDAP auth method and secrets engine: reapplies a write to the connection, or a rotation of its bind password,
+ * that a failover lost. Returns the put-back rule of the connection and its bind password. `rotationPath` is the mount's API path
+ * for rotating that password. `replace` adopts the lost seed from which passwords are derived, and returns whether the lost
+ * connection binds as another account.
+ */
+function connectionPutBack(rotationPath: string): PutBack {
+  return passwordPutBack({
+    kind: 'config',
+    task: 'root',
+    stored: CONNECTIONS,
+    path: () => 'config',
+    rotationPath: () => rotationPath,
+    async replace(at, _name, stored) {
+      if (stored === undefined) deletePassword(at.view, ROOT);
+      else await adoptSeed(at);
+      const lost = stored && parseJsonEntry<Connection>(stored);
+      return lost?.settings.binddn !== (await getConnection(at.view))?.settings.binddn;
+    },
+  });
 }

@@ -11,9 +11,12 @@ import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
 import type { Request } from '../../model/logical/request.ts';
+import { lookupToken, lookupTokenById } from '../../model/tokens/lookup.ts';
+import { revokeTree } from '../../model/tokens/revoke.ts';
 import { putOwn } from '../../replication/skeleton/rows.ts';
 import { readState } from '../../storage/archive/read.ts';
 import { countBytes, entriesIn, writeState } from '../../storage/archive/write.ts';
+import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import { archiveOf } from '../archive-of.ts';
 import {
@@ -27,7 +30,6 @@ import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
 import { DrillAudit } from './audit.ts';
 import { type Check, runChecks } from './checks.ts';
-import { repeatRevocation } from './revocations.ts';
 
 export type DrillOptions = {
   readonly checks: readonly Check[];
@@ -226,4 +228,26 @@ export class Drill {
     await work();
     return Math.ceil(clock.monotonic() - begun);
   }
+}
+
+/**
+ * The copy of a drill does not follow the WAL. So before it accepts a token, it checks on the DR secondary that the token is still
+ * valid. Revokes in the copy what the DR secondary has revoked of `token`. Tokens created from `opened` on (ms since 1970) are the
+ * copy's own; for those and for batch tokens, the nearest copied ancestor is checked.
+ */
+async function repeatRevocation(
+  { env, barrier: secondary }: BackupDeps,
+  copy: BarrierControl,
+  { token, opened }: { readonly token: string; readonly opened: number },
+): Promise<void> {
+  const deps = { env, cipher: copy.cipher };
+  const inherited = await copy.read(async (tx) => {
+    let entry = await lookupToken(tx, deps, token);
+    while (entry !== undefined && (entry.type === 'batch' || entry.creationTime >= opened))
+      entry = entry.parent === '' ? undefined : await lookupTokenById(tx, deps, entry.parent);
+    return entry;
+  });
+  if (inherited === undefined || (await secondary.read((tx) => lookupTokenById(tx, deps, inherited.id))))
+    return;
+  await copy.transact((tx) => revokeTree(tx, deps, inherited.id));
 }

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { userpassRoutes } from '../../backends/auth/userpass/routes.ts';
-import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/routes.ts';
+import { userpassRoutes } from '../../backends/auth/userpass/backend.ts';
+import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
 import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
+import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { expireDue } from '../../model/leases/testing/expire.ts';
 import { tokenDeps } from '../kernel/core.ts';
 import { type RequestOptions, systemNode } from './testing/system-node.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { declare, type OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { BACKENDS } from '../../backends/backends.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
+import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { Memory } from '../../base/memory.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';

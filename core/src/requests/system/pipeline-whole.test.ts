@@ -5,7 +5,7 @@ import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/routes.ts';
+import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import type { AuditDevice } from '../../model/audit/device.ts';
 import { createAuditBroker } from '../../model/audit/devices.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';

@@ -4,26 +4,27 @@
  * changes in the shared ring buffer (it was lapped). The writer is the main thread, which commits, and serves every request that
  * a worker hands over.
  */
-
 import { wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { Outside } from '../../base/outside.ts';
-import { NeedsWriter, needsWriter } from '../../base/refusal.ts';
+import { NeedsWriter, NotActive, needsWriter } from '../../base/refusal.ts';
 import type { AuditBrokerDeps } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
+import { mayBeKeyMaterial } from '../../replication/dr/keys/material.ts';
 import type { FileReader } from '../../storage/ledger/pages/shared-index.ts';
 import type { HttpResult } from '../kernel/answer.ts';
 import type { InFlightRequest } from '../kernel/bulkheads/in-flight.ts';
+import type { ReadSource } from '../kernel/consistency/standby-read.ts';
 import { type PipelineDeps, runPipeline, type Thread } from '../kernel/pipeline.ts';
 import { RateLimits } from '../kernel/quotas/rate-limits.ts';
 import { Gate } from '../kernel/routing/gate.ts';
 import type { Router } from '../kernel/routing/path-router.ts';
 import { handOver } from '../kernel/routing/reroute.ts';
+import type { EdgeSettings } from '../serving/edge-settings.ts';
 import { ServingScope } from '../serving/serving-scope.ts';
 import type { ToWriter } from './calls.ts';
 import type { SharedMemory } from './publisher.ts';
-import { WorkerReadSource } from './read-source.ts';
-import { createWorkerCore, withWriterFallback } from './worker-core.ts';
+import { createWorkerCore, type WorkerCoreDeps, withWriterFallback } from './worker-core.ts';
 import { WorkerLedger } from './worker-ledger.ts';
 
 export type SessionDeps = SharedMemory & {
@@ -42,6 +43,60 @@ type Open = PipelineDeps & {
 };
 
 type State = { readonly kind: 'opening' } | Open | { readonly kind: 'closed' };
+
+type Deps = Pick<WorkerCoreDeps, 'env' | 'backends' | 'writer' | 'state' | 'isCurrent'>;
+
+/** One catch-up call, shared by the reads (`cohort`) that are queued for the channel message with this number. */
+type Call = { readonly message: number; readonly cohort: { reads: number }; readonly done: Promise<void> };
+
+/**
+ * Lets a request worker of a standby node catch up with the active node before a read. The main thread performs the catch-up, and
+ * the worker sees the changed keys in shared memory.
+ *
+ * Invariant: a read joins only a call that has not been sent yet, so its catch-up begins after the read has arrived.
+ */
+class WorkerReadSource implements ReadSource {
+  readonly #deps: Deps;
+  readonly #edge: EdgeSettings;
+  #last: Call | undefined;
+
+  constructor(deps: Deps, edge: EdgeSettings) {
+    this.#deps = deps;
+    this.#edge = edge;
+  }
+
+  catchUp(): Promise<void> {
+    const message = this.#deps.writer.nextMessage;
+    if (this.#last?.message !== message) {
+      const cohort = { reads: 0 };
+      this.#last = { message, cohort, done: this.#catchUp(cohort) };
+    }
+    this.#last.cohort.reads += 1;
+    return this.#last.done;
+  }
+
+  /**
+   * Checks, before the response, that the DR secondaries have confirmed any key material among the keys in `read`, and that this
+   * worker may still serve. Rejects otherwise.
+   */
+  async confirm(read: readonly string[]): Promise<void> {
+    const { backends, writer } = this.#deps;
+    const material = read.filter((key) => mayBeKeyMaterial(backends, key));
+    if (material.length > 0) await writer.call('confirmRead', material);
+    this.#assertServing();
+  }
+
+  async #catchUp(cohort: Call['cohort']): Promise<void> {
+    await this.#deps.writer.call('catchUp', cohort);
+    this.#assertServing();
+    await this.#edge.current();
+  }
+
+  #assertServing(): void {
+    const { env, state, isCurrent } = this.#deps;
+    if (!isCurrent() || !state.isGranted(env.clock)) throw new NotActive();
+  }
+}
 
 export class Session {
   readonly #deps: SessionDeps;

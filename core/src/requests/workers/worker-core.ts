@@ -5,12 +5,13 @@
  * Invariant: whatever is not given here throws NeedsWriter. So code that accesses other state of the node hands its request over,
  * and never runs on a copy.
  */
-
 import { createLockout, type Lockout } from '../../backends/auth/lockout/lockout.ts';
 import type { Env, Log } from '../../base/env.ts';
 import { Memory } from '../../base/memory.ts';
 import { partial } from '../../base/partial.ts';
-import { NotActive, needsWriter } from '../../base/refusal.ts';
+import { Fault, NotActive, needsWriter } from '../../base/refusal.ts';
+import type { Relayed } from '../../model/audit/broker.ts';
+import { NoShareLeft } from '../../model/audit/device.ts';
 import { type AuditBrokerDeps, createAuditBroker } from '../../model/audit/devices.ts';
 import type { Backend } from '../../model/logical/backend.ts';
 import type { Mounts } from '../../model/logical/instance.ts';
@@ -20,7 +21,6 @@ import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Store } from '../../storage/barrier/store.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
 import type { Core } from '../kernel/core.ts';
-import { AuditRelay } from './audit-relay.ts';
 import type { SessionFacts, ToWriter } from './calls.ts';
 import type { SharedState } from './shared-state.ts';
 import type { WorkerLedger } from './worker-ledger.ts';
@@ -210,4 +210,48 @@ function leaseQuotasOf(writer: ToWriter): Core['leaseQuotas'] {
     },
     release: () => undefined,
   });
+}
+
+type Batch = { readonly lines: string[]; readonly isTaken: Promise<Relayed> };
+
+/**
+ * Sends a request worker's audit lines to the audit devices of the writer, the main thread. Lines that are queued for the same
+ * channel message share one call and one write per device.
+ */
+class AuditRelay {
+  readonly #writer: ToWriter;
+  readonly #deviceGone: () => void;
+  /** The lines by device. They are in the channel's next message, whose number is `#message`. */
+  readonly #batches = new Map<string, Batch>();
+  #message = 0;
+
+  /** `deviceGone` is called before a line reports that its device was disabled. */
+  constructor(writer: ToWriter, deviceGone: () => void) {
+    this.#writer = writer;
+    this.#deviceGone = deviceGone;
+  }
+
+  /** Writes a line. Returns false if the device is no longer in the table, and rejects if it fails. */
+  async write(deviceUuid: string, line: string): Promise<boolean> {
+    if (this.#message !== this.#writer.nextMessage) this.#batches.clear();
+    this.#message = this.#writer.nextMessage;
+    const batch = this.#batches.get(deviceUuid) ?? this.#begin(deviceUuid);
+    const at = batch.lines.push(line) - 1;
+    const accepted = await batch.isTaken;
+    if (typeof accepted === 'boolean') return accepted;
+    if (accepted[at] === 'no-share-left') throw new NoShareLeft('no share of the audit device is left');
+    if (accepted[at] !== 'written') throw new Fault('the audit device did not take the entry');
+    return true;
+  }
+
+  #begin(deviceUuid: string): Batch {
+    const lines: string[] = [];
+    const isTaken = this.#writer.call('audit', deviceUuid, lines).then((accepted) => {
+      if (!accepted) this.#deviceGone();
+      return accepted;
+    });
+    const batch = { lines, isTaken };
+    this.#batches.set(deviceUuid, batch);
+    return batch;
+  }
 }

@@ -1,7 +1,7 @@
 /** A whole node with AppRole at `auth/approle`, for tests that log machines in. */
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
-import { approleRoutes } from '../../backends/auth/approle/routes.ts';
+import { approleRoutes } from '../../backends/auth/approle/backend.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { signedLogin } from '@holdfast/api/aws-login';
-import { awsAuthRoutes } from '../../backends/auth/aws/routes.ts';
+import { awsAuthRoutes } from '../../backends/auth/aws/backend.ts';
 import { DIGESTS } from '../../backends/auth/aws/testing/signer.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';

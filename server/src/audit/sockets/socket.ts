@@ -1,14 +1,15 @@
 /** The audit device of type `socket`, from its options. */
 import { isIP } from 'node:net';
-import { badRequest } from '@holdfast/core/base/refusal';
+import { badRequest, Fault } from '@holdfast/core/base/refusal';
 import { parseDuration } from '@holdfast/core/base/time';
-import type { AuditDevice } from '@holdfast/core/model/audit/device';
+import { type AuditDevice, Congested } from '@holdfast/core/model/audit/device';
 import { systemAddresses } from '../../outside/dial.ts';
+import { openUdp } from '../../process/udp.ts';
+import { Backlog } from '../backlog.ts';
 import type { PathRules } from '../target.ts';
-import type { Connect } from './connection.ts';
+import type { Connect, Connection } from './connection.ts';
 import { reconnectingDevice } from './reconnecting.ts';
 import { connectStream } from './stream.ts';
-import { connectUdp, type HostAndPort } from './udp.ts';
 import { UNIX_TYPES, unixConnect } from './unix.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -60,4 +61,34 @@ function hostAndPortOf(address: string): Omit<HostAndPort, 'family'> {
     throw badRequest('address must be HOST:PORT without a scheme; a path needs socket_type=unix');
   if (port < 1 || port > PORT_MAX) throw badRequest(`the port of address must be between 1 and ${PORT_MAX}`);
   return { host: bracketed ?? (plain || 'localhost'), port };
+}
+
+type HostAndPort = { readonly host: string; readonly port: number; readonly family: 0 | 4 | 6 };
+
+/** Connections over UDP. Each line is one datagram. */
+async function connectUdp({ host, port, family }: HostAndPort): Promise<Connection> {
+  const socket = await openUdp(host, port, family);
+  // Ignore errors: an ICMP "port unreachable" arrives only after the write that caused it has been reported as successful.
+  socket.on('error', () => undefined);
+  const backlog = new Backlog();
+  let isClosed = false;
+  return {
+    get isBroken() {
+      return isClosed;
+    },
+    write(line) {
+      if (!backlog.add(line)) return Promise.reject(new Congested(`the network to ${host} is too slow`));
+      return new Promise<void>((resolve, reject) =>
+        socket.send(`${line}\n`, (error) => (error ? reject(explained(error)) : resolve())),
+      ).finally(() => backlog.remove(line));
+    },
+    close() {
+      if (!isClosed) socket.close();
+      isClosed = true;
+    },
+  };
+}
+
+function explained(error: NodeJS.ErrnoException): Error {
+  return error.code === 'EMSGSIZE' ? new Fault('the entry is too long for one UDP datagram') : error;
 }

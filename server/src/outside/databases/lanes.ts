@@ -12,8 +12,9 @@ import {
 import type { Signal } from '@holdfast/core/base/env';
 import { Mutex } from '@holdfast/core/base/mutex';
 import { orAborted } from '@holdfast/core/base/scope';
+import { Thread } from '../../threads/thread.ts';
 import { type Link, textOf } from './driver.ts';
-import { connect } from './threaded.ts';
+import type { linkOperations } from './links.ts';
 
 /** Short, so that a sealed or demoted node soon holds no session, and no firewall forgets an idle one. */
 const IDLE_MS_MAX = 3000;
@@ -105,4 +106,31 @@ async function linkOf(lane: Lane, target: DatabaseTarget, signal: Signal): Promi
 function close(lane: Lane): void {
   lane.kept?.link.close();
   delete lane.kept;
+}
+
+/**
+ * Each session has up to two calls in progress: a query, and the wait for its end. The idle time of two hours keeps the thread
+ * alive between hourly leases.
+ */
+const thread = new Thread<typeof linkOperations>('databases', { callsMax: 65_536, idleMsMax: 7_200_000 });
+
+let lastId = 0;
+
+/**
+ * Opens database sessions on a worker thread, so that loading drivers, TLS and the parsing of rows do not block requests. If that
+ * thread fails during a query, the failure is `lost`: the statement may have taken effect.
+ */
+async function connect(target: DatabaseTarget): Promise<Link> {
+  const id = ++lastId;
+  await thread.call('connect', id, target);
+  // If the thread fails, its sockets are closed with it.
+  const gone = () => undefined;
+  return {
+    query: (text, values) =>
+      thread.call('query', id, text, values).catch((error) => {
+        throw error instanceof DatabaseFailure ? error : new DatabaseFailure('lost', textOf(error));
+      }),
+    ended: thread.call('ended', id).catch(gone),
+    close: () => void thread.call('close', id).catch(gone),
+  };
 }

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseAutoJoin } from './auto-join.ts';
+import { parseAutoJoin, parsePairs } from './auto-join.ts';
 import { discoveredOrigin } from './discover.ts';
-import { parsePairs } from './pairs.ts';
 
 test('pairs are read with the quoting of go-discover', () => {
   for (const [text, pairs] of [

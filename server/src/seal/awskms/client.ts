@@ -3,6 +3,9 @@
  * forbids decrypting with any other key than the configured one.
  */
 import { DecryptCommand, DescribeKeyCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
+import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
+import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf } from '@holdfast/core/base/parsed';
@@ -14,14 +17,13 @@ import {
   type SealErrorKind,
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
-import { shortCalls } from '../../backup/s3/transport.ts';
+import { METADATA_RETRIES_MAX, shortCalls } from '../../backup/s3/transport.ts';
 import { isSdkOutage } from '../../outside/aws/retries.ts';
 import { quoted } from '../../outside/configured.ts';
 import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
 import { kindOfStatus } from '../http.ts';
 import { decryptWithEither, type KeyService } from '../key-service.ts';
-import { awsCredentials } from './credentials.ts';
-import { type AwsConfig, regionOfArn } from './settings.ts';
+import { type AwsConfig, type AwsKeys, regionOfArn } from './settings.ts';
 
 /** Vault's default. */
 const DEFAULT_REGION = 'us-east-1';
@@ -149,4 +151,36 @@ function nameOf(error: unknown): string {
 
 function notKms(): SealError {
   return new SealError('unreachable', 'the response is not from AWS KMS: check "endpoint"');
+}
+
+/**
+ * Returns the credential provider: configured keys or the SDK's chain, with an assumed role if one is set. The client that uses
+ * it caches the credentials until shortly before they expire.
+ */
+function awsCredentials(
+  { keys, sharedFile, profile, role }: AwsConfig,
+  region: string,
+): () => Promise<AwsKeys> {
+  const clientConfig = { region, ...shortCalls() };
+  if (role?.webIdentityTokenFile !== undefined) {
+    const { arn: roleArn, sessionName: roleSessionName, webIdentityTokenFile } = role;
+    const provider = fromTokenFile({ roleArn, roleSessionName, webIdentityTokenFile, clientConfig });
+    return () => provider();
+  }
+  const chain = defaultProvider({
+    ignoreCache: true,
+    maxRetries: METADATA_RETRIES_MAX,
+    clientConfig,
+    ...(sharedFile !== undefined && { filepath: sharedFile }),
+    ...(profile !== undefined && { profile }),
+  });
+  // Call the chain without arguments, or it would use the endpoint of KMS for STS. Copy the configured keys, because the SDK
+  // modifies them.
+  const source = async () => (keys === undefined ? chain() : { ...keys });
+  if (role === undefined) return source;
+  return async () =>
+    getDefaultRoleAssumer(clientConfig)(await source(), {
+      RoleArn: role.arn,
+      RoleSessionName: role.sessionName,
+    });
 }

@@ -6,8 +6,10 @@
  * Of several hosts, the writable one is used (hosts.ts): a replica may lack the latest writes. A problem is 'unreached' if
  * nothing was sent, 'rejected' if the login or its settings cannot work, and 'lost' if the outcome of a statement is unknown.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import { pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
@@ -18,7 +20,6 @@ import { dial, type TlsOptions, withName } from '../../outside/dial.ts';
 import { type Trust, tlsOptions } from '../../outside/trust.ts';
 import { type History, type HostSession, Hosts, hostPortText, mostInformative } from './hosts.ts';
 import { logIn } from './login.ts';
-import { passwordFromFile } from './password-file.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
 
 /** A Buffer is sent as it is, everything else as text. */
@@ -383,4 +384,35 @@ function unescaped(text: string): Buffer {
     at += width;
   }
   return Buffer.from(bytes.subarray(0, length));
+}
+
+type Login = {
+  readonly host: string;
+  readonly port: number;
+  readonly database: string;
+  readonly user: string;
+};
+
+/**
+ * Reads libpq's password file. Each line is `host:port:database:user:password`, where `*` matches anything. The password of the
+ * first line that matches. Throws Error when others could read the file.
+ */
+function passwordFromFile(path: string | undefined, login: Login): string | undefined {
+  const file = path ?? join(homedir(), '.pgpass');
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode;
+  if (mode === undefined) return undefined;
+  if ((mode & 0o077) !== 0)
+    throw new Error(`the password file ${file} can be read by others: chmod 600 ${file}`);
+  // In this file, localhost stands for a Unix socket directory.
+  const host = login.host.startsWith('/') ? 'localhost' : login.host;
+  const wanted = [host, String(login.port), login.database, login.user];
+  for (const line of readFileSync(file, 'utf8').split('\n')) {
+    if (line.startsWith('#')) continue;
+    const fields = [...line.matchAll(/((?:[^:\\]|\\.)*)(?::|$)/g)].map(([, field = '']) =>
+      field.replace(/\\(.)/g, '$1'),
+    );
+    if (fields.length < 5) continue;
+    if (wanted.every((value, index) => fields[index] === '*' || fields[index] === value)) return fields[4];
+  }
+  return undefined;
 }

@@ -39,7 +39,6 @@ import {
   type WriterRow,
 } from '../writer-row.ts';
 import type { Connection, Parameter, Row, RunQuery } from './connection.ts';
-import { bytesArray, textArray } from './parameter-array.ts';
 import { DatabaseProblem, statementProblem, transientReason } from './problem.ts';
 import { readRange } from './range.ts';
 import { readKey, readLongRow, storedKey, storedValue } from './row-key.ts';
@@ -83,6 +82,40 @@ const REAL_TIME: EngineTime = {
   now: () => performance.now(),
   sleep: (ms, signal) => sleep(ms, undefined, signal && { signal: signal as AbortSignal }),
 };
+
+// Encodes array parameters in PostgreSQL's binary format, so that bytes are sent as they are rather than in hex.
+
+const TEXT = 25;
+const BYTEA = 17;
+const HEADER_BYTES = 20;
+
+function textArray(items: readonly string[]): Buffer {
+  return array(
+    TEXT,
+    items.map((item) => Buffer.from(item)),
+  );
+}
+
+function bytesArray(items: readonly Bytes[]): Buffer {
+  return array(BYTEA, items);
+}
+
+/** Encodes a one-dimensional array: a header, then each item preceded by its length. */
+function array(type: number, items: readonly Bytes[]): Buffer {
+  const bytes = items.reduce((sum, item) => sum + 4 + item.length, HEADER_BYTES);
+  const out = Buffer.allocUnsafe(bytes);
+  const dimensions = items.length === 0 ? 0 : 1;
+  // Dimensions, whether there are nulls, type, count, first index.
+  for (const [index, value] of [dimensions, 0, type, items.length, 1].entries())
+    out.writeInt32BE(value, 4 * index);
+  let at = HEADER_BYTES;
+  for (const item of items) {
+    out.writeInt32BE(item.length, at);
+    out.set(item, at + 4);
+    at += 4 + item.length;
+  }
+  return dimensions === 0 ? out.subarray(0, 12) : out;
+}
 
 export class PostgresqlEngine extends RemoteEngine {
   readonly type = 'postgresql';

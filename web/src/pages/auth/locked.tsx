@@ -1,16 +1,16 @@
 /** Users that are locked out now, and how to let them in again. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysLockedUsers, sysLockedUserUnlock } from '@holdfast/api/endpoints/sys-locked-users';
-import { call } from '../../api/call.ts';
+import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
+import { parseNamespace } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import { parseMounts } from '../secrets/mounts.ts';
-import { type LockedUser, lockedUsers } from './locked-users.ts';
 
 /** The polling interval. Lockouts expire and begin without any action on this page. */
 const READ_AGAIN_MS = 10_000;
@@ -88,4 +88,31 @@ function LockedRow({
       </td>
     </tr>
   );
+}
+
+type LockedUser = {
+  readonly accessor: string;
+  /** As the method names the user; for AppRole the id of a role. */
+  readonly name: string;
+};
+
+type Listed = {
+  readonly by_namespace?: readonly {
+    readonly namespace_path?: string;
+    readonly mount_accessors?: readonly {
+      readonly mount_accessor: string;
+      readonly alias_identifiers?: readonly string[];
+    }[];
+  }[];
+};
+
+/** Returns the locked users of `namespace`. The server also lists those of descendant namespaces, which must be unlocked there. */
+function lockedUsers(data: Json | undefined, namespace = ''): readonly LockedUser[] {
+  const { by_namespace: namespaces = [] } = (data ?? {}) as Listed;
+  return namespaces
+    .filter(({ namespace_path: path = '' }) => parseNamespace(path) === namespace)
+    .flatMap(({ mount_accessors: mounts = [] }) => mounts)
+    .flatMap(({ mount_accessor: accessor, alias_identifiers: names = [] }) =>
+      names.map((name) => ({ accessor, name })),
+    );
 }

@@ -9,12 +9,17 @@ import {
   type RecoveryWindow,
   type RestoreTestResult,
 } from '@holdfast/api/backup';
-import { sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
+import { sysBackupConfig, sysBackupRun, sysBackupVerify } from '@holdfast/api/endpoints/sys-backup';
+import { shellWord } from '@holdfast/api/shell-word';
 import { useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { type ReadResult, useRead } from '../../api/use-read.ts';
+import { usePollWhile } from '../../api/use-typed-read.ts';
 import { Ago } from '../../components/ago.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
+import { callText } from '../../components/call-text.ts';
+import { Calls, useTarget } from '../../components/calls.tsx';
 import {
   Card,
   Empty,
@@ -31,8 +36,6 @@ import { useNow } from '../../components/use-now.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { backupRoute } from '../../route-paths.ts';
 import { Figures } from '../replication/figures.tsx';
-import { BackupCommands } from './commands.tsx';
-import { FirstBackup } from './first-backup.tsx';
 import { BACKUP_PATH, useBackups } from './use-backups.ts';
 import { backupStatusLabel, recoveryStartText, WINDOW_WARNINGS, windowsText } from './words.ts';
 
@@ -213,4 +216,50 @@ function windowRows({ from, from_any_node, from_current_keys, nodes }: RecoveryW
 
 function restoreTestText({ entries, duration_ms, root }: RestoreTestResult): string {
   return `A scratch server restored ${countedText(entries, 'entry', 'entries')} in ${msText(duration_ms)}. Merkle root ${root.slice(0, 12)} matches.`;
+}
+
+/** The commands for a backup, for monitoring and runbooks. */
+function BackupCommands({ name }: { readonly name: string }) {
+  const { origin } = useTarget();
+  const cli = `VAULT_ADDR=${shellWord(origin)} holdfast operator dr backup`;
+  const status = callText({ origin }, { verb: 'read', path: `${BACKUP_PATH}status` });
+  const body = { name, dry_run: true };
+  const restore = callText({ origin }, { verb: 'write', path: `${BACKUP_PATH}restore`, body });
+  return (
+    <Card title="Commands">
+      <Calls title="Check the status" calls={{ ...status, cli: `${cli} status` }} />
+      <Calls
+        title="Preview a restore"
+        calls={{ ...restore, cli: `${cli} restore -dry-run ${shellWord(name)}` }}
+      />
+      <p className="help">
+        The status command exits with 2 after a failure. Without the dry run, a restore replaces the data of
+        this cluster without asking. Add <code>-time</code> for point-in-time recovery.
+      </p>
+    </Card>
+  );
+}
+
+/** Follows a new schedule through its first backup and restore test. */
+function FirstBackup({ row, status }: { readonly row: BackupRow; readonly status: ReadResult }) {
+  const isManual = useRead(sysBackupConfig, { name: row.name }).answer?.data['verify_interval'] === 0;
+  // The backup's own card reports a failure.
+  const hasFailed = row.last_error !== '' || row.proof?.passed === false;
+  const isVerified = row.proof?.passed === true;
+  usePollWhile(!hasFailed && !isVerified && !isManual, status);
+  if (hasFailed) return null;
+  if (isVerified) {
+    return (
+      <Notice tone="success" live title="The first backup was taken and verified.">
+        Keep the unseal or recovery keys as long as the files, and in another place.
+      </Notice>
+    );
+  }
+  return (
+    <Notice live title="The schedule is saved.">
+      {row.last_backup === ''
+        ? 'The server is taking the first full backup.'
+        : `The first backup was taken. ${isManual ? 'Scheduled restore tests are disabled.' : 'Its restore test is next.'}`}
+    </Notice>
+  );
 }

@@ -1,27 +1,52 @@
 /** Leases, by the prefixes of their ids. */
 import {
+  sysLeases,
   sysLeasesLookup,
   sysLeasesLookupPrefix,
   sysLeasesRevokePrefix,
 } from '@holdfast/api/endpoints/sys-leases';
 import { Timer } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
+import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
+import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Button } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { NameList } from '../../components/name-list.tsx';
-import { Card, Empty, PageHeader } from '../../components/page.tsx';
+import { Card, Empty, PageHeader, Table } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { leasesArea } from '../../navigation.ts';
 import { leaseRoute, leasesRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { foldersAbove, leafOf } from '../secrets/path.ts';
-import { RefusedRevocations } from './refused.tsx';
+
+const SHOWN_MAX = 50;
+
+/** Leases whose engines keep failing to revoke them. A token that may not list them sees nothing. */
+function RefusedRevocations() {
+  const leases = useRead(sysLeases, { type: 'irrevocable', limit: SHOWN_MAX }).answer?.data['leases'];
+  if (!Array.isArray(leases) || leases.length === 0) return null;
+  return (
+    <Card title="Failing revocations">
+      <p>These secrets may still work. The server retries every ten minutes.</p>
+      <Table label="Failing revocations" columns={['Lease', 'Reason']}>
+        {leases.map(({ lease_id, error }) => (
+          <tr key={lease_id}>
+            <td>
+              <Link href={leaseRoute(lease_id)}>{lease_id}</Link>
+            </td>
+            <td>{error}</td>
+          </tr>
+        ))}
+      </Table>
+    </Card>
+  );
+}
 
 export default function Leases() {
   const { path } = useRouteParams();

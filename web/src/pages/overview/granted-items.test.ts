@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { patternText } from '../../api/granted-names.ts';
 import { destinationOf, missingCapabilityText, version1Rules } from '../secrets/granted-paths.ts';
 import { parseMount } from '../secrets/mounts.ts';
-import { expandedPaths } from './expanded-paths.ts';
 import { engineItems, grantedItems } from './granted-items.ts';
+import { expandedPaths } from './use-granted.ts';
 
 type ByPath = Readonly<Record<string, string>>;
 

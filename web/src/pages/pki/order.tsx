@@ -1,18 +1,22 @@
 /** The page of one PKI operation, such as generating a root or issuing a certificate: its form, and then its result. */
 
+import { sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { useState } from 'react';
-import type { ApiResponse } from '../../api/call.ts';
+import { type ApiResponse, call } from '../../api/call.ts';
 import { usesOf } from '../../api/granted-names.ts';
 import { itemExists } from '../../api/item-exists.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
+import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { ButtonLink } from '../../components/button.tsx';
-import { SelectField } from '../../components/field.tsx';
+import { CheckboxField, SelectField } from '../../components/field.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
+import { durationText, secondsOf } from '../../components/time.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
-import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
+import { validateInput } from '../../forms/model.ts';
+import { type EndpointFormState, useEndpointForm } from '../../forms/use-endpoint-form.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
@@ -22,7 +26,6 @@ import { pki } from './endpoints.ts';
 import { Issued } from './issued.tsx';
 import { allowedName, layoutOf, PKI_OPERATIONS, type PkiOperation } from './operations.ts';
 import { crumbsOf, tabAreas } from './parts.tsx';
-import { useMaxTtl } from './use-max-ttl.tsx';
 
 export default function OrderPage() {
   const { mount, tab, name } = useRouteParams();
@@ -112,4 +115,44 @@ function OperationForm({ order: operation }: { readonly order: PkiOperation }) {
       )}
     </>
   );
+}
+
+/**
+ * Offers to raise the mount's maximum TTL when the form asks for a longer CA lifetime, which would otherwise be shortened. Returns
+ * the checkbox, and a `send` that tunes the mount before it submits the form.
+ */
+function useMaxTtl(form: EndpointFormState, mount: string, when: boolean) {
+  const [isWanted, setWanted] = useState(true);
+  const path = mount.replace(/\/$/, '');
+  const request = `sys/mounts/${path}/tune`;
+  const why = useDenialReason(when ? [request] : [])(request, 'update');
+  const { answer, loading } = useRead(sysMountTune, { path }, { when });
+  const wanted = Math.ceil(secondsOf(String(form.typed['ttl']).trim()) ?? 0);
+  const max = Number(answer?.data['max_lease_ttl']);
+  const limit = `The maximum TTL of the mount is ${durationText(max)}, and would cut the lifetime of this CA.`;
+  if (!(wanted > max))
+    return { send: form.send, why: loading ? 'The mount is still being read.' : undefined };
+  if (why !== undefined)
+    return {
+      send: form.send,
+      field: (
+        <Notice tone="warning" title={limit}>
+          {why}
+        </Notice>
+      ),
+    };
+  const send = async () => {
+    if (isWanted && Object.keys(validateInput(form.fields, form.typed)).length === 0)
+      await call(sysMountTune, 'update', { path, max_lease_ttl: `${wanted}s` });
+    return form.send();
+  };
+  const field = (
+    <CheckboxField
+      label={`Raise the maximum TTL of the mount to ${durationText(wanted)}`}
+      help={`${limit} It also limits roles that have no maximum of their own.`}
+      checked={isWanted}
+      onChange={setWanted}
+    />
+  );
+  return { send, field };
 }

@@ -3,10 +3,10 @@
  * element, which the content security policy forbids. Tab is not bound, so it leaves the editor.
  */
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
-import { bracketMatching } from '@codemirror/language';
+import { bracketMatching, HighlightStyle, StreamLanguage, syntaxHighlighting } from '@codemirror/language';
 import { Compartment, EditorState, type Extension, RangeSet } from '@codemirror/state';
 import { Decoration, EditorView, GutterMarker, gutterLineClass, keymap, lineNumbers } from '@codemirror/view';
-import { policySyntax } from './syntax.ts';
+import { tags } from '@lezer/highlight';
 
 const theme = EditorView.theme({
   '&.cm-focused': { outline: 'none' },
@@ -112,3 +112,41 @@ export function showRefusal(view: EditorView, line: number | undefined): void {
 export function clearRefusal(view: EditorView): void {
   view.dispatch({ effects: refusal.reconfigure([]) });
 }
+
+/** The first that matches names the token. */
+const TOKENS: readonly (readonly [RegExp, string])[] = [
+  [/^(?:#|\/\/).*/, 'comment'],
+  [/^(?:path\b|"path"(?=\s*:))/, 'keyword'],
+  [/^"(?:deny|sudo)"/, 'atom'],
+  [/^"(?:[^"\\]|\\.)*"(?=\s*[:=])/, 'propertyName'],
+  [/^"(?:[^"\\]|\\.)*"?/, 'string'],
+  [/^(?:-?\d[\w.]*|(?:true|false|null)\b)/, 'number'],
+  [/^[A-Za-z_][\w-]*/, 'propertyName'],
+];
+
+const language = StreamLanguage.define({
+  startState: () => ({ inComment: false }),
+  token(stream, state) {
+    if (state.inComment || stream.match('/*')) {
+      state.inComment = !stream.match(/^.*?\*\//);
+      if (state.inComment) stream.skipToEnd();
+      return 'comment';
+    }
+    const token = TOKENS.find(([pattern]) => stream.match(pattern))?.[1];
+    if (token === undefined) stream.next();
+    return token ?? null;
+  },
+  languageData: { commentTokens: { line: '#' } },
+});
+
+const colors = HighlightStyle.define([
+  { tag: tags.comment, color: 'var(--muted)', fontStyle: 'italic' },
+  { tag: tags.keyword, color: 'var(--info)', fontWeight: '600' },
+  { tag: tags.propertyName, color: 'var(--info)' },
+  { tag: tags.string, color: 'var(--success)' },
+  { tag: tags.number, color: 'var(--warning)' },
+  { tag: tags.atom, color: 'var(--danger)', fontWeight: '600' },
+]);
+
+/** Highlighting of policies. JSON needs no grammar of its own: its tokens are among HCL's. Only the server parses. */
+const policySyntax: Extension = [language, syntaxHighlighting(colors)];

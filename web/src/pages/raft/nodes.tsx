@@ -1,16 +1,16 @@
 /** The nodes of a Raft cluster, as autopilot sees them. */
+import './raft.css';
 import {
   sysStorageRaftAutopilotState,
   sysStorageRaftRemovePeer,
 } from '@holdfast/api/endpoints/sys-storage-raft';
-import { copyText, type RaftServerState, type RaftState } from '@holdfast/api/raft-state';
+import { copyText, RAFT_PROBLEMS, type RaftServerState, type RaftState } from '@holdfast/api/raft-state';
 import { call } from '../../api/call.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
-import { quorumOf, toleranceWithout } from './quorum.ts';
-import { QuorumPicture, ROLES } from './quorum-picture.tsx';
+import { type Quorum, quorumOf, toleranceWithout } from './quorum.ts';
 
 /** The polling interval. It is long, because each read writes an audit entry. */
 const REFRESH_MS = 5000;
@@ -137,5 +137,45 @@ function RemoveButton({
         The failure tolerance will be {tolerance}.
       </p>
     </ActionButton>
+  );
+}
+
+// Draws the nodes of a Raft cluster in groups: the voters that the quorum needs, those that may fail, those that have failed, and
+// the non-voters.
+
+const ROLES: { readonly [status in RaftServerState['status']]: string } = {
+  leader: 'Leader',
+  voter: 'Voter',
+  'non-voter': 'Non-voter',
+};
+
+function QuorumPicture({ quorum }: { readonly quorum: Quorum }) {
+  const { voters, nonVoters, needed } = quorum;
+  const healthy = voters.filter((server) => server.healthy);
+  const groups = [
+    { kind: 'needed', title: `Quorum: ${needed} of ${voters.length}`, servers: healthy.slice(0, needed) },
+    { kind: 'margin', title: 'Further voters', servers: healthy.slice(needed) },
+    { kind: 'failed', title: 'Unhealthy voters', servers: voters.slice(healthy.length) },
+    { kind: 'waiting', title: 'Non-voters', servers: nonVoters },
+  ];
+  return (
+    <div className="quorum">
+      {groups
+        .filter(({ servers }) => servers.length > 0)
+        .map(({ kind, title, servers }) => (
+          <div key={kind} className={`quorum-group ${kind}`}>
+            <h3>{title}</h3>
+            <ul>
+              {servers.map(({ id, status, problem, redundancy_zone: zone }) => (
+                <li key={id} className={problem ? 'quorum-node unhealthy' : 'quorum-node'}>
+                  <strong>{id}</strong>
+                  <span>{problem ? RAFT_PROBLEMS[problem] : ROLES[status]}</span>
+                  {zone !== undefined && <span>Zone {zone}</span>}
+                </li>
+              ))}
+            </ul>
+          </div>
+        ))}
+    </div>
   );
 }

@@ -1,16 +1,23 @@
 /** The API paths that differ between a loaded snapshot and the live data. */
 import '../../components/daily.css';
-import { deletedText, type RecoveryChange } from '@holdfast/api/recovery';
-import { useState } from 'react';
+import { sysRecoveryChanges } from '@holdfast/api/endpoints/sys-recovery';
+import { READ_SNAPSHOT_PARAMETER } from '@holdfast/api/loaded-snapshot';
+import { deletedText, type RecoveryChange, type RecoveryChanges } from '@holdfast/api/recovery';
+import { isObject } from '@holdfast/api/values';
+import { useEffect, useState } from 'react';
 import { useSearchParams } from 'wouter';
+import { call, callPath, type Json } from '../../api/call.ts';
+import { encodePath } from '../../api/endpoint-request.ts';
+import { exactData } from '../../api/exact-json.ts';
+import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
+import { Dialog } from '../../components/dialog.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
-import { Empty, ErrorNotice, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
+import { Empty, ErrorNotice, Loading, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
-import { Preview } from './preview.tsx';
-import { useChanges } from './use-changes.ts';
+import { ValueTable } from '../secrets/value-table.tsx';
 
 const CHANGE_LABELS: Readonly<
   Record<RecoveryChange['change'], { readonly text: string; readonly tone: Tone }>
@@ -109,4 +116,78 @@ export function Changes({
       {viewed !== undefined && <Preview id={id} path={viewed} onClose={() => setViewed(undefined)} />}
     </>
   );
+}
+
+/** An item as a loaded snapshot has it, with masked values. */
+function Preview({
+  id,
+  path,
+  onClose,
+}: {
+  readonly id: string;
+  readonly path: string;
+  readonly onClose: () => void;
+}) {
+  const [read, setRead] = useState<{ readonly data?: Json; readonly error?: unknown }>();
+  const [shown, setShown] = useState(false);
+  useEffect(() => {
+    const target = `${encodePath(path)}?${READ_SNAPSHOT_PARAMETER}=${encodeURIComponent(id)}`;
+    callPath({ method: 'GET', path: target, body: undefined, contentType: '' }).then(
+      (answer) => setRead({ data: exactData(answer) }),
+      (error: unknown) => setRead({ error }),
+    );
+  }, [id, path]);
+  const { data, metadata } = read?.data ?? {};
+  const isVersioned = path.includes('/data/') && isObject(data) && isObject(metadata);
+  return (
+    <Dialog open onClose={onClose} title={path}>
+      <div className="stack">
+        <p className="help">As it is in the backup{isVersioned && `: version ${metadata['version']}`}.</p>
+        {read === undefined && <Loading what="Reading the backup" />}
+        <ErrorNotice error={read?.error} title="This path cannot be read from the backup" />
+        {read?.data && <ValueTable document={isVersioned ? data : read.data} shown={shown} />}
+        <div className="dialog-actions">
+          {read?.data && (
+            <Button onClick={() => setShown(!shown)}>{shown ? 'Hide values' : 'Show values'}</Button>
+          )}
+          <Button onClick={onClose}>Close</Button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+const CHANGES_MAX = 5000;
+
+type Comparison = {
+  readonly state: 'running' | 'done' | 'full' | 'failed';
+  readonly changes: readonly RecoveryChange[];
+  readonly error?: unknown;
+};
+
+/** Reads the pages of sys/recovery/changes while the page is open. */
+function useChanges(snapshot_id: string, prefix: string, withCreated: boolean): Comparison {
+  const [comparison, setComparison] = useState<Comparison>({ state: 'running', changes: [] });
+  useEffect(() => {
+    const abort = new AbortController();
+    const { signal } = abort;
+    let changes: readonly RecoveryChange[] = [];
+    const show = (state: Comparison['state'], error?: unknown) =>
+      signal.aborted || setComparison({ state, changes, error });
+    const read = async (): Promise<void> => {
+      let cursor = '';
+      do {
+        show('running');
+        const page: RecoveryChanges = dataOf(
+          await call(sysRecoveryChanges, 'read', { snapshot_id, prefix, cursor }, { signal }),
+        );
+        changes = [...changes, ...page.changes.filter(({ change }) => withCreated || change !== 'created')];
+        cursor = page.next;
+      } while (cursor !== '' && changes.length < CHANGES_MAX);
+      show(cursor === '' ? 'done' : 'full');
+    };
+    read().catch((error: unknown) => show('failed', error));
+    return () => abort.abort();
+  }, [snapshot_id, prefix, withCreated]);
+  return comparison;
 }

@@ -4,10 +4,12 @@
  * place (`same`), or was put back earlier (`done`).
  */
 
+import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import type { StatusLabel } from '../../cluster/labels.ts';
+import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
@@ -16,7 +18,6 @@ import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
-import { type Outcome, useBulkAction } from './outcome.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 type KeptSet = { readonly id: string; readonly kept_by: string; readonly cause?: string };
@@ -278,4 +279,42 @@ function outcomeOf({ put_back, results }: Results): Outcome {
     title: `The server put back ${countedText(put_back, 'write')}.`,
     failures: left.map(({ path, result, reason }) => `${path}: ${reason || result}`),
   };
+}
+
+/** The outcome of a bulk operation: how many items succeeded, and a line for each that failed. */
+type Outcome = { readonly title: string; readonly failures: readonly string[] };
+
+type List = { readonly complete: boolean; readonly reason: string };
+
+/**
+ * Holds the selected rows and the outcome of a bulk operation. `settle` runs the operation and shows its outcome. `again` is
+ * called to reload `list` whenever this page has put back something.
+ */
+function useBulkAction(list: List | undefined, again: () => void) {
+  useEffect(() => recoveryChangesStore.subscribe(again), [again]);
+  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
+  const [outcome, setOutcome] = useState<Outcome>();
+  const settle = async (operation: () => Promise<Outcome>): Promise<void> => {
+    setOutcome(undefined);
+    setOutcome(await operation());
+    setPicked(new Set());
+    noteRecoveryChange();
+  };
+  const notices = (
+    <>
+      {outcome && (
+        <Notice tone={outcome.failures.length === 0 ? 'success' : 'warning'} live title={outcome.title}>
+          {outcome.failures.map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+        </Notice>
+      )}
+      {list?.complete === false && (
+        <Notice tone="warning" title="This list may be incomplete.">
+          {list.reason}
+        </Notice>
+      )}
+    </>
+  );
+  return { picked, setPicked, settle, notices };
 }

@@ -2,6 +2,7 @@
 import { sysInit } from '@holdfast/api/endpoints/sys-seal';
 import { pgpKeyFromText } from '@holdfast/api/pgp-key';
 import { messageOf } from '@holdfast/api/values';
+import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
 import { keysPower } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -11,7 +12,6 @@ import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { initialisingStore, initialKeysStore } from '../../session/initial-keys.ts';
-import { JoinOffer } from './join-offer.tsx';
 import { checkShares } from './shares.ts';
 
 /** Parses a PGP public key. Its error begins with `label`, to show which of several keys is invalid. */
@@ -154,5 +154,17 @@ export default function Init() {
         </Form>
       </Card>
     </div>
+  );
+}
+
+/** Offers to join a Raft cluster, since only its first node is initialized. Renders nothing with other storage. */
+function JoinOffer() {
+  if (useCluster().seal?.storage !== 'raft') return null;
+  return (
+    <Notice title="Initialize only the first node of a Raft cluster">
+      <p>
+        On every other node, <Link href="/init/join">join the existing cluster</Link>.
+      </p>
+    </Notice>
   );
 }

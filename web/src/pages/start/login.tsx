@@ -1,13 +1,17 @@
 /** The login page, for a token or any auth method. */
+import type { Endpoint } from '@holdfast/api';
+import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { deniedText } from '../../api/denied.ts';
+import { type ReadResult, useRead } from '../../api/use-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
-import { CheckboxField, SelectField, TextField, TokenField } from '../../components/field.tsx';
+import { CheckboxField, SecretField, SelectField, TextField, TokenField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Notice, PageHeader } from '../../components/page.tsx';
+import { fieldLabel } from '../../forms/labels.ts';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { authName, mountType } from '../../mount-types.ts';
 import { dropDrafts, savedDraftsStore } from '../../session/drafts.ts';
@@ -17,14 +21,12 @@ import { namespaceLabel, namespaceStore } from '../../session/namespace.ts';
 import { logInAtIssuer, oidcRedirectUri } from '../../session/oidc.ts';
 import type { Ended } from '../../session/session.ts';
 import { shareSession } from '../../session/sharing.ts';
-import { useSession, useStore } from '../../session/use-store.ts';
+import { useNamespace, useSession, useStore } from '../../session/use-store.ts';
 import { useDeclared } from '../../use-declared.ts';
-import { type Credentials, missingCredential, sentCredentials } from './credentials.ts';
-import { LoginFields } from './login-fields.tsx';
+import { type Credentials, isOptional, missingCredential, sentCredentials } from './credentials.ts';
 import { LoginNamespace } from './login-namespace.tsx';
 import { chosenMethod, type LoginMethod, loginMethods } from './methods.ts';
 import { SecondFactor } from './second-factor.tsx';
-import { useListing } from './use-listing.ts';
 
 const WHY: Readonly<Record<Ended, string | undefined>> = {
   never: undefined,
@@ -46,6 +48,20 @@ type Props = {
   /** The only namespace whose users can use the target page. */
   readonly namespace?: string;
 };
+
+const PAUSE_MS = 400;
+
+/** The auth methods of the namespace that is being typed. The server is asked when the typing pauses. */
+function useListing(): Pick<ReadResult, 'answer' | 'error'> {
+  const typed = useNamespace();
+  const [namespace, setNamespace] = useState(typed);
+  useEffect(() => {
+    const timer = setTimeout(setNamespace, PAUSE_MS, typed);
+    return () => clearTimeout(timer);
+  }, [typed]);
+  const { answer, error } = useRead(sysInternalUiMounts, {}, { token: null, namespace });
+  return namespace === typed ? { answer, error } : { answer: undefined, error: undefined };
+}
 
 export default function Login({ children, namespace }: Props) {
   const cluster = useCluster();
@@ -274,4 +290,31 @@ function LoginForm({
       )}
     </form>
   );
+}
+
+/** The fields of a login form, derived from the declaration of its type. */
+function LoginFields({
+  endpoint,
+  values,
+  onChange,
+}: {
+  readonly endpoint: Endpoint;
+  readonly values: Credentials;
+  readonly onChange: (name: string, value: string) => void;
+}) {
+  return Object.entries(endpoint.fields).map(([name, field]) => {
+    const optional = isOptional(endpoint, name);
+    const shared = {
+      label: fieldLabel(name),
+      value: values[name] ?? '',
+      onChange: (value: string) => onChange(name, value),
+      optional,
+      ...(optional && { help: field.description }),
+    };
+    if (name === 'password') {
+      return <SecretField key={name} {...shared} autoComplete="current-password" />;
+    }
+    if ('sensitive' in field) return <TokenField key={name} {...shared} />;
+    return <TextField key={name} {...shared} autoComplete={name === 'username' ? 'username' : 'off'} />;
+  });
 }

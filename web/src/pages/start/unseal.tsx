@@ -1,10 +1,9 @@
 /** The unseal page, which takes one key share at a time. Each holder may use another browser, because the server keeps the count. */
-
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
 import { type FormEvent, useRef, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { pendingRestore } from '../../cluster/facts.ts';
+import { pendingRestore, type Seal } from '../../cluster/facts.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { clusterStore, refresh } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
@@ -14,7 +13,6 @@ import { ManualLink } from '../../components/manual-link.tsx';
 import { Card, Notice, PageHeader, Progress } from '../../components/page.tsx';
 import { lazyPage } from '../../lazy-page.tsx';
 import { Deployment } from '../overview/deployment.tsx';
-import { type SealedTexts, sealedTexts } from './sealed-texts.ts';
 
 /** How the keys are used: `migrate` approves a pending migration, and `recover` does without the key service. */
 type Purpose = { readonly migrate?: true; readonly recover?: true };
@@ -22,6 +20,65 @@ type Purpose = { readonly migrate?: true; readonly recover?: true };
 const PendingRestore = lazyPage<{ readonly restore: RestoreProgress }>(
   () => import('../restore/pending.tsx'),
 );
+
+type SealedTexts = {
+  readonly title: string;
+  readonly lead: string;
+  readonly keyLabel: string;
+  readonly keyHelp: string;
+  /** The node is waiting for its key service. Keys are accepted only to unseal it without that service. */
+  readonly waits: boolean;
+};
+
+const ENCRYPTED = 'A PGP-encrypted key must first be decrypted by its holder.';
+const RECOVERY_KEY = {
+  keyLabel: 'Recovery key',
+  keyHelp: `One of the current recovery keys. A DR secondary uses those of its primary. ${ENCRYPTED}`,
+} as const;
+
+/** The texts and actions of the sealed page, by the reason for the seal. */
+function sealedTexts(auto: Seal['auto']): SealedTexts {
+  if (auto === undefined) {
+    return {
+      title: 'Unseal',
+      lead: 'This node is sealed and cannot decrypt its data. Key holders enter their unseal keys here or in their own browsers.',
+      keyLabel: 'Unseal key',
+      keyHelp: `One of the keys from the initialization or the last rekey. ${ENCRYPTED}`,
+      waits: false,
+    };
+  }
+  switch (auto.state) {
+    case 'migration':
+      return {
+        title: 'Migrate the seal',
+        lead: `This server is configured to migrate to the ${auto.type} seal. Key holders approve the migration by entering their keys here or in their own browsers.`,
+        keyLabel: 'Current key',
+        keyHelp: `An unseal key or recovery key of this cluster. The same keys stay valid, as ${auto.type === 'shamir' ? 'unseal' : 'recovery'} keys. ${ENCRYPTED}`,
+        waits: false,
+      };
+    case 'sealed-by-operator':
+      return {
+        title: 'Unseal',
+        lead: 'An operator sealed this node. Key holders enter their recovery keys here or in their own browsers. A restart also unseals it.',
+        ...RECOVERY_KEY,
+        waits: false,
+      };
+    case 'misconfigured':
+      return {
+        title: 'The seal is misconfigured',
+        lead: 'The configured seal does not match the stored root key. Correct the configuration and restart this server.',
+        ...RECOVERY_KEY,
+        waits: true,
+      };
+    default:
+      return {
+        title: 'Waiting for the key service',
+        lead: `This node unseals itself as soon as its ${auto.type} seal works. It keeps retrying, and needs no restart.`,
+        ...RECOVERY_KEY,
+        waits: true,
+      };
+  }
+}
 
 export default function Unseal() {
   const restore = pendingRestore(useCluster().seal);

@@ -5,15 +5,37 @@ import { Button } from '../../components/button.tsx';
 import { CheckboxField } from '../../components/field.tsx';
 import { PageHeader } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
+import { namespaceStore } from '../../session/namespace.ts';
+import { currentToken, sessionStore } from '../../session/session.ts';
+import { createStore } from '../../session/store.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import { maskedFailure, maskedLine, parseCommand } from './command.ts';
 import { ConsoleEntry, ConsoleHelp, type Entry } from './console-entry.tsx';
-import { historyStore, remember } from './history.ts';
 import { isUnrepeatable, mayHoldSecrets } from './output.ts';
 import { run } from './run.ts';
 import { quotesLineBreak } from './words.ts';
 
 const ENTRIES_MAX = 50;
+
+// The commands of the console. They may hold secrets, so they stay in memory and end with the session.
+
+const LINES_MAX = 100;
+
+/** The newest first. */
+const historyStore = createStore<readonly string[]>([]);
+
+function remember(line: string): void {
+  const lines = historyStore.get();
+  if (lines[0] !== line) historyStore.set([line, ...lines].slice(0, LINES_MAX));
+}
+
+let owner = currentToken();
+sessionStore.subscribe(() => {
+  if (owner !== currentToken()) historyStore.set([]);
+  owner = currentToken();
+});
+// Clear the history when the namespace changes, because the same command would act on other data there.
+namespaceStore.subscribe(() => historyStore.set([]));
 
 export default function Console() {
   const namespace = useNamespace();

@@ -1,18 +1,18 @@
 /** The form for one operation of a transit engine, with its result. */
 import { useState } from 'react';
-import { type ApiResponse, call } from '../../api/call.ts';
+import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { SecretValue } from '../../components/copy.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
-import { Card } from '../../components/page.tsx';
+import { Card, Notice } from '../../components/page.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
 import { FieldInput } from '../../forms/field-input.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { type FormInput, formFields, initialInput, validateInput, valuesToSend } from '../../forms/model.ts';
-import { ActionResult } from './action-result.tsx';
 import { type Action, requestOf, variantsOf } from './actions.ts';
-import { toBase64 } from './data.ts';
+import { textIn, toBase64 } from './data.ts';
 
 export function ActionForm({
   mount,
@@ -179,3 +179,43 @@ const HELP: Readonly<Record<string, string>> = {
   signature: 'The result of “Sign”.',
   hmac: 'Or the result of “HMAC”, instead of a signature.',
 };
+
+const LABELS: Readonly<Record<string, string>> = {
+  ciphertext: 'Ciphertext',
+  signature: 'Signature',
+  hmac: 'HMAC',
+  sum: 'Hash',
+};
+
+/** The response of a transit operation. Secrets are masked, and everything else is shown. */
+function ActionResult({ data }: { readonly data: Json }) {
+  const { plaintext, valid } = data;
+  const text = typeof plaintext === 'string' ? textIn(plaintext) : undefined;
+  return (
+    <div className="stack" role="status">
+      {typeof valid === 'boolean' && (
+        <Notice
+          tone={valid ? 'success' : 'danger'}
+          title={valid ? 'Valid: it matches this data and this key.' : 'Not valid.'}
+        >
+          {!valid && <p>The data, the signature or an option does not match.</p>}
+        </Notice>
+      )}
+      {typeof plaintext === 'string' && (
+        <SecretValue
+          label={text === undefined || text === '' ? 'Plaintext (base64)' : 'Plaintext'}
+          value={text === undefined || text === '' ? plaintext : text}
+        />
+      )}
+      {typeof data['random_bytes'] === 'string' && (
+        <SecretValue label="Random bytes" value={data['random_bytes']} />
+      )}
+      {Object.entries(LABELS).map(
+        ([name, label]) =>
+          typeof data[name] === 'string' && (
+            <SecretValue key={name} label={label} value={String(data[name])} startShown />
+          ),
+      )}
+    </div>
+  );
+}

@@ -1,5 +1,4 @@
 /** One key of a transit engine: its versions, its settings, and its deletion. */
-
 import {
   transitBackup,
   transitKey,
@@ -28,7 +27,6 @@ import { keyUseRoute, transitRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { actionsOf, variantsOf } from './actions.ts';
 import { ExportKey } from './export-key.tsx';
-import { versionsOf } from './versions.ts';
 
 const SETTINGS_MORE = ['exportable', 'allow_plaintext_backup'];
 
@@ -249,4 +247,33 @@ function KeyActions({ mount, name, data, onChange }: KeyProps) {
       </div>
     </Card>
   );
+}
+
+type Version = {
+  readonly number: number;
+  /** The creation time in RFC 3339; undefined if the server does not report it. */
+  readonly made: string | undefined;
+  readonly publicKey: string;
+  readonly isLatest: boolean;
+};
+
+/** The versions of a key as the server lists them. The newest first. Keys for HMACs have versions that are not listed. */
+function versionsOf(key: Json): readonly Version[] {
+  const latest = Number(key['latest_version'] ?? 1);
+  const listed = Object.entries(typeof key['keys'] === 'object' ? (key['keys'] ?? {}) : {});
+  if (listed.length === 0) return [{ number: latest, made: undefined, publicKey: '', isLatest: true }];
+  return listed
+    .map(([number, facts]: [string, unknown]) => ({
+      number: Number(number),
+      ...factsOf(facts),
+      isLatest: Number(number) === latest,
+    }))
+    .sort((a, b) => b.number - a.number);
+}
+
+/** Parses one version's entry: its creation time in seconds since 1970 or, for a key with a public part, an object. */
+function factsOf(facts: unknown): Pick<Version, 'made' | 'publicKey'> {
+  if (typeof facts === 'number') return { made: new Date(facts * 1000).toISOString(), publicKey: '' };
+  const { creation_time: made, public_key: publicKey } = { ...(facts as Json) };
+  return { made: typeof made === 'string' ? made : undefined, publicKey: String(publicKey ?? '') };
 }

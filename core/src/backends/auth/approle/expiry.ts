@@ -1,8 +1,12 @@
 /** Deletes, in bounded steps, secret IDs that have expired or whose role is deleted. They are already invalid by then. */
 
+import { approleTidySecretId } from '@holdfast/api/endpoints/approle';
 import { Backlog } from '../../../base/backlog.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
+import { route } from '../../../model/logical/context.ts';
+import { isWritable } from '../../../model/mounts/layout.ts';
 import { localPrefix } from '../../../model/mounts/mount.ts';
 import { heldMounts, includesMount } from '../../../model/mounts/mount-set.ts';
 import { isDiscarded, retain, retainableOf, unlistRetained } from '../../../model/mounts/retained.ts';
@@ -91,3 +95,17 @@ export const orphanedSecretIds: BackendJob = {
     });
   },
 };
+
+/** The number of secret IDs that the request deletes itself; the active node's job (expiry.ts) deletes the rest. */
+const SECRET_IDS_INLINE_MAX = 100;
+
+/** auth/<mount>/tidy/secret-id: deletes expired secret IDs, and those of deleted roles. */
+export const tidyRoute = route(approleTidySecretId, {
+  update: async ({ tx, view, mount, env }) => {
+    for (const ids of [...((await isWritable(tx, mount)) ? [view] : []), viewOf(tx, localPrefix(mount))]) {
+      await clearRemovedRole(ids, SECRET_IDS_INLINE_MAX);
+      await clearExpired(ids, await expiredSecretIds(ids, env.clock.now(), SECRET_IDS_INLINE_MAX));
+    }
+    return { status: 202, warnings: [TIDY_STARTED] };
+  },
+});

@@ -6,7 +6,7 @@ import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
 import { approleWorld } from '../../../testing/backends/approle.ts';
 import { approleBackend } from './backend.ts';
 import { secretIdExpiry } from './expiry.ts';
-import { parseMetadata } from './metadata.ts';
+import { parseMetadata } from './secret-ids.ts';
 
 const NEW_ROLE = {
   bind_secret_id: true,

@@ -1,5 +1,4 @@
 /** The endpoints that generate, list, look up and destroy a role's secret IDs, by value or by accessor. */
-
 import {
   approleCustomSecretId,
   approleSecretId,
@@ -9,7 +8,10 @@ import {
   approleSecretIdLookup,
 } from '@holdfast/api/endpoints/approle';
 import { displayTime } from '../../../base/as-migrated.ts';
+import { fromBase64Lines, tryText } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
+import { tryParseJson } from '../../../base/json.ts';
+import { JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { seconds, ZERO_TIME } from '../../../base/time.ts';
@@ -19,7 +21,6 @@ import { type Json, NO_CONTENT, type Response } from '../../../model/logical/req
 import type { Subject } from '../../../model/logical/subject.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { BY_ACCESSOR, BY_SECRET_ID, destroying } from './destroy.ts';
-import { parseMetadata } from './metadata.ts';
 import { checkDuration, checkRanges, checkWithin } from './options.ts';
 import { checkCredential, getRole, keyedHash, noSuchRole, type Role } from './role.ts';
 import {
@@ -203,4 +204,53 @@ function shown(secretId: SecretId): Json {
     secret_id_ttl: seconds(secretId.ttlMs),
     token_bound_cidrs: secretId.tokenBoundCidrs,
   };
+}
+
+/**
+ * Parses a JSON object of strings, or `name=value,name=value`, either optionally in base64. Throws Refusal 400 with Vault's
+ * message for anything else.
+ */
+export function parseMetadata(given: string): Readonly<Record<string, string>> {
+  const trimmed = given.trim();
+  if (trimmed === '') return {};
+  const input = tryText(fromBase64Lines(trimmed)) ?? trimmed;
+  // The limit on a body's values holds for those in a string too.
+  if (input.split(',', JSON_KEYS_MAX + 1).length > JSON_KEYS_MAX)
+    throw unparsable(`it has more than ${JSON_KEYS_MAX} commas`);
+  const metadata = input.startsWith('{') ? objectOf(input) : pairsOf(input);
+  for (const [name, value] of Object.entries(metadata)) {
+    if (name !== '' && value === '') throw unparsable(`invalid value for key "${name}"`);
+  }
+  return metadata;
+}
+
+function unparsable(why: string): Error {
+  return badRequest(`failed to parse metadata: failed to parse the input: ${why}`);
+}
+
+function objectOf(input: string): Readonly<Record<string, string>> {
+  const parsed = tryParseJson(input);
+  if (parsed === undefined) throw unparsable('invalid JSON object');
+  const entries = Object.entries(parsed as object).map(([name, value]) => [name, value ?? '']);
+  if (entries.some(([, value]) => typeof value !== 'string')) {
+    throw unparsable('the values of the JSON object must be strings');
+  }
+  return Object.fromEntries(entries);
+}
+
+function pairsOf(input: string): Readonly<Record<string, string>> {
+  const pairs = input
+    .split(',')
+    .map((pair) => pair.trim())
+    .filter((pair) => pair !== '')
+    .map((pair) => {
+      const at = pair.indexOf('=');
+      if (at < 0) throw unparsable('invalid <key,value> format');
+      const [name, value] = [pair.slice(0, at).trim(), pair.slice(at + 1).trim()];
+      if (name === '' || value === '') {
+        throw unparsable(`invalid <key,value> pair: key: "${name}" value: "${value}"`);
+      }
+      return [name, value];
+    });
+  return Object.fromEntries(pairs);
 }

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { pem } from '@holdfast/api/pem';
 import { arnOf, assertRefused, awsWorld, DOCUMENT, INSTANCE_ID } from '../../../testing/backends/aws-auth.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
-import { DSA_KEYS, RSA_KEYS } from './published-keys.ts';
+import { DSA_KEYS, RSA_KEYS } from './identity-document.ts';
 import { DocumentSigner } from './testing/signer.ts';
 
 const [RSA, DSA, STRANGER] = [

@@ -1,15 +1,41 @@
 /** Logins of the members of a GitHub organization. */
-
 import type { Backend } from '../../../model/logical/backend.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { ifPresent, NARROWS, onlyRow, type Restrictions } from '../../../model/logical/lost-writes.ts';
 import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { TEAMS, USERS } from './mappings.ts';
+import { roleOnlyNarrows, roleOnlyWidens } from '../../../model/policy/widening.ts';
+import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
+import { CONFIG, configRoute } from './config.ts';
+import { loginRoute } from './login.ts';
+import { type Mapping, mappingRoutes, policiesIn, TEAMS, USERS } from './mappings.ts';
 import { githubRenewal, githubRenewalCheck } from './renewal.ts';
-import { githubRoutes } from './routes.ts';
-import { githubKeys } from './storage-keys.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:map\/|config$)/ };
+
+export const githubRoutes: readonly Route[] = [configRoute, ...mappingRoutes, loginRoute];
+
+/**
+ * Reports the lost write as a restriction, which is a write that took access away, unless the lost mapping only grants more than
+ * this cluster's. A new mapping can restrict too: its users can log
+ * in without it, and its policy may deny.
+ */
+const restrictions: Restrictions = async (at, rows) => {
+  const { tx, view } = at;
+  const [key, lost] = onlyRow(rows);
+  const before = { policies: policiesIn(await getJson<Mapping>(view, key)) };
+  const after = { policies: policiesIn(lost && parseJsonEntry<Mapping>(lost)) };
+  if (await roleOnlyWidens(tx, before, after)) return [];
+  return [(await roleOnlyNarrows(at, before, after)) ? NARROWS : {}];
+};
+
+const githubKeys: KeyTable = keyTable([
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent },
+  { keys: TEAMS, class: 'grant', kind: 'team mapping', path: TEAMS, restrictions },
+  { keys: USERS, class: 'grant', kind: 'user mapping', path: USERS, restrictions },
+]);
 
 export const githubBackend: Backend = {
   name: 'github',

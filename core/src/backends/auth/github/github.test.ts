@@ -12,7 +12,7 @@ import { type RequestOptions, systemNode } from '../../../requests/system/testin
 import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { tokenRoutes } from '../token/routes.ts';
-import { githubRoutes } from './routes.ts';
+import { githubRoutes } from './backend.ts';
 import { ACME, ANNS_TOKEN, RIVAL, reply, testGitHub } from './testing/github.ts';
 
 const URL = 'https://github.test/api/v3';

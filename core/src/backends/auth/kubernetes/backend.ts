@@ -1,19 +1,38 @@
 /** Logins of service accounts of Kubernetes. */
-
 import type { Backend } from '../../../model/logical/backend.ts';
+import type { Route } from '../../../model/logical/context.ts';
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import { ifPresent } from '../../../model/logical/lost-writes.ts';
 import { recoverableDocuments } from '../../../model/logical/recovery.ts';
-import { REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
+import { keepingReplaced, REPLACEMENTS_UNKNOWN } from '../../../model/logical/replaced-credentials.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
+import { CONFIG, type Config, configRoute } from './config.ts';
+import { loginRoute } from './login.ts';
 import { getRole, ROLES } from './role.ts';
-import { kubernetesRoutes } from './routes.ts';
-import { kubernetesKeys } from './storage-keys.ts';
+import { roleRoute, rolesRoute } from './roles.ts';
 
 const timesByRole = renewalByRole(getRole);
 
 const SERVING: Serving = { inSnapshots: /^(?:role|config$)/ };
+
+export const kubernetesRoutes: readonly Route[] = [configRoute, rolesRoute, roleRoute, loginRoute];
+
+const recoverConfig = keepingReplaced<Config>({
+  credentials: ['reviewerJwt', 'caCert', 'pemKeys'],
+  relatedFields: ['host', 'issuer', 'disableIssuerValidation', 'disableLocal'],
+});
+
+/**
+ * The key table of a Kubernetes auth method: how each storage key is replicated, put back and recovered. When a snapshot is
+ * recovered, `credentials` that were replaced after it keep their latest values, together with their `relatedFields`.
+ */
+const kubernetesKeys: KeyTable = keyTable([
+  { keys: CONFIG, class: 'setting', path: 'config', restrictions: ifPresent, recover: recoverConfig },
+  { keys: ROLES, class: 'grant', path: 'role/' },
+]);
 
 export const kubernetesBackend: Backend = {
   name: 'kubernetes',

@@ -11,7 +11,7 @@ import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { signer } from '../jose/testing/issuer.ts';
 import { tokenRoutes } from '../token/routes.ts';
-import { kubernetesRoutes } from './routes.ts';
+import { kubernetesRoutes } from './backend.ts';
 import { REVIEWER, testApiServer } from './testing/api-server.ts';
 
 const ROLE = {

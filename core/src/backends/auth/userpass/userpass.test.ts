@@ -3,9 +3,7 @@ import { test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
 import { handlerFixture } from '../../../requests/kernel/testing/call.ts';
 import { loginRoute } from './login.ts';
-import { passwordRoute } from './password.ts';
-import { policiesRoute } from './policies.ts';
-import { userRoute, usersRoute } from './users.ts';
+import { passwordRoute, policiesRoute, userRoute, usersRoute } from './users.ts';
 
 const refused = (status: number, message: string | RegExp) => (error: unknown) =>
   error instanceof Refusal &&

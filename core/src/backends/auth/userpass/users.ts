@@ -1,10 +1,16 @@
 /** auth/<mount>/users and auth/<mount>/users/{username}. */
-import { userpassUser, userpassUsers } from '@holdfast/api/endpoints/userpass';
+import {
+  userpassPassword,
+  userpassPolicies,
+  userpassUser,
+  userpassUsers,
+} from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { oldNamesAfter, shownOldNames } from '../old-token-fields.ts';
 import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
 import {
@@ -16,6 +22,7 @@ import {
   passwordSetResponse,
   putUser,
   USERS,
+  type User,
   userName,
 } from './user.ts';
 
@@ -67,3 +74,47 @@ async function remove({ view, fields }: Call): Promise<Response> {
   view.delete(USERS + userName(fields.username));
   return NO_CONTENT;
 }
+
+async function userOf(view: ReadTx, username: string): Promise<User> {
+  const user = await getUser(view, userName(username));
+  if (user === undefined) throw badRequest('username does not exist');
+  return user;
+}
+
+/** auth/<mount>/users/{username}/password. */
+export const passwordRoute = route(userpassPassword, {
+  update: withExternalCall({
+    async prepare({ view, fields }) {
+      const given = givenPassword(fields);
+      if (given === undefined) throw badRequest('missing password');
+      await userOf(view, fields.username);
+      return given;
+    },
+    call: hashOf,
+    async handle({ view, fields, env }, passwordHash) {
+      const user = await userOf(view, fields.username);
+      putUser(view, userName(fields.username), {
+        ...user,
+        ...(passwordHash && { passwordHash, passwordTime: env.clock.now() }),
+      });
+      return passwordSetResponse(fields.password);
+    },
+  }),
+});
+
+/** auth/<mount>/users/{username}/policies. */
+export const policiesRoute = route(userpassPolicies, {
+  update: async ({ view, fields }) => {
+    const name = userName(fields.username);
+    const user = await getUser(view, name);
+    if (user === undefined) throw badRequest('username does not exist');
+    const policies = fields.token_policies ?? fields.policies ?? user.token.policies;
+    const others = user.legacy.filter((field) => field !== 'policies');
+    const old =
+      fields.policies !== undefined ||
+      (fields.token_policies === undefined && user.legacy.includes('policies'));
+    const legacy = old ? (['policies', ...others] as const) : others;
+    putUser(view, name, { ...user, token: { ...user.token, policies }, legacy });
+    return NO_CONTENT;
+  },
+});

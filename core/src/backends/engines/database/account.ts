@@ -3,9 +3,10 @@
  * mount's secret seed, and is called its successor. So a cluster that missed rotations finds the current password by trying
  * ("guessing") the successors of its stored one.
  */
-
 import { DatabaseFailure, failedAs } from '../../../base/databases.ts';
+import type { Slot } from '../../../base/memory.ts';
 import { type ExternalContext, writesMount } from '../../../model/logical/external-call.ts';
+import type { MountInstance } from '../../../model/logical/instance.ts';
 import { generatePassword } from '../../../model/policy/password-policy.ts';
 import type { Task } from '../../accounts/agenda.ts';
 import { exclusively } from '../../accounts/locks.ts';
@@ -21,7 +22,6 @@ import {
 import { AFTERMATH_MS, currentEpoch } from '../../accounts/seed.ts';
 import type { Connection } from './connection.ts';
 import { getLocalCopy, getSeedOfUsers } from './kept.ts';
-import { memoryOf } from './memory.ts';
 import { isPrivateKey, newPrivateKey } from './rsa-key.ts';
 import { inSession, logIn, type SessionOptions } from './session.ts';
 import type { Work } from './users.ts';
@@ -244,4 +244,20 @@ function guessesFor(external: ExternalContext, stored: Password): number {
   return isSoonAfterFailover || stored.epoch !== currentEpoch(external)
     ? GUESSES_AFTER_FAILOVER_MAX
     : GUESSES_MAX;
+}
+
+type Memory = {
+  /** For each account whose stored password was rejected, and whose current one could not be found: when to search for it again. */
+  readonly nextGuesses: Map<string, number>;
+  /** On a performance secondary, by account: the password that the database has in place of the stored one. */
+  readonly successors: Map<string, { readonly stored: string; readonly password: string }>;
+};
+
+const MEMORY: Slot<Memory> = {
+  create: () => ({ nextGuesses: new Map(), successors: new Map() }),
+};
+
+/** The in-memory state of a database mount. It is lost whenever the node changes its role, for example from active to standby. */
+function memoryOf(instance: MountInstance): Memory {
+  return instance.memory(MEMORY);
 }

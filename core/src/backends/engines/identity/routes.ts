@@ -1,5 +1,4 @@
 /** Every endpoint of the identity store. */
-
 import type { Route } from '../../../model/logical/context.ts';
 import {
   entityBatchDeleteRoute,
@@ -14,9 +13,36 @@ import { entityMergeRoute } from './entity-merge.ts';
 import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
 import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
-import { mfaRoutes } from './mfa/routes.ts';
+import { mfaEnforcementRoute, mfaEnforcementsRoute } from './mfa/enforcement.ts';
+import { enrollmentRoutes } from './mfa/enrollment.ts';
+import { methodRoutes } from './mfa/method.ts';
+import { oidcConfigRoute } from './oidc/config.ts';
+import { oidcIntrospectRoute } from './oidc/introspect.ts';
+import { oidcKeyRotateRoute, oidcKeyRoute, oidcKeysRoute } from './oidc/key.ts';
 import { providerRoutes } from './oidc/provider/routes.ts';
-import { oidcRoutes } from './oidc/routes.ts';
+import { oidcRoleRoute, oidcRolesRoute } from './oidc/role.ts';
+import { oidcTokenRoute } from './oidc/token.ts';
+import { oidcConfigurationRoute, oidcPublicKeysRoute } from './oidc/well-known.ts';
+
+const mfaRoutes: readonly Route[] = [
+  mfaEnforcementRoute,
+  mfaEnforcementsRoute,
+  ...enrollmentRoutes,
+  ...methodRoutes,
+];
+
+const oidcRoutes: readonly Route[] = [
+  oidcConfigRoute,
+  oidcConfigurationRoute,
+  oidcIntrospectRoute,
+  oidcKeyRotateRoute,
+  oidcKeyRoute,
+  oidcKeysRoute,
+  oidcPublicKeysRoute,
+  oidcRoleRoute,
+  oidcRolesRoute,
+  oidcTokenRoute,
+];
 
 export const identityRoutes: readonly Route[] = [
   entityAliasIdRoute,

@@ -1,16 +1,24 @@
 /** Key-value secrets, in both versions. */
-
 import type { Backend, SecretLocation } from '../../../model/logical/backend.ts';
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import { ALL_PATHS, type Serving, served } from '../../../model/logical/serving.ts';
-import type { MountEntry } from '../../../model/mounts/mount.ts';
-import { mountRequestPath } from '../../../model/mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { kvV1Routes } from '../kv-v1/routes.ts';
-import { kvV2Routes } from '../kv-v2/routes.ts';
+import { V1_PREFIX } from '../kv-v1/secret.ts';
+import { kvV2Routes } from '../kv-v2/backend.ts';
+import { METADATA } from '../kv-v2/secrets.ts';
 import { kvEvents } from './events.ts';
+import { kvPutBack } from './put-back.ts';
 import { kvRecovery } from './recovery.ts';
-import { kvKeys } from './storage-keys.ts';
 
 const SERVING: Serving = { inSnapshots: ALL_PATHS, onWorkers: ALL_PATHS, usesNoThreads: true };
+
+const kvKeys: KeyTable = keyTable([
+  { keys: 'config', class: 'setting', path: 'config' },
+  { keys: V1_PREFIX, class: 'data', putBack: [kvPutBack] },
+  { keys: METADATA, class: 'data', putBack: [kvPutBack] },
+  { keys: 'versions/', class: 'data', putBack: [kvPutBack] },
+]);
 
 export const kvBackend: Backend = {
   name: 'kv',

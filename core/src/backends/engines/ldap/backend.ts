@@ -3,28 +3,35 @@
  * The background job rotates the bind password (`root`), static roles and library accounts (`lending`), and searches for dynamic
  * users whose leases a failover lost.
  */
-
 import type { Backend } from '../../../model/logical/backend.ts';
+import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
+import type { EventSource } from '../../../model/logical/mount-events.ts';
+import { asLastStored } from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { LDAP_EVENTS } from '../../accounts/events.ts';
+import { isRotation } from '../../accounts/password.ts';
+import { dynamicUserRows, staticRoleRows } from '../../accounts/storage-keys.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
 import { rootDuty } from '../../directory/rotation.ts';
+import { connectionRows } from '../../directory/storage-keys.ts';
 import { configRoutes } from './config.ts';
 import { credsRoute } from './dynamic/creds.ts';
-import { refreshKept } from './dynamic/kept.ts';
+import { KEPT, refreshKept } from './dynamic/kept.ts';
 import { searchDuty } from './dynamic/lost-users.ts';
+import { ROLES } from './dynamic/role.ts';
 import { roleRoute } from './dynamic/roles.ts';
 import { deleteUser, roleToRenew, type User } from './dynamic/user.ts';
-import { ldapEvents } from './events.ts';
-import { lendingDuty } from './library/accounts.ts';
+import { ACCOUNTS, type Account, lendingDuty } from './library/accounts.ts';
 import { endLoan, type LoanLease, lendingRoutes, timesOfLoan } from './library/loans.ts';
-import { setRoute } from './library/sets.ts';
-import { ldapRecovery } from './recovery.ts';
+import { SETS, setRoute } from './library/sets.ts';
+import { MANAGED } from './managed.ts';
+import { librarySetPutBack, staticRolePutBack } from './put-back.ts';
+import { ldapRecovery, recoverAccount } from './recovery.ts';
 import { staticCredRoutes } from './static/creds.ts';
-import { staticDuty } from './static/role.ts';
+import { STATIC_ROLES, staticDuty } from './static/role.ts';
 import { staticRoleRoute } from './static/roles.ts';
-import { ldapKeys } from './storage-keys.ts';
 
 /** Casts the `internal` data of a lease, which describes either a dynamic user or a checked-out library account. */
 function leaseDataOf(internal: Json): User | LoanLease {
@@ -32,6 +39,52 @@ function leaseDataOf(internal: Json): User | LoanLease {
 }
 
 const SERVING: Serving = { inSnapshots: /^(?:(?:static-)?role|config$|library\/[^/]+$)/ };
+
+const { types, event } = LDAP_EVENTS;
+const ENTRY = /^(static-role|library-account|password\/root|password\/static)\/(.+)$/s;
+
+/** The events that the LDAP secrets engine publishes. They are derived from committed writes to its storage entries. */
+const ldapEvents: EventSource = {
+  types,
+  eventsOf(write) {
+    const [, kind, name = ''] = ENTRY.exec(write.key) ?? [];
+    if (kind === 'static-role') return [event(`static-role-${write.change}`, name)];
+    if (kind === undefined || write.change === 'delete') return [];
+    if (kind === 'library-account') {
+      const account = write.document<Account>();
+      const set = name.slice(0, name.lastIndexOf('/'));
+      const details = { name: set, service_account_name: account.name };
+      return account.kind === 'ready' ? [event('check-in', set, details)] : [];
+    }
+    if (!isRotation(write.document())) return [];
+    return [kind === 'password/root' ? event('root-rotate') : event('rotate', name)];
+  },
+  secretsOf: () => ({
+    folder: 'static-cred/',
+    areas: ['password/static/'],
+    eventOf: async (name) => event('rotate', name),
+  }),
+};
+
+const ldapKeys: KeyTable = keyTable([
+  ...connectionRows('rotate-root'),
+  { keys: ROLES, class: 'grant', path: 'role/', withMount: true },
+  ...staticRoleRows(STATIC_ROLES, staticRolePutBack),
+  { keys: SETS, class: 'grant', putBack: [librarySetPutBack] },
+  {
+    keys: ACCOUNTS,
+    class: 'credential',
+    restore: 'omit',
+    kind: 'check-out',
+    path: 'library',
+    staysLost:
+      'A promotion rotates the passwords of all available accounts: their borrowers check out again.',
+    recover: recoverAccount,
+  },
+  { keys: MANAGED, class: 'index', path: 'config' },
+  ...dynamicUserRows('config', KEPT),
+  { keys: 'left-user/', class: 'index', path: 'creds', isLocal: true, recover: asLastStored },
+]);
 
 export const ldapBackend: Backend = {
   name: 'ldap',

@@ -3,17 +3,20 @@
  * seal, and returns an encrypted grant with which the new node starts its member. A lone node, which runs without etcd, first
  * converts itself to a cluster. Nothing is changed or stored before the proof.
  */
-
 import { messageOf } from '@holdfast/api/values';
 import { type Bytes, wipe } from '../../../base/bytes.ts';
-import type { Env } from '../../../base/env.ts';
+import type { Env, Signal } from '../../../base/env.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
+import { createScope } from '../../../base/scope.ts';
 import type { RaftCandidate } from '../../../model/ha/raft.ts';
 import type { JoinAnswer, JoinChallenge } from '../../../model/ha/raft-lifecycle.ts';
 import { tooOldText } from '../../../replication/link/program.ts';
 import { unsupported } from '../../../storage/ledger/features.ts';
+import { RootKeyOpener } from '../../../storage/seal/root-key-opener.ts';
+import type { SealDeps } from '../../../storage/seal/seal.ts';
+import { unwrapRootKey, type VerifyRootKey, wrapVerified } from '../../../storage/seal/seal-calls.ts';
 import { readSealEntries, type SealEntries } from '../../../storage/seal/seal-entries.ts';
-import { encodeCopies } from '../../../storage/seal/wrapped-root-key.ts';
+import { encodeCopies, type WrappedCopy } from '../../../storage/seal/wrapped-root-key.ts';
 import { compareVersions, OLDEST_PEER } from '../../autopilot/upgrade.ts';
 import type { RaftHost } from '../host.ts';
 import type { Lifecycle } from '../lifecycle.ts';
@@ -21,7 +24,6 @@ import type { LocalVaultDeps } from '../local-vault.ts';
 import { describeSelf, type RaftSettings } from '../self.ts';
 import { Challenges } from './challenges.ts';
 import { encrypt, grantKey } from './join-protocol.ts';
-import { WrappedSecret } from './wrapped-secret.ts';
 
 export type AdmissionDeps = {
   readonly env: Env;
@@ -35,6 +37,59 @@ export type AdmissionDeps = {
 const CONVERSION_WAIT_MS_MAX = 8000;
 /** Minimum pause before a failed conversion is repeated, ms. Each conversion may pause requests. */
 const CONVERSION_RETRY_MS = 15_000;
+
+type WrappedSecretDeps = {
+  readonly env: Env;
+  readonly vault: SealDeps;
+  readonly verify: VerifyRootKey;
+  readonly signal: Signal;
+  secret(secretId: string): Bytes;
+};
+
+/** How long a challenge waits for a slow seal, ms. A joining node waits 7 s for its challenge. */
+const WRAP_WAIT_MS_MAX = 4000;
+
+/**
+ * Wraps the secret of a Raft join challenge with the cluster's auto seals. The joining node proves its access to a seal by
+ * unwrapping it. Anybody may ask for a challenge, so each secret is wrapped only once, even if that fails.
+ */
+class WrappedSecret {
+  readonly #deps: WrappedSecretDeps;
+  readonly #opener: RootKeyOpener;
+  #last: { readonly secretId: string; readonly copies: Promise<readonly WrappedCopy[]> } | undefined;
+
+  constructor(deps: WrappedSecretDeps) {
+    this.#deps = deps;
+    this.#opener = new RootKeyOpener(deps.env, deps.vault.seals, deps.vault.sealMemory);
+  }
+
+  /** Returns the wrapped secret: one copy from each seal that has worked so far. */
+  copies(secretId: string, entries: SealEntries): Promise<readonly WrappedCopy[]> {
+    if (this.#last?.secretId !== secretId) this.#last = { secretId, copies: this.#wrap(secretId, entries) };
+    return this.#last.copies;
+  }
+
+  /** A seal that responds late still adds its copy to the result, for later challenges. */
+  async #wrap(secretId: string, entries: SealEntries): Promise<readonly WrappedCopy[]> {
+    const { env, verify, signal } = this.#deps;
+    const { slots } = this.#opener.plan(entries);
+    const secret = this.#deps.secret(secretId);
+    const copies: WrappedCopy[] = [];
+    // The regular checks of the seals report their failures.
+    const ended = Promise.allSettled(
+      slots.map(async (slot) => {
+        if (slot.copy === undefined) return;
+        // This node may still be configured with a seal that the cluster has left.
+        wipe(await unwrapRootKey(env, slot, slot.copy, verify, signal));
+        copies.push(await wrapVerified(env, slot.wrapper, secret, signal));
+      }),
+    ).then(() => wipe(secret));
+    const wait = createScope(signal);
+    await Promise.race([ended, env.timers.sleep(WRAP_WAIT_MS_MAX, wait.signal).catch(() => undefined)]);
+    await wait.end();
+    return copies;
+  }
+}
 
 export class JoinAdmission {
   readonly #deps: AdmissionDeps;

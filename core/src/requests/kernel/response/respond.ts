@@ -1,12 +1,13 @@
 /** Turns the final state of a request (`Pass`), or a failure, into the HTTP response. */
 
+import { formatWarnings, WARNINGS_HEADER } from '@holdfast/api/warnings-header';
 import { assert } from '../../../base/assert.ts';
 import { EMPTY, utf8 } from '../../../base/bytes.ts';
 import { jsonBytes } from '../../../base/json-text.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { NotActive, NotServing, Refusal, RefusalWithHeaders } from '../../../base/refusal.ts';
 import { OverShare } from '../../../base/shares.ts';
-import type { Request } from '../../../model/logical/request.ts';
+import type { Request, Response } from '../../../model/logical/request.ts';
 import { DamagedData } from '../../../storage/engine/engine.ts';
 import type { HttpResult } from '../answer.ts';
 import { redactedFields } from '../authorization/status-reader.ts';
@@ -15,7 +16,6 @@ import { DURABILITY_HEADER } from '../durability/await-secondaries.ts';
 import { forwardedResponseBody } from '../forwarding/from-secondary.ts';
 import type { Pass } from '../matrix/pass.ts';
 import { ForSuccessor } from '../routing/admission.ts';
-import { withHeaderWarnings } from './header-warnings.ts';
 
 const JSON_HEADERS: Readonly<Record<string, string>> = { 'content-type': 'application/json' };
 const RETRY_HEADERS: Readonly<Record<string, string>> = { ...JSON_HEADERS, 'retry-after': '1' };
@@ -102,4 +102,21 @@ async function redacted({ core, request }: Pass, bare: object): Promise<object> 
 /** Encodes a JSON body, with the trailing newline of Go's encoder. */
 export function jsonBody(document: unknown): Uint8Array {
   return utf8(`${JSON.stringify(document)}\n`);
+}
+
+/**
+ * A response without a body carries its handler's warnings in a header. Few clients show that, so they are logged too. Returns the
+ * request's response, with the warnings of a 204 moved to a header. Call it once, after the commit.
+ */
+function withHeaderWarnings({ core, request, response }: Pass): Response | undefined {
+  if (response?.status !== 204 || !response.warnings?.length) return response;
+  const { warnings, ...rest } = response;
+  for (const warning of warnings) {
+    core.env.log.named('core').write('warn', 'request succeeded with a warning', {
+      request_id: request.id,
+      path: request.path,
+      warning,
+    });
+  }
+  return { ...rest, headers: { ...rest.headers, [WARNINGS_HEADER]: formatWarnings(warnings) } };
 }

@@ -4,13 +4,12 @@
  * "a,b" a list, [] an empty object (as PHP writes it), null within a value nothing. Beyond Vault, an object may come
  * as its JSON text, which is all that `key=value` on a command line can say.
  */
-
 import type { Endpoint, Field, FieldType, OperationName } from '@holdfast/api';
 import { suggestion } from '@holdfast/api/suggest';
 import { pastedText } from '@holdfast/api/text';
-import { unsupportedAt } from '@holdfast/api/unsupported-fields';
+import { isSetIn, unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { isObject, parseBool } from '@holdfast/api/values';
-import { utf8 } from '../../../base/bytes.ts';
+import { fromBase64, text, utf8 } from '../../../base/bytes.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import {
   ENTITY_ID_FIELDS,
@@ -25,9 +24,6 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { isReset, resetValue } from '../../../model/logical/patch.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { batchWarnings } from './batch-warnings.ts';
-import { refuseMistaken } from './mistaken.ts';
-import { holdsPrivateKey } from './private-key.ts';
 import { refuseUnsupportedFields } from './unsupported.ts';
 
 export type Validated = {
@@ -299,4 +295,106 @@ export function validateFields(
     }
   }
   return { fields, given, warnings, isMisspelt: typos.length > 0 };
+}
+
+/** Only this many items are examined: the items of a batch are alike, and a large batch must not delay other requests. */
+const ITEMS_EXAMINED_MAX = 1000;
+
+/**
+ * Warns of fields that a batch request ignores. Each field applies either in the items or at the top level. Vault ignores it in the
+ * other position, and so does this server: honoring a `context` there would break the decryption of existing ciphertext. Names the
+ * fields that are ignored because of the batch in the field `name`. Throws Refusal 400 if an item would use another key version
+ * than it names.
+ */
+function batchWarnings({ fields }: Endpoint, name: string, body: Json): readonly string[] {
+  const [ofItems = [], batch] = [fields[name]?.batch, body[name]];
+  const items = Array.isArray(batch) ? batch.slice(0, ITEMS_EXAMINED_MAX).filter(isObject) : [];
+  // A `key_version` at the top level is the default of each item.
+  const ignoredAtTopLevel = ofItems.filter(
+    (field) =>
+      field !== 'key_version' &&
+      isSetIn({}, body[field]) &&
+      items.some((item) => item[field] !== body[field]),
+  );
+  const ignoredInItems = Object.keys(fields).filter(
+    (field) => !ofItems.includes(field) && items.some((item) => item[field] && item[field] !== body[field]),
+  );
+  // Only an item is refused: hvac sends it beside the batch too.
+  if (Object.hasOwn(fields, 'key_version') && !ofItems.includes('key_version') && Array.isArray(batch))
+    if (
+      batch.some(
+        (item) => isObject(item) && item['key_version'] && item['key_version'] !== body['key_version'],
+      )
+    )
+      throw badRequest(`"key_version" counts only beside ${name}: move it there`);
+  const warning = (ignored: readonly string[], where: string) => {
+    return ignored.length === 0
+      ? []
+      : [`Endpoint ignored these parameters, which count only ${where} ${name}: [${ignored.join(' ')}]`];
+  };
+  return [...warning(ignoredAtTopLevel, 'in each item of'), ...warning(ignoredInItems, 'beside')];
+}
+
+/**
+ * Refuses a restriction that is sent under the name that it has at another endpoint. Throws Refusal 400 if the unknown parameter
+ * `name` stands for a restriction that the request does not set.
+ */
+function refuseMistaken({ backend, path, fields }: Endpoint, name: string, body: Json): void {
+  // Terraform sends `cas` here in every write, but always beside `options`.
+  if (backend === 'kv-v2' && path.startsWith('data/') && name === 'cas') {
+    if (body['cas'] !== null && body['options'] === undefined)
+      throw badRequest(typoText(name, 'options.cas'));
+    return;
+  }
+  if (backend === 'token' && path.startsWith('create') && /^(token_)?bound_cidrs$/.test(name)) {
+    if (isSetIn({}, body[name]))
+      throw badRequest(
+        `unknown parameter "${name}": only a token role binds a token to addresses, with "token_bound_cidrs"`,
+      );
+    return;
+  }
+  const meant = meantName(backend, path, name);
+  if (meant === undefined || !Object.hasOwn(fields, meant)) return;
+  if (isSetIn({}, body[name]) && !isSetIn({}, body[meant])) throw badRequest(typoText(name, meant));
+}
+
+function meantName(backend: string, path: string, name: string): string | undefined {
+  if (backend === 'token' && path.startsWith('create')) {
+    // `policy` is the name of the CLI's flag. Without `policies`, the token gets those of its parent.
+    if (name === 'policy') return 'policies';
+    if (name === 'max_ttl' || name === 'token_max_ttl') return 'explicit_max_ttl';
+    return /^token_(policies|ttl|explicit_max_ttl|num_uses|no_default_policy|period)$/.exec(name)?.[1];
+  }
+  if (backend === 'approle' && ['ttl', 'max_ttl', 'num_uses'].includes(name)) return `token_${name}`;
+  if (backend !== 'sys' || !path.endsWith('/tune')) return undefined;
+  if (name === 'max_ttl') return 'max_lease_ttl';
+  return name === 'ttl' || name === 'default_ttl' ? 'default_lease_ttl' : undefined;
+}
+
+const PRIVATE = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY( BLOCK)?-----/;
+
+/** The start of base64-encoded PEM text. */
+const BASE64_PEM_PREFIX = 'LS0tLS1';
+
+/** Maximum number of characters that are decoded: more would delay other requests. */
+const DECODED_LENGTH_MAX: number = 1024 * 1024;
+
+/**
+ * Detects a private key in a field that is meant to be public. It would be stored, and shown to anyone who reads the configuration.
+ * Whether a string in `value`, at any depth, contains a private key in PEM or base64-encoded PEM.
+ */
+function holdsPrivateKey(value: unknown): boolean {
+  if (typeof value === 'string') return PRIVATE.test(value) || PRIVATE.test(decodeBase64Pem(value.trim()));
+  return typeof value === 'object' && value !== null && Object.values(value).some(holdsPrivateKey);
+}
+
+function decodeBase64Pem(encoded: string): string {
+  if (!encoded.startsWith(BASE64_PEM_PREFIX)) return '';
+  const bytes = fromBase64(encoded.replaceAll(/\s/g, '').slice(0, DECODED_LENGTH_MAX));
+  try {
+    return bytes === undefined ? '' : text(bytes);
+  } catch {
+    // The decoder reports invalid text only by throwing.
+    return '';
+  }
 }

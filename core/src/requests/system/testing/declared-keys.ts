@@ -1,6 +1,6 @@
 /** Fails a test whose server writes a storage key that no key table declares. */
 
-import { tokenKeys } from '../../../backends/auth/token/storage-keys.ts';
+import { tokenKeys } from '../../../backends/auth/token/backend.ts';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { identityKeys } from '../../../backends/engines/identity/storage-keys.ts';
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenRoutes } from '../../../backends/auth/token/routes.ts';
-import { cubbyholeRoutes } from '../../../backends/engines/cubbyhole/routes.ts';
+import { cubbyholeRoutes } from '../../../backends/engines/cubbyhole/backend.ts';
 import { parseJwt } from '../../../model/wrapping/jwt.ts';
 import { systemNode } from '../testing/system-node.ts';
 

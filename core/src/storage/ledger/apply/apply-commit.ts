@@ -5,7 +5,7 @@
  * expected one.
  *
  *   who                  caller                     rows        another Merkle root
- *   Raft member          cluster/replica/apply.ts   to store    marks its store as damaged, and takes a copy
+ *   Raft member          replica/follower.ts        to store    marks its store as damaged, and takes a copy
  *   DR secondary, inbox  from-primary.ts            to store    runs a Merkle sync
  *   restore, repair      from-primary.ts            to store    fails at its end, where it learns the Merkle root
  *   standby node         from-shared-storage.ts     stored      loads the Merkle index again

@@ -4,10 +4,9 @@
  */
 import { type Bytes, EMPTY } from '../../../base/bytes.ts';
 import { Mutex } from '../../../base/mutex.ts';
-import { type Entry, type Key, type Range, rangeAfter, type Write } from '../../engine/engine.ts';
-import { compareKeys } from '../../engine/key-order.ts';
+import { type Entry, isWithin, type Key, type Range, rangeAfter, type Write } from '../../engine/engine.ts';
+import { compareKeys, lowerBound } from '../../engine/key-order.ts';
 import type { Table } from '../../engine/volume.ts';
-import { BufferedRows } from './buffered-rows.ts';
 
 const BATCH_ROWS = 256;
 const BATCH_BYTES: number = 512 * 1024;
@@ -15,6 +14,34 @@ const WRITE_ROWS_MAX = 4096;
 const WRITE_BYTES_MAX: number = 4 * 1024 * 1024;
 
 type Rows = Map<Key, Bytes | undefined>;
+
+/** One range read sorts this many new keys in, and checks the remaining ones individually. */
+const STEP_KEYS = 64;
+
+/**
+ * Rows that are not yet written to their table; undefined is a deletion. Only range reads sort the keys, so writes alone pay
+ * nothing for it.
+ */
+class BufferedRows extends Map<Key, Bytes | undefined> {
+  readonly #sorted: Key[] = [];
+  readonly #unsorted: Key[] = [];
+
+  override set(key: Key, value: Bytes | undefined): this {
+    const { size } = this;
+    if (super.set(key, value).size > size) this.#unsorted.push(key);
+    return this;
+  }
+
+  /** Returns the keys within `range`, in no particular order. */
+  keysWithin(range: Range): readonly Key[] {
+    const sorted = this.#sorted;
+    for (const key of this.#unsorted.splice(-STEP_KEYS)) sorted.splice(lowerBound(sorted, key), 0, key);
+    const end = range.to === undefined ? sorted.length : lowerBound(sorted, range.to);
+    return sorted
+      .slice(lowerBound(sorted, range.from), end)
+      .concat(this.#unsorted.filter((key) => isWithin(key, range)));
+  }
+}
 
 export class BufferedTable {
   readonly table: Table;

@@ -4,8 +4,8 @@
  * The client that started the login calls it with what the issuer gave the browser. With response mode "form_post", the browser
  * first posts that here, and then signals the page that started the login to make the call.
  */
-
 import { jwtOidcCallback } from '@holdfast/api/endpoints/jwt';
+import { type Bytes, utf8 } from '../../../../base/bytes.ts';
 import { OUTAGE_STATUS, Outage, statusForFailure } from '../../../../base/outage.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { stepMeter } from '../../../../base/step-meter.ts';
@@ -14,8 +14,7 @@ import { type ExternalContext, withExternalCall } from '../../../../model/logica
 import type { Response } from '../../../../model/logical/request.ts';
 import { reasonOf } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
-import type { Client } from '../../token-parameters.ts';
-import { checkBoundCidrs } from '../../token-parameters.ts';
+import { type Client, checkBoundCidrs } from '../../token-parameters.ts';
 import { claimAt } from '../claims.ts';
 import { type Config, getConfig, hasBrowserLogins, issuerOf } from '../config.ts';
 import { type Fetched, lookUp } from '../directory/lookup.ts';
@@ -25,7 +24,6 @@ import { checkUnchanged } from '../login.ts';
 import { getRole, type Role } from '../role.ts';
 import { exchange, userInfo } from './exchange.ts';
 import { verifiedClaims } from './id-token.ts';
-import { errorPage, postedPage } from './pages.ts';
 import { attachPosted, restoreLogin, type StartedLogin, takeLogin } from './started.ts';
 
 type Call = Context<typeof jwtOidcCallback>;
@@ -192,4 +190,44 @@ async function handlePosted({ mount, fields }: Call, isStored: boolean): Promise
     ? postedPage({ path: mount.path.replace(/\/$/, ''), code: POSTED, state: fields.state ?? '' })
     : errorPage('Vault login failed.', NO_STATE);
   return { status: isStored ? 200 : 400, raw: { contentType: 'text/html', bytes: page } };
+}
+
+// The HTML pages for a browser that posts an issuer's response here.
+
+/**
+ * Returns a page that signals the window that started the login to finish it, with the message that Vault's web UIs wait for. A
+ * window that has lost its opener sends it on a channel.
+ */
+function postedPage(message: {
+  readonly path: string;
+  readonly code: string;
+  readonly state: string;
+}): Bytes {
+  const messageJson = scriptText({ source: 'oidc-callback', ...message });
+  const script = `<script>window.opener?.postMessage(${messageJson}, window.origin); new BroadcastChannel('oidc-callback').postMessage(${messageJson});</script>`;
+  return page('Completing the login', 'You may close this window when the other one is logged in.', script);
+}
+
+function errorPage(summary: string, detail: string): Bytes {
+  return page(summary, detail, '');
+}
+
+function page(title: string, detail: string, script: string): Bytes {
+  const [head, body] = [title, detail].map(markupText);
+  return utf8(
+    `<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>${head}</title></head>` +
+      `<body><h1>${head}</h1><p>${body}</p>${script}</body></html>\n`,
+  );
+}
+
+function markupText(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+/** Returns JSON that is safe inside a script element. */
+function scriptText(value: unknown): string {
+  return JSON.stringify(value)
+    .replaceAll('<', '\\u003c')
+    .replaceAll('\u2028', '\\u2028')
+    .replaceAll('\u2029', '\\u2029');
 }

@@ -4,9 +4,8 @@
  * The ID token is signed in the transaction that spends the code, so no token exists for a code that is still valid. Only the
  * holder of a valid code gets that far, and a signature takes about a millisecond on another thread.
  */
-
 import { identityOidcProviderToken } from '@holdfast/api/endpoints/identity-oidc-provider';
-import { toBase64Url, utf8 } from '../../../../../base/bytes.ts';
+import { equalConstantTime, fromBase64, text, toBase64Url, utf8 } from '../../../../../base/bytes.ts';
 import type { Env } from '../../../../../base/env.ts';
 import { seconds } from '../../../../../base/time.ts';
 import { type Context, route } from '../../../../../model/logical/context.ts';
@@ -16,9 +15,8 @@ import { signedToken, standardClaims } from '../signed-token.ts';
 import { createAccessToken } from './access-token.ts';
 import { isAssigned } from './assignment.ts';
 import { authorizedClaims, currentIdentity } from './authorization.ts';
-import { authenticatedClient } from './client-authentication.ts';
 import { type CodeRequest, spendCode } from './codes.ts';
-import { type Client, providers } from './entries.ts';
+import { type Client, clientById, providers } from './entries.ts';
 import {
   invalidRequest,
   NO_PROVIDER,
@@ -116,4 +114,40 @@ function halfHash({ crypto }: Env, { publicKey }: KeyPair, value: string): strin
     utf8(value),
   );
   return toBase64Url(hash.subarray(0, hash.length / 2));
+}
+
+type Credentials = readonly [id: string | undefined, secret: string | undefined];
+
+/**
+ * Authenticates the client at the token endpoint (RFC 6749, 2.3.1). HTTP Basic wins over the body, as in Vault. A public client is
+ * only identified: PKCE proves that the code is its own.
+ */
+async function authenticatedClient({
+  tx,
+  env: { crypto },
+  request,
+  fields,
+}: Context<typeof identityOidcProviderToken>): Promise<Client> {
+  const [id, secret = ''] = parseBasic(request.basicCredentials) ?? [fields.client_id, fields.client_secret];
+  const client = await clientById(tx, required('client_id', id));
+  // Hashes have one length, so the time of the comparison says nothing about the secret.
+  const matches = (own: string) => equalConstantTime(crypto.sha256(utf8(own)), crypto.sha256(utf8(secret)));
+  if (client === undefined || (client.secret !== undefined && !matches(client.secret)))
+    throw new OAuthError('invalid_client', 'client failed to authenticate');
+  return client;
+}
+
+/** Both halves are form-encoded, and some libraries encode even "_". Undefined for a malformed header. */
+function parseBasic(encoded: string | undefined): Credentials | undefined {
+  const bytes = encoded === undefined ? undefined : fromBase64(encoded);
+  if (bytes === undefined) return undefined;
+  try {
+    const pair = text(bytes);
+    const at = pair.indexOf(':');
+    if (at < 0) return undefined;
+    return [decodeURIComponent(pair.slice(0, at)), decodeURIComponent(pair.slice(at + 1))];
+  } catch {
+    // Invalid UTF-8, or a broken escape.
+    return undefined;
+  }
 }
