@@ -462,7 +462,7 @@ test('the flags for rotation bound the log files', async () => {
   assert.equal(readdirSync(join(home.path, 'logs')).length, 3);
 });
 
-test('a new node does not start with a seal that it cannot give, and an initialized one warns', async () => {
+test('a node does not start with a seal that it cannot give', async () => {
   using home = serverHome();
   const port = await freePort();
   const args = ['-config', durable(home, port, '')];
@@ -470,11 +470,4 @@ test('a new node does not start with a seal that it cannot give, and an initiali
   await using refused = new ServerProcess(home.path, args, kms);
   assert.equal(await refused.exited, 1);
   assert.match(refused.output, /seal "awskms": "kms_key_id" is required/);
-  {
-    await using server = new ServerProcess(home.path, args);
-    await server.says(STARTED);
-    await call(port, 'PUT', 'sys/init', { body: { secret_shares: 1, secret_threshold: 1 } });
-  }
-  await using server = new ServerProcess(home.path, args, kms);
-  await server.says(/WARN.*seal "awskms": "kms_key_id" is required/);
 });

@@ -25,13 +25,15 @@ const CALL_MS_MAX = 5000;
 const OTHER_NODE_MS_MAX = 60_000;
 
 /**
- * Checks the configuration for a node without data, and throws if it cannot start, as with an unsupported setting (`unobeyed`).
+ * Checks the configuration for a node without data, and throws if it cannot start, as with a missing secret (`unobeyed`).
  * Returns the sources if the node initializes itself immediately. One with `retry_join` may only join, and then needs none of
  * them.
  */
 export function checkNewNode(config: ServerConfig, env: Env, environment: Environment): Sources | undefined {
   if (config.unobeyed !== undefined)
-    throw new Fault(`a new node does not start with unsupported settings:\n${config.unobeyed.join('\n')}`);
+    throw new Fault(
+      `a new node does not start with settings that it cannot use:\n${config.unobeyed.join('\n')}`,
+    );
   return config.initialize && joinTargetsOf(config).length === 0
     ? sourcesOf(config, env, environment)
     : undefined;

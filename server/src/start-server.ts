@@ -1,8 +1,8 @@
 /**
  * Starts and controls a server: its log, listeners and core, and their reload and shutdown. The "front" is the HTTP layer that
  * all listeners share, and the "edges" are the adapters through which core does I/O. `vault` is core's request handler for this
- * node. `config.written` has a digest of each setting in effect, and `config.unobeyed` lists the settings that are unsupported or
- * invalid.
+ * node. `config.written` has a digest of each setting in effect, and `config.unobeyed` lists the settings that lack a secret
+ * or a file on this host.
  */
 
 import { hostname } from 'node:os';
@@ -358,7 +358,7 @@ export async function startServer(options: {
     applied(RELOADED.seals);
     void vault.core.seal.checkNow();
     for (const mistake of next.unobeyed ?? []) log.write('warn', mistake);
-    // An invalid `service_registration` stanza is parsed as absent, which must not deregister the node.
+    // A `service_registration` stanza without its token is parsed as absent, which must not deregister the node.
     if (next.registration !== undefined || next.unobeyed === undefined) await register(next.registration);
     else if (registration)
       return log.write('warn', 'service registration is unchanged until these are corrected');

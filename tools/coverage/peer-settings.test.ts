@@ -108,7 +108,6 @@ test('a setting that another one leaves without effect is warned about, and a ne
     { tls_client_ca_file: 'ca.pem' },
     { tls_require_and_verify_client_cert: true, tls_disable: true },
     { tls_auto_reload: true, tls_disable: true },
-    { tls_auto_reload: 'sometimes' },
     { tls_auto_reload_interval: '1m' },
     { tls_auto_reload_interval: '1s', tls_auto_reload: true },
     { tls_cipher_suites: 'TLS_AES_256_GCM_SHA384' },
@@ -121,10 +120,10 @@ test('a setting that another one leaves without effect is warned about, and a ne
     { x_forwarded_for_client_cert_decoders: ['PEM'] },
     { x_forwarded_for_client_cert_decoders: ['Apache'], ...PROXY },
     { x_forwarded_for_client_cert_keep_not_forwarded: true },
-    { x_forwarded_for_client_cert_keep_not_forwarded: 'sometimes', ...PROXY },
     { telemetry: { metrics_path: '/metrics' } },
     { telemetry: { metrics_only: true, disallow_metrics: true } },
   ];
+  assert.throws(() => readListener('tcp', { ...TLS, tls_auto_reload: 'sometimes' }), /must be true or false/);
   for (const row of rows) {
     const { warnings, unobeyed } = readListener('tcp', { ...TLS, ...row });
     assert.match(warnings, new RegExp(`^[^\n]*"${Object.keys(row)[0]}"[^\n]*$`));

@@ -1,7 +1,6 @@
 /**
  * Builds the final configuration, where the environment overrides files and files override defaults, and runs the checks that
- * involve several settings. `findings` collects errors and warnings. A "restriction" there is a setting that this server cannot
- * enforce (`unobeyed`): it stops a new node, and only warns on an initialized one.
+ * involve several settings. `findings` collects errors and warnings.
  */
 
 import { resolve } from 'node:path';
@@ -154,7 +153,7 @@ const NEEDLESS_VARIABLES = ['VAULT_LICENSE', 'VAULT_LICENSE_PATH', 'OPTOUT_LICEN
 function checkVariables(environment: Environment, findings: Findings): void {
   for (const name of NEEDLESS_VARIABLES) if (environment[name]) findings.needless(name);
   for (const [name, why] of Object.entries(UNOBEYED_SWITCHES)) {
-    if (parseBool(environment[name] ?? '')) findings.restriction(undefined, `${name} has no effect: ${why}`);
+    if (parseBool(environment[name] ?? '')) findings.generalProblem(`${name} has no effect: ${why}`);
   }
 }
 

@@ -50,10 +50,7 @@ export function folded(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 
-/**
- * Reads the settings of one block. Mistakes and warnings are recorded in `findings`, and are not thrown. There, a `problem` stops
- * the start, and a `restriction` stops a new node but only warns on an initialized one.
- */
+/** Reads the settings of one block. Mistakes and warnings are recorded in `findings`, and are not thrown. */
 export class BlockReader {
   readonly #object: HclObject;
   readonly #where: string;
@@ -84,8 +81,8 @@ export class BlockReader {
   }
 
   /**
-   * Resolves a reference. Earlier versions treated a reference as the secret itself, so an unresolvable one does not stop an
-   * initialized node. For a URL setting it does, because a reference was never a valid URL.
+   * Resolves a reference. Without its secret an initialized node still starts, unless the setting is a URL, for which there is
+   * no substitute.
    */
   resolved(name: string, written: Positioned<string>, kind: 'text' | 'url' = 'text'): Secret {
     const { place } = written;
@@ -101,7 +98,7 @@ export class BlockReader {
       this.findings.problem(place, problem);
       return written;
     }
-    this.findings.restriction(place, problem);
+    this.findings.unavailable(place, problem);
     const file = /^file:\/\/(.+)$/.exec(written.value)?.[1]?.trim();
     if (file) this.#references?.files.add(file);
     return { value: UNRESOLVED, place, file };
@@ -254,7 +251,7 @@ export class BlockReader {
 
   /**
    * Reports a setting that has no effect. If `restricts` says that its value asks for a restriction, which this server would not
-   * enforce, a new node refuses to start. Otherwise it is a warning.
+   * enforce, that stops the start. Otherwise it is a warning.
    */
   unobeyed<T>(
     name: string,
@@ -263,7 +260,7 @@ export class BlockReader {
     why: string,
   ): void {
     if (given === undefined || !restricts(given.value)) this.ignored(name, why);
-    else this.findings.restriction(given.place, `"${name}"${this.#where} has no effect: ${why}`);
+    else this.findings.problem(given.place, `"${name}"${this.#where} has no effect: ${why}`);
   }
 
   /** A setting of Vault that requests something unsupported. It stops the start. */

@@ -53,27 +53,13 @@ export class Findings {
   }
 
   /**
-   * Records a restriction, which here means a setting that this server cannot enforce or use. A new node refuses to start with
-   * it. An initialized one may have run with it before, and only warns.
+   * Records a setting that is valid, but lacks something on this host now, such as the file of a secret. A new node refuses to
+   * start with it. An initialized one only warns, because it may have to serve in a disaster.
    */
-  restriction(place: SourcePosition | undefined, message: string): void {
+  unavailable(place: SourcePosition | undefined, message: string): void {
     const text = place === undefined ? message : `${positionText(place)}: ${message}`;
     this.#warnings.push(text);
     this.#unobeyed.push(text);
-  }
-
-  /**
-   * Runs `read` for settings that earlier versions ignored, so that a mistake in them cannot stop an existing node. The problems
-   * that it finds become restrictions, or mere warnings.
-   */
-  leniently<T>(read: () => T, as: 'restriction' | 'warning' = 'restriction'): T {
-    const before = this.#problems.length;
-    const result = read();
-    for (const { text } of this.#problems.splice(before)) {
-      if (as === 'warning') this.#warnings.push(text);
-      else this.restriction(undefined, text);
-    }
-    return result;
   }
 
   /** Records a setting or variable of Vault Enterprise that is not needed here. All of them share one note. */
@@ -86,7 +72,7 @@ export class Findings {
     return `these settings of Vault Enterprise are not needed and have no effect: ${[...this.#needless].join(', ')}`;
   }
 
-  /** The messages of all restrictions that this server cannot enforce. */
+  /** The messages of all settings that are `unavailable`. */
   get unobeyed(): readonly string[] {
     return this.#unobeyed.map(withInvisibleNamed);
   }

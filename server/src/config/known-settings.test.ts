@@ -469,7 +469,7 @@ test('settings that public configurations often misplace are warned about, as in
   assert.equal(config.warnings.filter((warning) => / has no effect: /.test(warning)).length, 6);
   assert.equal(config.unobeyed, undefined);
   // Meant to keep the cluster port off the other interfaces.
-  assert.equal(withLine('cluster_address = "10.0.0.1:8201"').unobeyed?.length, 1);
+  assert.throws(() => withLine('cluster_address = "10.0.0.1:8201"'), /"cluster_address" has no effect/);
 });
 
 test('an unsupported storage type points to raft and to the import', () => {
@@ -681,11 +681,12 @@ test('max_entry_size lowers the limit, or raises it up to 8 MiB', () => {
 });
 
 test('an unenforceable restriction is distinguished from a setting that restricts nothing', () => {
-  assert.equal(withLine('unsafe_allow_api_audit_creation = false').unobeyed?.length, 1);
+  assert.throws(() => withLine('unsafe_allow_api_audit_creation = false'), /has no effect/);
   assert.equal(withLine('unsafe_allow_api_audit_creation = true').unobeyed, undefined);
-  assert.equal(
-    read(BASE, { VAULT_SEAL_TYPE: 'ocikms', VAULT_DISABLE_PUBLIC_ACME: 'true' }).unobeyed?.length,
-    2,
+  assert.throws(() => read(BASE, { VAULT_SEAL_TYPE: 'ocikms' }), /VAULT_SEAL_TYPE/);
+  assert.throws(
+    () => read(BASE, { VAULT_DISABLE_PUBLIC_ACME: 'true' }),
+    /VAULT_DISABLE_PUBLIC_ACME has no effect/,
   );
   assert.equal(
     read(BASE, { VAULT_SEAL_TYPE: 'shamir', VAULT_DISABLE_PUBLIC_ACME: 'false' }).unobeyed,

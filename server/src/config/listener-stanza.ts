@@ -1,8 +1,4 @@
-/**
- * Parses the `listener` stanzas, which say where clients connect and under which rules. In `findings`, a `problem` stops the
- * start, and `leniently` turns problems into warnings. `reader.unobeyed` reports a setting that this server cannot enforce, which
- * stops only a new node.
- */
+/** Parses the `listener` stanzas, which say where clients connect and under which rules. */
 import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
@@ -306,7 +302,7 @@ function readSwitches(reader: BlockReader, findings: Findings) {
   const role = reader.choice('role', ['default', 'metrics_only', ''])?.value;
   const alone = (telemetry?.bool('metrics_only')?.value ?? false) || role === 'metrics_only';
   if (hidden && alone) telemetry?.ignored('disallow_metrics', 'this listener serves only metrics');
-  const metricsPath = telemetry && findings.leniently(() => readMetricsPath(telemetry, alone), 'warning');
+  const metricsPath = telemetry && readMetricsPath(telemetry, alone);
   telemetry?.finish();
   const profiling = reader.block('profiling');
   profiling?.ignored('unauthenticated_pprof_access', 'there are no Go profiles in this server');
@@ -349,7 +345,7 @@ function readMetricsPath(telemetry: BlockReader, isAlone: boolean): string | und
 function readForwardedFor(reader: BlockReader, findings: Findings): ForwardedForConfig | undefined {
   const addresses = reader.list('x_forwarded_for_authorized_addrs');
   const header = reader.given('x_forwarded_for_client_cert_header');
-  const decoding = findings.leniently(() => readDecoding(reader, header !== undefined), 'warning');
+  const decoding = readDecoding(reader, header !== undefined);
   const hopSkips = reader.int('x_forwarded_for_hop_skips', 0, 64);
   const notPresent = reader.bool('x_forwarded_for_reject_not_present');
   const notAuthorized = reader.bool('x_forwarded_for_reject_not_authorized');

@@ -1,7 +1,6 @@
 /**
  * Checks that depend on the host: whether the files that a configuration names can be used. They run before anything is opened,
- * so that their findings are reported with all other mistakes, each at its position. A finding of the kind `restriction` stops a
- * new node, and only warns on an initialized one.
+ * so that their findings are reported with all other mistakes, each at its position.
  */
 import { closeSync, existsSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +26,7 @@ export function checkMachine(settings: Settings, environment: Environment, findi
     !existsSync(join(POD_FOLDER, 'token'))
   ) {
     const text = `service_registration "kubernetes" needs the token of a service account in ${POD_FOLDER}`;
-    findings.restriction(registration.place, text);
+    findings.unavailable(registration.place, text);
   }
   if (pidFile === undefined || pidFile.value === '') return;
   const reason = whyUnwritable(pidFile.value);

@@ -75,7 +75,7 @@ test('the settings of autopilot and of a non-voter are read', () => {
   assert.equal(raftOf(read('retry_join_as_non_voter = true')).nonVoter, true);
 });
 
-test('a retry_join that cannot work stops a new node', () => {
+test('a retry_join that cannot work stops the start', () => {
   for (const [block, message] of [
     ['', /exactly one of/],
     ['leader_api_addr = "http://a"\nauto_join = "provider=k8s"', /exactly one of/],
@@ -83,11 +83,11 @@ test('a retry_join that cannot work stops a new node', () => {
     ['leader_api_addr = "https://a"\nleader_ca_cert = "/ca.pem"', /for a path use "leader_ca_cert_file"/],
     ['leader_api_addr = "https://a"\nleader_client_cert_file = "/crt"', /and its key/],
   ] as const) {
-    assert.match(read(`retry_join {\n${block}\n}`).unobeyed?.join() ?? '', message);
+    assert.throws(() => read(`retry_join {\n${block}\n}`), message);
   }
 });
 
-test('a mistake in a setting that earlier versions ignored stops only a new node', () => {
+test('a mistake in a setting of the cluster stops the start', () => {
   for (const [line, message] of [
     ['retry_join = "vault-1"', /must be blocks, or a JSON array/],
     ['retry_join { leader_api_adr = "http://a" }', /did you mean "leader_api_addr"/],
@@ -96,7 +96,6 @@ test('a mistake in a setting that earlier versions ignored stops only a new node
     ['retry_join_as_non_voter = "maybe"', /"retry_join_as_non_voter"/],
     ['autopilot_update_interval = "often"', /must be a duration/],
   ] as const) {
-    const { unobeyed = [], warnings } = read(line);
-    for (const texts of [unobeyed, warnings]) assert.match(texts.join(), message);
+    assert.throws(() => read(line), message);
   }
 });

@@ -47,10 +47,6 @@ const IGNORED: Readonly<Record<string, string>> = {
   doNotStoreLatestState: SELF_TUNING,
 };
 
-/**
- * Reads the settings. A mistake in `retry_join` is recorded as a "restriction": it stops a new node, and only warns on an
- * initialized one.
- */
 export function readRaft(reader: BlockReader): RaftSettings {
   for (const [setting, why] of Object.entries(IGNORED)) reader.ignored(setting, why);
   const retryJoin = reader.blocksOrJson('retry_join').flatMap(({ body, place }) => {
@@ -90,12 +86,12 @@ function readTarget(block: BlockReader, place: SourcePosition): JoinTarget | und
       : undefined;
   }
   if (address === undefined || query !== undefined) {
-    findings.restriction(place, '"retry_join" needs exactly one of "leader_api_addr" and "auto_join"');
+    findings.problem(place, '"retry_join" needs exactly one of "leader_api_addr" and "auto_join"');
     return undefined;
   }
   const origin = leaderOrigin(address.value);
   if (origin !== undefined) return { kind: 'address', address: origin, tls };
-  findings.restriction(address.place, '"leader_api_addr" must be a URL such as "https://vault-1:8200"');
+  findings.problem(address.place, '"leader_api_addr" must be a URL such as "https://vault-1:8200"');
   return undefined;
 }
 
@@ -104,7 +100,7 @@ function isValidQuery(query: Positioned<string>, findings: Findings): boolean {
     parseAutoJoin(query.value);
     return true;
   } catch (error) {
-    findings.restriction(query.place, `"auto_join": ${messageOf(error)}`);
+    findings.problem(query.place, `"auto_join": ${messageOf(error)}`);
     return false;
   }
 }
@@ -122,14 +118,14 @@ function readTls(block: BlockReader, place: SourcePosition): JoinTls {
     clientKeyFile: text('leader_client_key_file'),
   };
   if ((tls.clientCert + tls.clientCertFile === '') !== (tls.clientKey + tls.clientKeyFile === '')) {
-    block.findings.restriction(place, '"retry_join" needs both a client certificate and its key, or neither');
+    block.findings.problem(place, '"retry_join" needs both a client certificate and its key, or neither');
   }
   return tls;
 }
 
 function inlineCertificate(name: string, given: Positioned<string> | undefined, findings: Findings): string {
   if (given !== undefined && certificatesPem(given.value) === '') {
-    findings.restriction(given.place, `"${name}" must be a PEM certificate; for a path use "${name}_file"`);
+    findings.problem(given.place, `"${name}" must be a PEM certificate; for a path use "${name}_file"`);
   }
   return given?.value ?? '';
 }

@@ -72,13 +72,22 @@ test('disable_registration registers nothing, without a warning', () => {
   assert.deepEqual([registration, warnings], [undefined, []]);
 });
 
-test('a registration that cannot work stops a new node', () => {
-  for (const [stanza, message, environment, base] of [
+test('a registration outside of its pod stops a new node', () => {
+  for (const [stanza, message, environment] of [
     ['"kubernetes" {}', /needs "namespace" or VAULT_K8S_NAMESPACE/, IN_A_POD],
     ['"kubernetes" { namespace = "a" }', /needs "pod_name" or VAULT_K8S_POD_NAME/, IN_A_POD],
     ['"kubernetes" { namespace = "a", pod_name = "b" }', /works only in a pod: KUBERNETES_SERVICE_HOST/],
+  ] as readonly (readonly [string, RegExp, Environment?])[]) {
+    const { registration, unobeyed } = read(stanza, environment);
+    assert.equal(registration, undefined, stanza);
+    assert.match(unobeyed?.join() ?? '', message, stanza);
+  }
+});
+
+test('a registration that cannot work stops the start', () => {
+  for (const [stanza, message, base] of [
     ['"kubernets" {}', /did you mean "kubernetes"/],
-    ['"consul" {}', /needs "api_addr"/, {}, BASE.replace(/api_addr.*/, '')],
+    ['"consul" {}', /needs "api_addr"/, BASE.replace(/api_addr.*/, '')],
     ['"consul" { address = "ftp://consul" }', /needs an "address"/],
     ['"consul" { service = "my vault" }', /needs a "service"/],
     ['"consul" { service_meta = "zone" }', /needs a "service_meta"/],
@@ -89,9 +98,6 @@ test('a registration that cannot work stops a new node', () => {
     ['{ address = "consul" }', /service_registration/],
     ['"consul" { address = "https://me:hunter2@consul" }', /needs an "address"/],
     ['"consul" { tls_cert_file = "c" }', /both "tls_cert_file" and "tls_key_file"/],
-  ] as readonly (readonly [string, RegExp, Environment?, string?])[]) {
-    const { registration, unobeyed } = read(stanza, environment, base);
-    assert.equal(registration, undefined, stanza);
-    assert.match(unobeyed?.join() ?? '', message, stanza);
-  }
+  ] as readonly (readonly [string, RegExp, string?])[])
+    assert.throws(() => read(stanza, {}, base), message, stanza);
 });

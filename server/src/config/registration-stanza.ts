@@ -1,7 +1,4 @@
-/**
- * Parses the `service_registration` stanza. Earlier releases ignored it, so a mistake in it is recorded as a "restriction"
- * (listed in `findings.unobeyed`): it stops a new node, and an initialized one warns and runs without registration.
- */
+/** Parses the `service_registration` stanza. */
 import { didYouMean } from '@holdfast/api/suggest';
 import { inClusterServer, NOT_IN_A_POD } from '../outside/kubernetes/api.ts';
 import type { Environment } from './assemble.ts';
@@ -30,33 +27,24 @@ export type RegistrationStanza = { readonly place: SourcePosition } & (PodStanza
 const NAME = 'service_registration';
 const TYPES = ['kubernetes', 'consul'];
 
-/**
- * Parses the service registration stanza. After any error nothing is registered: with a misspelled "scheme", the token would be
- * sent in the clear.
- */
+/** Returns undefined while the stanza's token is unavailable, so nothing is registered. */
 export function readRegistration(file: BlockReader): RegistrationStanza | undefined {
   const { findings } = file;
   const before = findings.unobeyed.length;
-  const stanza = findings.leniently(() => readStanza(file));
-  return findings.unobeyed.length === before ? stanza : undefined;
-}
-
-function readStanza(file: BlockReader): RegistrationStanza | undefined {
-  const { findings } = file;
   const [block, second] = file.blocks(NAME, 1);
-  if (second !== undefined) findings.restriction(second.place, `only one "${NAME}" block is permitted`);
+  if (second !== undefined) findings.problem(second.place, `only one "${NAME}" block is permitted`);
   if (block === undefined) return undefined;
   const { place } = block;
   const type = (block.labels[0] ?? '').toLowerCase();
   if (!TYPES.includes(type)) {
     const hint = didYouMean(type, TYPES) || ': use "kubernetes" or "consul"';
-    findings.restriction(place, `${NAME} type "${type}" is unknown${hint}`);
+    findings.problem(place, `${NAME} type "${type}" is unknown${hint}`);
     return undefined;
   }
   const reader = file.inner(block.body, ` in ${NAME} "${type}"`);
   const stanza = type === 'consul' ? readConsul(reader) : readPod(reader);
   reader.finish();
-  return stanza && { place, ...stanza };
+  return stanza && findings.unobeyed.length === before ? { place, ...stanza } : undefined;
 }
 
 /** The registration's configuration from the stanza and the environment. */
@@ -70,7 +58,10 @@ export function registrationOf(
   const config =
     stanza.type === 'consul' ? consulOf(stanza, apiAddr, environment) : podOf(stanza, environment);
   if ('type' in config) return config;
-  findings.restriction(stanza.place, `${NAME} "${stanza.type}" ${config.mistake}`);
+  const text = `${NAME} "${stanza.type}" ${config.mistake}`;
+  // A pod's variables are missing when its data is opened elsewhere.
+  if (stanza.type === 'kubernetes') findings.unavailable(stanza.place, text);
+  else findings.problem(stanza.place, text);
   return undefined;
 }
 

@@ -1,7 +1,4 @@
-/**
- * Parses the `seal` stanzas (older names `hsm` and `kms`), and combines them with the environment into the node's seals. A
- * mistake that is recorded as a "restriction" stops a new node, and only warns on an initialized one.
- */
+/** Parses the `seal` stanzas (older names `hsm` and `kms`), and combines them with the environment into the node's seals. */
 import { didYouMean } from '@holdfast/api/suggest';
 import { SealError } from '@holdfast/core/storage/seal/key-wrapper';
 import { SEAL_TYPES, type SealType, type ServiceConfig } from '../seal/seal-types.ts';
@@ -154,7 +151,7 @@ function withTypeVariable(
   const enabled = stanzas.filter(({ disabled }) => !disabled);
   if (type === '' || enabled.some((stanza) => stanza.type === type)) return stanzas;
   if (!isSupported(type)) {
-    findings.restriction(undefined, `VAULT_SEAL_TYPE ${whyUnsupported(type)}`);
+    findings.generalProblem(`VAULT_SEAL_TYPE ${whyUnsupported(type)}`);
     return stanzas;
   }
   if (enabled.length > 1) findings.generalProblem(`VAULT_SEAL_TYPE is "${type}", but no seal has that type`);
@@ -217,16 +214,13 @@ function serviceOf(
   const { service, problems } = inUse;
   // A lost key must not stop an initialized node: it waits for the file, or is unsealed with recovery keys.
   const lacksFile = problems.some((problem) => problem.lacksFile);
-  // Earlier versions ignored VAULT_SEAL_TYPE, so an incomplete set of variables must not stop their nodes either.
-  const isIncomplete = place === undefined && problems.length > 0 && !lacksFile;
   for (const { setting, text } of problems) {
     const at = stanza.values.get(setting)?.place ?? place;
     if (disabled && at !== undefined)
       findings.warning(at, `the disabled seal "${type}" cannot be used: ${text}`);
-    else if (lacksFile || isIncomplete) findings.restriction(at, `seal "${type}": ${text}`);
+    else if (lacksFile) findings.unavailable(at, `seal "${type}": ${text}`);
     else findings.problemAt(at, `seal "${type}": ${text}`);
   }
-  if (isIncomplete) return undefined;
   return {
     facts: service.facts,
     async open(log, access, env) {

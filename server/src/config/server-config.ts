@@ -87,7 +87,7 @@ export type ServerConfig = {
   readonly warnings: readonly string[];
   /** For the log: the settings of Vault Enterprise that are not needed; absent when there are none. */
   readonly note?: string;
-  /** The warnings about restrictions that this server cannot enforce; absent when there are none. A new node does not start. */
+  /** The warnings about settings that lack a secret or a file on this host; absent when there are none. A new node does not start. */
   readonly unobeyed?: readonly string[];
   /** The sanitized configuration that sys/config/state/sanitized returns. */
   readonly sanitized: Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 /**
  * Reads the settings of one configuration file, and merges several files by Vault's rules. A setting without effect is reported
- * as a warning (`ignored`), in one shared note (`needless`), as an error for a new node only (`unobeyed`), or as an error that
- * always stops the start (`refused`).
+ * as a warning (`ignored`), in one shared note (`needless`), as an error if its value restricts something (`unobeyed`), or as an
+ * error that always stops the start (`refused`).
  */
 
 import { didYouMean } from '@holdfast/api/suggest';

@@ -81,10 +81,7 @@ const UNSUPPORTED_TYPES: ReadonlySet<string> = new Set([
 export const USE_RAFT_HINT =
   'use storage "raft", and restore the data of Vault, or copy it with "holdfast operator import" (docs/moving-in.md)';
 
-/**
- * Reads the block called `name`. Returns undefined, and adds a finding, for an unsupported type. The Raft settings are read
- * `leniently`: a mistake in them stops a new node, and only warns on an initialized one.
- */
+/** Reads the block called `name`. Returns undefined, and adds a finding, for an unsupported type. */
 export function readStorage(
   name: string,
   block: Block & { readonly place: SourcePosition },
@@ -116,7 +113,7 @@ export function readStorage(
   let nodeId: Positioned<string> | undefined;
   const database = type === 'postgresql' ? readDatabase(reader) : undefined;
   const etcd = type === 'etcd' ? readEtcd(reader) : undefined;
-  const raft = type === 'raft' ? findings.leniently(() => readRaft(reader)) : undefined;
+  const raft = type === 'raft' ? readRaft(reader) : undefined;
   if (type === 'file' || type === 'raft') path = reader.string('path');
   if (type === 'raft') nodeId = reader.string('node_id');
   if (type === 'file')

@@ -69,21 +69,15 @@ const IGNORED: Readonly<Record<string, string>> = {
   rollback_metrics_include_mount_point: ALWAYS,
 };
 
-/**
- * Reads the stanza. A mistake in the filter or in a collector's address is recorded as a "restriction": it stops a new node, and
- * only warns on an initialized one.
- */
 export function readTelemetry(reader: BlockReader): TelemetryConfig {
   const config: TelemetryConfig = {
     prometheusRetentionMs:
       reader.duration('prometheus_retention_time')?.value ?? TELEMETRY_DEFAULTS.prometheusRetentionMs,
     prefix: reader.string('metrics_prefix')?.value || TELEMETRY_DEFAULTS.prefix,
     disableHostname: reader.bool('disable_hostname')?.value ?? TELEMETRY_DEFAULTS.disableHostname,
-    ...reader.findings.leniently(() => ({
-      hostnameLabel: reader.bool('enable_hostname_label')?.value ?? TELEMETRY_DEFAULTS.hostnameLabel,
-      filter: readFilter(reader),
-      collectors: readCollectors(reader),
-    })),
+    hostnameLabel: reader.bool('enable_hostname_label')?.value ?? TELEMETRY_DEFAULTS.hostnameLabel,
+    filter: readFilter(reader),
+    collectors: readCollectors(reader),
   };
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   reader.finish();
@@ -93,14 +87,11 @@ export function readTelemetry(reader: BlockReader): TelemetryConfig {
 function readFilter(reader: BlockReader): MetricsFilter | undefined {
   const keepsOthers = reader.bool('filter_default')?.value ?? true;
   const given = reader.list('prefix_filter');
-  const isRule = (rule: string) => /^[+-]/.test(rule);
-  const wrong = given?.value.find((rule) => !isRule(rule));
+  const wrong = given?.value.find((rule) => !/^[+-]/.test(rule));
   if (wrong !== undefined) {
-    reader.findings.restriction(given?.place, `"prefix_filter": "${wrong}" must begin with "+" or "-"`);
+    reader.findings.problemAt(given?.place, `"prefix_filter": "${wrong}" must begin with "+" or "-"`);
   }
-  const rules = (given?.value ?? [])
-    .filter(isRule)
-    .map((rule) => ({ prefix: rule.slice(1), keeps: rule[0] === '+' }));
+  const rules = (given?.value ?? []).map((rule) => ({ prefix: rule.slice(1), keeps: rule[0] === '+' }));
   return rules.length === 0 && keepsOthers ? undefined : { rules, keepsOthers };
 }
 
@@ -123,6 +114,6 @@ function readAddress(reader: BlockReader, name: string): HostPort | undefined {
   // To Go, ":8125" is this machine.
   const address = parseHostPort(given.value.trim().replace(/^:(?=\d+$)/, '127.0.0.1:'), STATSD_PORT);
   if (address !== undefined && address.port > 0) return address;
-  reader.findings.restriction(given.place, `"${name}" must be host:port, such as "127.0.0.1:${STATSD_PORT}"`);
+  reader.findings.problem(given.place, `"${name}" must be host:port, such as "127.0.0.1:${STATSD_PORT}"`);
   return undefined;
 }

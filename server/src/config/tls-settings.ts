@@ -82,14 +82,14 @@ export function readTls(
   const verifyClient = reader.bool('tls_require_and_verify_client_cert');
   const noClientCerts = reader.bool('tls_disable_client_certs')?.value ?? false;
   reader.ignored('tls_prefer_server_cipher_suites', 'the server always prefers its own order');
-  let keyExchanges = readKeyExchanges(reader);
+  const keyExchanges = readKeyExchanges(reader);
   // Not a setting of Vault, but common in its configurations, and not a typo of `tls_cert_file`.
   reader.ignored(
     'tls_ca_file',
     'put the chain into "tls_cert_file", and client CAs into "tls_client_ca_file"',
   );
   reader.ignoredGroup('tls_acme_', 'the server requests no certificate; it serves "tls_cert_file"');
-  const reloadMs = findings.leniently(() => readReload(reader), 'warning');
+  const reloadMs = readReload(reader);
   const asked = certFile !== undefined || keyFile !== undefined || verifyClient?.value === true;
   if (disabled ?? !(byDefault || asked)) {
     const why = 'this listener has no TLS';
@@ -121,12 +121,7 @@ export function readTls(
   }
   const isPostQuantumOnly = keyExchanges?.split(':').every((exchange) => exchange.includes('MLKEM'));
   if (isPostQuantumOnly && maxVersion?.value === 'TLSv1.2') {
-    // Earlier releases ignored this setting and served, so it is recorded as a "restriction", which stops only a new node.
-    findings.restriction(
-      maxVersion.place,
-      '"tls_key_exchange_preferences" has no effect: ML-KEM needs TLS 1.3',
-    );
-    keyExchanges = undefined;
+    findings.problem(maxVersion.place, '"tls_key_exchange_preferences" has no effect: ML-KEM needs TLS 1.3');
   }
   if (certFile === undefined || keyFile === undefined) return undefined;
   return {

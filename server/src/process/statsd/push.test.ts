@@ -88,12 +88,9 @@ test('the longest prefix decides which metrics are scraped and pushed, and each 
   assert.deepEqual(kept('metrics_prefix = "hf"\nprefix_filter = ["-hf.expire"]'), ['hf.core.a@vm']);
 });
 
-test('a filter or an address that cannot work stops a new node', () => {
-  assert.match(
-    telemetryOf('prefix_filter = ["vault.core"]').unobeyed?.join() ?? '',
-    /must begin with "\+" or "-"/,
-  );
-  assert.match(telemetryOf('statsd_address = "udp://a:1"').unobeyed?.join() ?? '', /must be host:port/);
-  assert.match(telemetryOf('statsd_address = ["a:1"]').unobeyed?.join() ?? '', /must be a text/);
-  assert.match(telemetryOf('filter_default = "deny"').unobeyed?.join() ?? '', /must be true or false/);
+test('a filter or an address that cannot work stops the start', () => {
+  assert.throws(() => telemetryOf('prefix_filter = ["vault.core"]'), /must begin with "\+" or "-"/);
+  assert.throws(() => telemetryOf('statsd_address = "udp://a:1"'), /must be host:port/);
+  assert.throws(() => telemetryOf('statsd_address = ["a:1"]'), /must be a text/);
+  assert.throws(() => telemetryOf('filter_default = "deny"'), /must be true or false/);
 });
