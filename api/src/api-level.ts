@@ -1,6 +1,6 @@
 /** The API level is the Vault version that a server reports to clients (docs/decisions/0133-api-level.md). */
 
-/** The API level that Holdfast releases up to 0.3.0 report. */
+/** The API level whose responses have only the fields of Vault 1.18. A version history that records no level has this one. */
 export const API_LEVEL_FIRST = '1.18.3';
 
 /** Whether `level`, such as `1.18.3+ent`, is Vault 1.18, the minor version of `API_LEVEL_FIRST`, or older. */

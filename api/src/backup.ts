@@ -95,8 +95,9 @@ export type BackupRow = {
   readonly bytes: number;
   readonly windows: readonly BackupWindow[];
   readonly gaps: readonly BackupGap[];
-  /** Whether incremental backups are enabled. Servers before 0.4.0 send neither this field nor the next. */
-  readonly incremental?: boolean;
+  /** Whether incremental backups are enabled. */
+  readonly incremental: boolean;
+  /** Absent on a node that has no window to report. */
   readonly recovery_window?: RecoveryWindow;
   /** Why expired files stay, when the destination denies deletes. */
   readonly retention_warning: string;

@@ -59,7 +59,7 @@ export type RaftServerState = {
   readonly node_type: 'voter' | 'read-replica' | 'zone-voter' | 'zone-extra-voter' | 'zone-standby';
   /** Not in Vault. */
   readonly problem?: RaftProblem;
-  /** Not in Vault. Absent on a single node, and until a cluster of version 0.2.0 is converted. */
+  /** Not in Vault. Absent on a single node, and until the node has opened its store. */
   readonly store?: RaftStoreState;
 };
 

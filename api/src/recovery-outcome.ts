@@ -14,16 +14,16 @@ export function skippedCount({ counts }: Recovery): number {
 }
 
 export function isIncomplete(run: Recovery): boolean {
-  return skippedCount(run) + (run.left_out_counts?.unrecoverable ?? 0) > 0;
+  return skippedCount(run) + run.left_out_counts.unrecoverable > 0;
 }
 
 /** Returns the differences that the recovery does not undo, the most serious first. */
-export function leftOut({ left_out = [] }: Recovery): readonly LeftOut[] {
+export function leftOut({ left_out }: Recovery): readonly LeftOut[] {
   return CAUSES.flatMap((cause) => left_out.filter((one) => one.cause === cause));
 }
 
 export function leftOutCount({ left_out_counts: counts }: Recovery): number {
-  return CAUSES.reduce((sum, cause) => sum + (counts?.[cause] ?? 0), 0);
+  return CAUSES.reduce((sum, cause) => sum + counts[cause], 0);
 }
 
 /**
@@ -31,7 +31,7 @@ export function leftOutCount({ left_out_counts: counts }: Recovery): number {
  * counts, and is empty if there are none.
  */
 export function leftOutText({ left_out_counts: counts }: Recovery): string {
-  const parts = CAUSES.flatMap((cause) => (counts?.[cause] ? `${counts[cause]} ${cause}` : []));
+  const parts = CAUSES.flatMap((cause) => (counts[cause] ? `${counts[cause]} ${cause}` : []));
   return parts.length === 0 ? '' : ` Left out: ${parts.join(', ')}.`;
 }
 
@@ -47,9 +47,7 @@ export function createdNamespaces({ items }: Recovery): readonly string[] {
 export function deletedEarlier(run: Recovery, deleted: readonly Deletion[]): readonly Deletion[] {
   const namespaces = createdNamespaces(run);
   return deleted.filter(
-    ({ id, path, in_use }, at) =>
-      // Release 0.3.0 ignores the snapshot, and gives no IDs.
-      id !== undefined &&
+    ({ path, in_use }, at) =>
       !in_use &&
       namespaces.some((one) => path !== one && path.startsWith(one)) &&
       deleted.findIndex((one) => one.path === path) === at,

@@ -4,8 +4,8 @@ import { utcOf } from './time.ts';
 
 /** A disabled mount or a deleted namespace. */
 export type Deletion = {
-  /** The value to pass as `before_deletion` when loading a backup. Release 0.3.0 has none. */
-  readonly id?: string;
+  /** The value to pass as `before_deletion` when loading a backup. */
+  readonly id: string;
   readonly path: string;
   /** The mount type, or `namespace`. */
   readonly type: string;
@@ -26,7 +26,7 @@ export type RecoveryChange = {
   /** Since the snapshot. `replaced`: another mount or namespace has the name now, so it needs a new one. */
   readonly change: 'created' | 'changed' | 'deleted' | 'replaced';
   readonly recoverable: boolean;
-  /** When the path was last deleted, if that is known. This field and `deleted_after` are absent before 0.4.0. */
+  /** When the path was last deleted, if that is known. */
   readonly deleted_at?: string;
   /** In place of `deleted_at`: it was deleted between this time and now. */
   readonly deleted_after?: string;
@@ -36,8 +36,8 @@ export type RecoveryChanges = {
   readonly changes: readonly RecoveryChange[];
   /** The `cursor` of the next page, valid once; empty after the last. A page before the last may be empty. */
   readonly next: string;
-  /** The policies of the token may hide changes. Absent before 0.4.0. */
-  readonly filtered?: boolean;
+  /** The policies of the token may hide changes. */
+  readonly filtered: boolean;
 };
 
 export type RecoveryItem = {
@@ -68,8 +68,7 @@ export type Recovery = {
   readonly path: string;
   readonly to: string;
   readonly dry_run: boolean;
-  /** This field, `regains` and `left_out` with their counts are absent before 0.4.0. */
-  readonly missing_only?: boolean;
+  readonly missing_only: boolean;
   /** Absent before 0.6.0. */
   readonly revive_credentials?: boolean;
   readonly state: 'running' | 'done' | 'failed';
@@ -80,16 +79,16 @@ export type Recovery = {
   /** The first 500 of each result. */
   readonly items: readonly RecoveryItem[];
   /** The first 10,000. */
-  readonly regains?: readonly Regained[];
-  readonly regains_count?: number;
+  readonly regains: readonly Regained[];
+  readonly regains_count: number;
   /** The first 500 of each cause. */
-  readonly left_out?: readonly LeftOut[];
-  readonly left_out_counts?: { readonly [cause in LeftOut['cause']]: number };
+  readonly left_out: readonly LeftOut[];
+  readonly left_out_counts: { readonly [cause in LeftOut['cause']]: number };
   /** What does not come back, and what the operator has to do. */
   readonly notes: readonly string[];
 };
 
-/** Returns when the item was deleted, as the CLI and the Web UI show it. Empty for other changes, and from an older server. */
+/** Returns when the item was deleted, as the CLI and the Web UI show it. Empty for other changes. */
 export function deletedText({ deleted_at, deleted_after }: RecoveryChange): string {
   if (deleted_at !== undefined) return utcOf(deleted_at);
   return deleted_after === undefined ? '' : `after ${utcOf(deleted_after)}`;

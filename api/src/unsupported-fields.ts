@@ -258,7 +258,7 @@ export const UNSUPPORTED_FIELDS: readonly UnsupportedFields[] = [
     kind: 'refused',
     reason: 'there are no CMAC keys',
   },
-  // The fields from here on are OpenBao's. Version 0.3.0 ignored them, so one that restricts nothing must pass.
+  // The fields from here on are OpenBao's. One that restricts nothing must pass.
   {
     at: ['sys config/cors'],
     names: ['allow_credentials'],

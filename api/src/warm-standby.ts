@@ -44,11 +44,8 @@ export type SourceStatus = {
   readonly credential_expires: string | null;
   /** The number of items that block the conversion. `sys/replication/dr/source` names them. */
   readonly blockers: number;
-  /**
-   * The number of mounts and items of the applied snapshot that are kept closed: stored, but not served. Absent in 0.3.0, here
-   * and in the details.
-   */
-  readonly closed?: number;
+  /** The number of mounts and items of the applied snapshot that are kept closed: stored, but not served. */
+  readonly closed: number;
 };
 
 export type SourceFinding = { readonly path: string; readonly text: string };
@@ -64,7 +61,7 @@ export type SourceDetails = {
   readonly tls_server_name: string;
   /** The blockers of the last conversion on the active node. */
   readonly blockers: readonly SourceFinding[];
-  readonly closed?: readonly SourceFinding[];
+  readonly closed: readonly SourceFinding[];
   readonly notes: readonly SourceFinding[];
   /** Why updates have stopped, with the details that the status leaves out. */
   readonly last_error?: string;

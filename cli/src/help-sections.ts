@@ -40,7 +40,7 @@ export const SECTIONS: Readonly<Record<string, Sections>> = {
   'operator dr': {
     'Start here': ['status', 'doctor'],
     'Resolve an incident': ['failover', 'demote', 'follow', 'put-back', 'switchover', 'backup'],
-    'Look closer': ['readiness', 'serving', 'topology', 'lag', 'events', 'deleted', 'verdict'],
+    'Look closer': ['readiness', 'serving', 'topology', 'lag', 'events', 'deleted'],
     'Clean up after a failover': ['report', 'stranded', 'grace', 'lost-rekey', 'failback'],
     'Prepare and rehearse': ['drill', 'auto-failover', 'safety', 'hooks', 'source'],
     'Low-level steps': ['token', 'promote', 'replace-original'],

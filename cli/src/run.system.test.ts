@@ -59,6 +59,7 @@ for (const [line, code, first, group] of [
     'Unknown command "unseal". Did you mean "vault operator unseal"?',
     'vault operator dr',
   ],
+  ['operator dr rejoin', 1, 'Unknown command "rejoin". Did you mean "follow"?', 'vault operator dr'],
   ['token hvs.CAESIsecret', 1, 'Unknown command.', 'vault token'],
 ] as const) {
   test(`"vault ${line}" is answered in two lines, and ends with ${code}`, async () => {
@@ -69,14 +70,6 @@ for (const [line, code, first, group] of [
     });
   });
 }
-
-test('"operator dr rejoin" is "operator dr follow"', async () => {
-  for (const flag of ['-help', '-nonsense'])
-    assert.deepEqual(
-      await outcome(`operator dr rejoin ${flag}`),
-      await outcome(`operator dr follow ${flag}`),
-    );
-});
 
 for (const line of ['-v', '-version', '--version', 'version']) {
   test(`"vault ${line}" prints the API level in the words of Vault`, async () => {

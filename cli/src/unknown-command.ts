@@ -4,12 +4,17 @@ import { childrenOf, commandNames, load, topLevel } from './commands/registry.ts
 
 /** Only a word of this shape is echoed, because any other may be a misplaced secret. */
 const COMMAND_LIKE = /^[a-z][a-z_-]{0,23}$/i;
+/** Words of the manual and the API that name no command, each with the command that does it. */
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ['rejoin', 'follow'],
+  ['verdict', 'readiness'],
+]);
 
 /** Returns the message for the unknown `word`. `group` is the command before it, or '' at the top level. */
 export async function unknownCommandText(program: string, group: string, word: string): Promise<string> {
   const help = `Run "${[program, group].join(' ').trim()} -help" for the list.`;
   if (!COMMAND_LIKE.test(word)) return `Unknown command.\n${help}`;
-  const meant = await meantBy(word, group);
+  const meant = await meantBy(SYNONYMS.get(word) ?? word, group);
   const text = meant?.isSibling ? lastWord(meant.name) : meant && `${program} ${meant.name}`;
   return `Unknown command "${word}".${text ? ` Did you mean "${text}"?` : ''}\n${help}`;
 }

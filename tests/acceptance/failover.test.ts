@@ -23,7 +23,7 @@ const read = async (site: Site, path: string) =>
 test('failover, follow and failback: one command each, and a report with the exact loss', async (t) => {
   const { a, b } = await startPair(t);
   assert.match(
-    await dr(b, 'verdict'),
+    await dr(b, 'readiness'),
     /^b can take over: yes\. Complete until [\d: -]+ UTC, 0 WAL entries behind\./,
   );
   assert.match(

@@ -1,11 +1,10 @@
 /** Builds the manual as a static site. Its scripts are classic ones, because a browser loads no modules from a `file:` URL. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'rolldown';
 import { FLAT, installManual, manualFiles } from '../../packaging/manual.ts';
 import { writePages } from './pages.ts';
-import { REDIRECTS, redirectPage } from './redirects.ts';
 import type { Page } from './search/content.ts';
 import { readSources } from './sources.ts';
 
@@ -19,10 +18,6 @@ export async function buildSite(folder: string): Promise<readonly Page[]> {
     FLAT,
     manualFiles().filter((file) => !file.endsWith('.md')),
   );
-  for (const [path, target] of Object.entries(REDIRECTS)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), redirectPage(path, target), { flag: 'wx' });
-  }
   const assets = {
     'favicon.svg': read('../public/favicon.svg'),
     'manual.css': SHEETS.map(read).join('\n'),

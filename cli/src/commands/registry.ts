@@ -113,7 +113,6 @@ const loaders: Readonly<Record<string, Loader>> = {
   'operator dr switchover': () => import('./operator/dr/switchover.ts').then((m) => m.drSwitchover),
   'operator dr token': () => import('./operator/dr/token.ts').then((m) => m.drToken),
   'operator dr topology': () => import('./operator/dr/history.ts').then((m) => m.drTopology),
-  'operator dr verdict': () => import('./operator/dr/readiness.ts').then((m) => m.drVerdict),
   'operator export': () => import('./operator/export.ts').then((m) => m.operatorExport),
   'operator generate-root': () => import('./operator/generate-root.ts').then((m) => m.generateRoot),
   'operator import': () => import('./operator/import.ts').then((m) => m.operatorImport),
@@ -217,9 +216,6 @@ const loaders: Readonly<Record<string, Loader>> = {
   write: () => import('./write.ts').then((m) => m.write),
 };
 
-/** Alternative command names. An alias must have as many words as its command. */
-const ALIASES: ReadonlyMap<string, string> = new Map([['operator dr rejoin', 'operator dr follow']]);
-
 export function commandNames(): readonly string[] {
   return Object.keys(loaders);
 }
@@ -227,8 +223,7 @@ export function commandNames(): readonly string[] {
 /** The longest command name that `words` begin with; undefined when there is none. */
 export function find(words: readonly string[]): string | undefined {
   for (let length = Math.min(words.length, 4); length > 0; length -= 1) {
-    const typed = words.slice(0, length).join(' ');
-    const name = ALIASES.get(typed) ?? typed;
+    const name = words.slice(0, length).join(' ');
     if (Object.hasOwn(loaders, name)) return name;
   }
   return undefined;

@@ -20,7 +20,18 @@ async function attempt(line: string, pretence: Pretence, names = ['frankfurt'], 
   const counts = { create: 0, update: 1, same: 0, conflict: 0, refused: 0 };
   server.answer(
     'POST /v1/sys/recovery/recover',
-    ok({ data: { path: 'a/b', counts, items: [], notes: [], missing_only: true } }),
+    ok({
+      data: {
+        path: 'a/b',
+        counts,
+        items: [],
+        notes: [],
+        missing_only: true,
+        regains: [],
+        left_out: [],
+        left_out_counts: { newer: 0, kept: 0, unrecoverable: 0 },
+      },
+    }),
   );
   const env = { VAULT_ADDR: server.address, VAULT_CLI_NO_COLOR: '1', ...pretence.env };
   const host = pretendedHost({ person: true, ...pretence, env });

@@ -76,7 +76,7 @@ type Route = {
   readonly agent: Agent;
   readonly connectMsMax: number;
   /** The connection that all subscriptions share, while it is open or being opened. */
-  channels?: Promise<Channels | 'unsupported' | 'failed'> | undefined;
+  channels?: Promise<Channels | 'failed'> | undefined;
 };
 
 /**
@@ -144,9 +144,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
         if (isGone) return undefined;
         route.channels ??= openChannels(route, reachability.attempt(destination.to.clusterAddress));
         const channels = await route.channels;
-        if (channels === 'failed') return undefined;
-        // An older node without channels gets an ordinary request. It serves no events, and responds with its own error.
-        return send(route, outgoing, channels === 'unsupported' ? undefined : channels);
+        return channels === 'failed' ? undefined : send(route, outgoing, channels);
       });
     },
     isCutOff: ({ to }) => reachability.isCutOff(to.clusterAddress),
@@ -213,10 +211,7 @@ function openChannels(
       connected(undefined);
     });
     sent.on('error', (error) => isOpen || connected(reasonOf(error)));
-    sent.once('response', (answer) => {
-      answer.resume();
-      resolve('unsupported');
-    });
+    sent.once('response', (answer) => answer.resume());
     sent.once('upgrade', (_answer, socket, early) => {
       sent.off('close', forget);
       resolve(new Channels(socket.once('close', forget), early));

@@ -9,7 +9,6 @@ import { DRILL_INTERRUPTED } from '../../../api/src/drill.ts';
 import { ADMIN_POLICY } from '../../../api/src/operator-policies.ts';
 import { ApiError, TransportError } from '../../../cli/src/client/errors.ts';
 import { DR, type NodeRequest, sender } from '../../../cli/src/commands/operator/deploy/up/requests.ts';
-import { writeState } from '../../../cli/src/commands/operator/deploy/up/state.ts';
 import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { ENROLL_TEXT } from '../../../core/src/replication/link/enroll/texts.ts';
@@ -321,7 +320,7 @@ test('a run reports a shortened on-call token, outlasts a failed connection and 
   assert.equal(await pair.up(), 0);
 });
 
-test('the on-call token names its holder, and a deployment of 0.4.0 gets the smaller role once', async (t) => {
+test('the on-call token names its holder, and the smaller role fails over and rejoins', async (t) => {
   const pair = await smallPair(t, 'static');
   const { a, b } = pair;
   await pair.up({ onCallHolder: 'alice' });
@@ -339,13 +338,6 @@ test('the on-call token names its holder, and a deployment of 0.4.0 gets the sma
       assert.equal(code, 0, host.out() + host.err()),
     );
   };
-  for (const item of ['sys/policies/acl', 'auth/token/roles'])
-    await cli(admin, a, `delete ${item}/on-call-failover`);
-  const { hasFailoverRole: _, ...released } = pair.state();
-  writeState(pair.folder, released);
-  assert.equal(await pair.up(), 0);
-  assert.match(pair.output(), /"on-call-failover" were added/);
-  assert.equal(await pair.up({ send: pair.readOnly }), 0);
 
   const body = { ttl: '720h', display_name: 'bob' };
   const token = (await as<Login>(admin, 'auth/token/create/on-call-failover', body)).auth.client_token;

@@ -6,14 +6,19 @@ import { fakeServer } from '../../testing/fake-server.ts';
 import { pretendedHost } from '../../testing/pretended-host.ts';
 
 const NONE = { create: 0, update: 0, same: 0, conflict: 0, refused: 0 };
-/** A recovery response with the fields of release 0.3.0. */
-const RELEASED = {
+const RECOVERY = {
   id: 'p',
   path: 'team/',
   to: '',
   state: 'done',
   counts: { ...NONE, update: 1 },
   items: [{ path: 'team/a', to: '', kind: 'secret', result: 'update', reason: '' }],
+  missing_only: false,
+  revive_credentials: false,
+  regains: [],
+  regains_count: 0,
+  left_out: [],
+  left_out_counts: { newer: 0, kept: 0, unrecoverable: 0 },
   notes: [],
 };
 const REGAINS = {
@@ -33,7 +38,7 @@ async function recover(
     env: { VAULT_ADDR: server.address, VAULT_CLI_NO_COLOR: '1' },
     ...(!args.includes('-non-interactive') && { typed: 'yes', person: true }),
   });
-  const answer = { ...RELEASED, revive_credentials: false, ...more };
+  const answer = { ...RECOVERY, ...more };
   let before: string | undefined;
   const write = () => {
     before = host.err();
@@ -48,12 +53,7 @@ async function recover(
   return { code, before, out: host.out(), err: host.err(), asked };
 }
 
-test('-missing-only writes nothing unless the dry run has confirmed it', async () => {
-  for (const path of ['team/', 'team/a']) {
-    const { code, before, err } = await recover(['-missing-only'], { path });
-    assert.deepEqual([code, before], [2, undefined]);
-    assert.match(err, /does not support -missing-only/);
-  }
+test('-missing-only is sent with the dry run and with the recovery', async () => {
   const { asked } = await recover(['-missing-only'], { missing_only: true });
   assert.deepEqual(
     asked.map(({ body }) => JSON.parse(body).missing_only),

@@ -54,7 +54,7 @@ export async function planAndRecover(
   warnOfRegains(call, plan);
   const isWhole = plan.items.some(({ kind }) => kind === 'mount' || kind === 'namespace');
   const question = {
-    ...recoveryQuestion({ ...request, isMissingOnly: plan.missing_only === true }),
+    ...recoveryQuestion({ ...request, isMissingOnly: plan.missing_only }),
     preview: outcomeText(call.program, plan, earlier),
   };
   if (isWhole || plan.path.endsWith('/') || writtenCount(plan) > 1)
@@ -85,12 +85,6 @@ async function dryRun(
     ...requestOf(id, request),
     dry_run: true,
   });
-  // A server that ignores the field would overwrite what the user wants to keep.
-  if (request.isMissingOnly && plan.missing_only !== true)
-    throw new Failure(
-      2,
-      'Nothing was recovered: the server does not support -missing-only. Upgrade it, or recover single items.',
-    );
   if (!request.overwrite && overwritesByDefault(plan))
     throw new Failure(
       2,

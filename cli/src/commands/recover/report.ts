@@ -21,7 +21,7 @@ import { pathArguments } from './arguments.ts';
 export function regainsText(run: Recovery, shown?: Recovery): string {
   const rowsOf = (one?: Recovery) =>
     (one?.regains ?? []).map(({ path, kind, reason }) => [path, kind, reason]);
-  const unlistedOf = (one?: Recovery) => (one?.regains_count ?? 0) - (one?.regains?.length ?? 0);
+  const unlistedOf = (one?: Recovery) => (one?.regains_count ?? 0) - (one?.regains.length ?? 0);
   const known = new Set(rowsOf(shown).map(String));
   const rows = rowsOf(run).filter((row) => !known.has(String(row)));
   const list = listText(['Path', 'Kind', 'Reason'], rows, unlistedOf(run) - unlistedOf(shown));

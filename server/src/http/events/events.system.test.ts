@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { eventPolicy } from '@holdfast/core/testing/events';
@@ -12,7 +11,6 @@ import { until } from '../../../../tools/cluster/node.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { clusterPort } from '../../cluster/port.ts';
 import { systemEnv } from '../../testing/system-env.ts';
-import { ACTIVE_NAME, ALPN_REQUESTS, ORIGIN_HEADER } from '../forward-protocol.ts';
 import { predecessorRequests } from '../forwarded.ts';
 import { testCertificates } from '../testing/certificates.ts';
 import { type Edge, exchange, OK, openEdge, RawClient } from '../testing/edge.ts';
@@ -238,25 +236,6 @@ test('relayed subscriptions share one connection, and each gets only its own eve
     all.map(({ messages }) => JSON.parse(messages.join()).id),
     tokens,
   );
-});
-
-test('an active node of an earlier release refuses the subscription itself', async (t) => {
-  const port = await freePort();
-  const to = { apiAddress: '', clusterAddress: `https://127.0.0.1:${port}` };
-  await using edge = await openEdge({ node: { elsewhere: async () => ({ kind: 'forward', to, material }) } });
-  const old = createServer({ requireHostHeader: false }, ({ headers }, response) =>
-    response.writeHead(ORIGIN_HEADER in headers ? 404 : 400).end(),
-  );
-  const served = await clusterPort([{ host: '127.0.0.1', port }], edge.env.log).serve([
-    {
-      name: ACTIVE_NAME,
-      alpn: ALPN_REQUESTS,
-      material: () => material,
-      accept: (socket) => old.emit('connection', socket),
-    },
-  ]);
-  t.after(() => served.close());
-  for (let attempt = 0; attempt < 2; attempt++) await assert.rejects(subscribe(edge), /404/);
 });
 
 test("after a switchover a standby node's subscription reaches the new primary", async (t) => {

@@ -32,8 +32,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
 
   If it fails or is interrupted, run it again. It refuses a cluster that it has
   not initialized, and a second site that holds data. Once it has completed, a
-  further run only shows the state of each node, and adds the policy and the
-  token role "on-call-failover" if they are missing.
+  further run only shows the state of each node.
 
   With -rebuild it turns empty hosts into the pair again: single hosts from
   their site, a site from the primary, and both sites from the backup. It never

@@ -14,8 +14,6 @@ Usage: {program} operator dr follow [options]
       $ {program} operator dr follow -dry-run
       $ {program} operator dr follow
 
-  "operator dr rejoin" is another name for this command.
-
   A fenced primary also accepts one of its regular tokens in -dr-token.
 
   In a script, with a token created beforehand:

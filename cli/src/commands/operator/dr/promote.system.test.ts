@@ -153,9 +153,10 @@ for (const [what, status] of [
 test('-force promotes in the middle of a synchronization, and only then', async () => {
   await using server = await secondary();
   const commands = [{ command: 'promote', allowed: false, reason: 'still catching up' }];
-  withStatus(server, { role: 'syncing', commands });
+  const syncing = { role: 'syncing', commands: commands.map((one) => ({ ...one, forcible: true })) };
+  withStatus(server, syncing);
   assert.match((await promote(server, { stdin: 'share-1\nshare-2' })).text, /still catching up/);
-  withStatus(server, { role: 'syncing', commands });
+  withStatus(server, syncing);
   assert.equal((await promote(server, { stdin: 'share-1\nshare-2' }, '-force')).code, 0);
   withStatus(server, { role: 'bootstrapping', commands });
   assert.equal((await promote(server, { stdin: 'share-1\nshare-2' }, '-force')).code, 2);

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
+import type { ReportedStatus } from '@holdfast/api/dr-status';
 import { CHECKS_THAT_REFUSE_PROMOTE, type Plan } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
 import { utcOf } from '@holdfast/api/time';
@@ -148,7 +148,7 @@ function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
     if (outlook.possible !== 'force' || force) return;
     throw new Failure(2, wrap(`Error promoting: ${textOf(outlook.reason)}`));
   }
-  if (force && isForcible(promote, status)) return;
+  if (force && promote.forcible) return;
   throw new Failure(2, wrap(`Error promoting: ${textOf(promote.reason)}`));
 }
 
@@ -160,12 +160,7 @@ async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedS
     throw new Failure(2, wrap(`Error promoting: ${NEEDS_WITHOUT_WITNESS}`));
 }
 
-/** Whether -force can override the refusal. An earlier release does not report `forcible`; there only these roles could be forced. */
-function isForcible(promote: Reported<CommandStatus>, status: ReportedStatus): boolean {
-  return promote.forcible === true || ['syncing', 'replaced'].includes(String(status.role));
-}
-
-/** Prints the readiness, and which of its checks only force overrides. An earlier release reports none. */
+/** Prints the readiness, and which of its checks only force overrides. Vault reports none. */
 function printReadiness(call: BaseCall, status: ReportedStatus): void {
   const { verdict } = status;
   if (verdict === undefined || status.mode !== 'secondary') return;

@@ -1,7 +1,7 @@
 /** `operator dr readiness`: whether this cluster can take over, with the result of each check. */
 import type { Readiness } from '@holdfast/api/failover';
 import { exactly } from '../../../arguments.ts';
-import { type Command, command } from '../../../command.ts';
+import { command } from '../../../command.ts';
 import { printData } from '../../../output/print.ts';
 import { orFailWithServingCluster } from './known-clusters.ts';
 import { checksText, requestDr } from './responses.ts';
@@ -29,7 +29,7 @@ Usage: {program} operator dr readiness [options]
       call,
       client,
       'Error reading the readiness',
-      // `verdict` is the older name of the path, which every release serves.
+      // Every stored on-call policy grants this name of the path.
       requestDr<Readiness>(client, 'verdict'),
     );
     if (call.terminal.format === 'table')
@@ -38,14 +38,3 @@ Usage: {program} operator dr readiness [options]
     return readiness.state === 'stop' ? 2 : 0;
   },
 });
-
-export const drVerdict: Command = {
-  ...drReadiness,
-  name: 'operator dr verdict',
-  synopsis: 'Alias of "readiness"',
-  help: `
-Usage: {program} operator dr verdict [options]
-
-  Alias of "{program} operator dr readiness", with the same output and exit code.
-`,
-};

@@ -2,7 +2,6 @@
 import type { Reported } from '@holdfast/api/dr-status';
 import type { Check } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';
-import { ApiError } from '../../../client/errors.ts';
 import { parseBody } from '../../../client/secret.ts';
 import { RequestError } from '../../../failure.ts';
 import { compactJson } from '../../../output/json.ts';
@@ -12,10 +11,7 @@ import { wrap } from '../../../output/wrap.ts';
 /** Returns the `data` of a path below sys/replication/dr/. With a body, the request is a write. */
 export async function requestDr<T>(client: Client, path: string, body?: Tree): Promise<T> {
   const at = `sys/replication/dr/${path}`;
-  const answer = await (body === undefined
-    ? client.request('GET', at)
-    : client.request('PUT', at, { body })
-  ).catch(explain);
+  const answer = await (body === undefined ? client.request('GET', at) : client.request('PUT', at, { body }));
   const data = mapOf(parseBody(answer.body)).get('data') ?? null;
   if (data === null) throw new RequestError('data from server response is empty');
   return toPlain(data);
@@ -24,14 +20,6 @@ export async function requestDr<T>(client: Client, path: string, body?: Tree): P
 /** Converts a tree to plain JSON values. The caller names the type that the API declares for it. */
 export function toPlain<T>(tree: Tree): T {
   return JSON.parse(compactJson(tree));
-}
-
-function explain(error: unknown): never {
-  if (!(error instanceof ApiError) || !/path disabled in replication|unsupported path/.test(error.message))
-    throw error;
-  throw new RequestError(
-    'this server runs an earlier release: use "operator dr status" and "operator dr promote"',
-  );
 }
 
 /** Wraps `text` with a hanging indent after `lead`. */

@@ -1,7 +1,7 @@
 /**
  * Chooses the guards for `operator import`. A guard checks each change, and refuses one that would lock the operators out of the
  * target cluster. Generated deployments and self-initialized clusters have no root token, so nobody could repair a lockout there.
- * Other clusters get no guards, so an import into them sends no extra requests and behaves as in version 0.3.0.
+ * Other clusters get no guards, so an import into them sends no extra requests.
  */
 import { mapOf, type TreeMap } from '../../../output/tree.ts';
 import { type Operators, operatorsGuard, operatorsOf } from './operators.ts';

@@ -154,7 +154,7 @@ async function check(
   if (!journal.get('refuses_unsupported_fields')) {
     throw new Failure(
       2,
-      'The server at -address lacks sys/import, or has that of version 0.1.0. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
+      'The server at -address lacks sys/import. Set VAULT_ADDR to the new server, and upgrade it if it is older than this command.',
     );
   }
   if (readsRaw && (await source.root().list('sys/raw/core')).length === 0) {

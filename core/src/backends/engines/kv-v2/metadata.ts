@@ -62,7 +62,7 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
 }
 
 /**
- * Returns OpenBao's metadata check-and-set fields. A server that is pinned to the API level of Holdfast 0.3.0 (`apiLevel`) omits
+ * Returns OpenBao's metadata check-and-set fields. A server that is pinned to the API level of Vault 1.18 (`apiLevel`) omits
  * them, but shows them while check-and-set is required, because a client then needs the version.
  */
 async function metadataCasJson(call: Pick<Context, 'view' | 'apiLevel'>, history: History): Promise<Json> {

@@ -8,12 +8,6 @@ import type { Cluster } from './cluster.ts';
 import { addressesOf } from './nodes.ts';
 import { allowing, hasStatus, Pending } from './requests.ts';
 
-type InitResponse = {
-  readonly keys_base64: readonly string[];
-  readonly recovery_keys_base64?: readonly string[];
-  readonly root_token: string;
-};
-
 type Peers = Readonly<Record<string, { healthy: boolean; status: string; problem?: string }>>;
 
 /**
@@ -76,15 +70,7 @@ async function sendInit({ run, site, state }: Cluster): Promise<void> {
     ...(run.state.rebuild && { awaiting_data: true }),
   };
   try {
-    const response = await run.options.send<InitResponse>({ address: keys.address, path: 'sys/init', body });
-    if (!response.root_token || response.root_token === keys.rootToken) return;
-    // Servers before 0.4.0 ignore the prepared keys.
-    state.keys = {
-      ...keys,
-      shares: response.recovery_keys_base64 ?? response.keys_base64,
-      rootToken: response.root_token,
-    };
-    run.save();
+    await run.options.send({ address: keys.address, path: 'sys/init', body });
   } catch (error) {
     // The request of an interrupted run may have initialized the node first. The caller finds out by trying the root token.
     if (!hasStatus(error, 400) || !error.body.includes('already initialized')) throw error;

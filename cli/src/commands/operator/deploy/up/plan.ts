@@ -2,13 +2,18 @@
  * The steps of a first run of `operator deploy up`, and their dependencies. The last argument of `step` is the name and input
  * under which its completion is saved.
  */
-import { ADMIN, ON_CALL, ON_CALL_FAILOVER, ON_CALL_FAILOVER_ROLE } from '@holdfast/api/operator-policies';
+import {
+  ADMIN,
+  ON_CALL,
+  ON_CALL_FAILOVER,
+  ON_CALL_FAILOVER_POLICY,
+  ON_CALL_FAILOVER_ROLE,
+} from '@holdfast/api/operator-policies';
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { createAdministrators, createOnCallToken, enableAudit } from './access.ts';
 import type { Cluster } from './cluster.ts';
-import { FAILOVER_ROLE_PATH, failoverPolicy } from './failover-role.ts';
-import { readGenerated } from './files.ts';
+import { readGenerated, readOptional } from './files.ts';
 import { finish } from './finish.ts';
 import { awaitVoters, initialize } from './initialize.ts';
 import { writeKeyShares } from './key-shares.ts';
@@ -39,13 +44,16 @@ export function planOf(primary: Cluster, secondary: Cluster): readonly Step[] {
   const caPem = readGenerated(folder, LAYOUT.ca);
   const policyTexts = [
     ...([ADMIN, ON_CALL] as const).map((name) => [name, readGenerated(folder, LAYOUT.policy(name))] as const),
-    [ON_CALL_FAILOVER, failoverPolicy(folder)] as const,
+    // A directory that 0.4.0 has generated lacks this file.
+    [
+      ON_CALL_FAILOVER,
+      readOptional(folder, LAYOUT.policy(ON_CALL_FAILOVER)) ?? ON_CALL_FAILOVER_POLICY,
+    ] as const,
   ];
   const backupBody = backupFields(description, call.host.env);
   const writePolicies = async () => {
     for (const [name, policy] of policyTexts) await primary.send(`sys/policies/acl/${name}`, { policy });
-    await primary.send(FAILOVER_ROLE_PATH, ON_CALL_FAILOVER_ROLE);
-    run.state.hasFailoverRole = true;
+    await primary.send(`auth/token/roles/${ON_CALL_FAILOVER}`, ON_CALL_FAILOVER_ROLE);
   };
   const setIssuer = async () => {
     for (const path of ['config', 'provider/default'])

@@ -61,15 +61,9 @@ export async function checkSharedBackup(primary: Cluster, secondary: Cluster): P
   // A sealed node reports nothing, and mounting the directory may take a restart.
   for (const cluster of [primary, secondary]) await cluster.unseal(await cluster.nodes());
   const { url, recovery_window: own } = await backupOf(primary, BACKUP_NAME);
-  if (own === undefined) {
-    run.options.call.terminal.warn(`WARNING: Servers before 0.4.0 do not report whether they share ${url}.`);
-    return;
-  }
   const { recovery_window: other } = await backupOf(secondary, BACKUP_NAME, onCallToken(run));
-  const lacking = [
-    ...own.nodes,
-    ...(other?.nodes ?? [{ node: secondary.site.name, access: 'unknown' } as const]),
-  ]
+  const unknown = ({ site }: Cluster) => [{ node: site.name, access: 'unknown' } as const];
+  const lacking = [...(own?.nodes ?? unknown(primary)), ...(other?.nodes ?? unknown(secondary))]
     .filter(({ access }) => access !== 'ok')
     .map(({ node, access }) => `${node} ${NODE_ACCESS_TEXT[access]}`);
   if (lacking.length > 0) throw new Pending(`all nodes must share ${url}, but ${lacking.join(', and ')}`);

@@ -150,10 +150,7 @@ async function newActivationToken(primary: Cluster, id: string): Promise<string>
   return created.wrap_info.token;
 }
 
-/**
- * Reads the DR status. Undefined without a valid token, and before 0.4.0, where a hardened listener refuses the status even with
- * a token.
- */
+/** Reads the DR status. Undefined without a valid token. */
 function statusOf(cluster: Cluster): Promise<ReportedStatus | undefined> {
   return cluster.read<ReportedStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
 }

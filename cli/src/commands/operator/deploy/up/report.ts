@@ -1,13 +1,11 @@
 /** The report that `up` prints when it finishes, and when it is rerun afterwards. */
 
 import { dirname, resolve } from 'node:path';
-import { ON_CALL_FAILOVER } from '@holdfast/api/operator-policies';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { quoted } from '../../../../client/curl.ts';
 import type { ExitCode } from '../../../../command.ts';
 import { Failure, RequestError } from '../../../../failure.ts';
 import { columns } from '../../../../output/table.ts';
-import { addFailoverRole } from './failover-role.ts';
 import { addressesOf, healthAt, type NodeHealth } from './nodes.ts';
 import { allOf, reasonOf } from './requests.ts';
 import type { Run } from './run.ts';
@@ -87,13 +85,8 @@ export async function reportFinished(run: Run): Promise<ExitCode> {
       }),
     ),
   );
-  const active = nodes.find(({ role, health }) => role === PRIMARY && !health?.standby);
-  const outcome =
-    active !== undefined && (await addFailoverRole(run, active.address))
-      ? `so only the policy and the token role "${ON_CALL_FAILOVER}" were added`
-      : 'so nothing was changed';
   call.terminal.output(
-    `${run.pathOf(LAYOUT.upState)} records a completed run, ${outcome}. The nodes report:\n`,
+    `${run.pathOf(LAYOUT.upState)} records a completed run, so nothing was changed. The nodes report:\n`,
   );
   call.terminal.output(columns(nodes.map(({ site, address, role }) => [site.name, address, role])));
   call.terminal.output(

@@ -56,8 +56,6 @@ export type State = {
   pgpKeys: readonly string[];
   /** Present once the second site may have been asked to become a secondary; '' after the token has failed. */
   activationToken?: string;
-  /** Set once a run has installed the policy and token role `on-call-failover`, or has left that to an administrator. */
-  hasFailoverRole?: true;
   readonly rebuild?: Rebuild;
 };
 
@@ -101,14 +99,13 @@ export function writeState(folder: string, state: State): void {
 }
 
 /** Returns the state to save after a completed run, without secrets. */
-export function finishedState({ sites: [first, second], pgpKeys, hasFailoverRole }: State): State {
+export function finishedState({ sites: [first, second], pgpKeys }: State): State {
   const withoutKeys = ({ keys: _, ...site }: SiteState) => site;
   return {
     sites: [withoutKeys(first), withoutKeys(second)],
     phase: 'finished',
     done: {},
     pgpKeys,
-    ...(hasFailoverRole && { hasFailoverRole }),
   };
 }
 

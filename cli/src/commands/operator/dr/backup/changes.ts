@@ -26,7 +26,6 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
 `,
   flags: flags({
     ...sourceFlags,
-    time: { ...sourceFlags.time, aliases: ['since'] },
     created: { kind: 'bool', default: true, usage: 'Also list paths that were created since then.' },
     limit: { kind: 'int', default: 10_000, usage: 'Maximum number of paths to list.' },
   }),

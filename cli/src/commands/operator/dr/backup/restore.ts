@@ -75,15 +75,14 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   async run(call) {
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;
     const client = await call.connect();
-    // An older server refuses a parameter that it does not know.
-    const keepKeysField = call.flags['keep-keys'] && { keep_keys: true };
     const at = timeField(time);
     const fields = {
       time: at,
       file,
       force,
       dry_run,
-      ...keepKeysField,
+      keep_keys: call.flags['keep-keys'],
+      // A server of 0.5.0 refuses the next two, so they are sent only when they are set.
       ...(call.flags['replace-original'] && { replace_original: true }),
       ...(call.flags['revive-credentials'] && { revive_credentials: true }),
       ...(await sourceIn(call, client, from, at)),

@@ -77,8 +77,7 @@ function rowText(row: BackupRow): string {
     ['Files', held(row.files === 0 ? '' : `${row.files} (${byteSize(row.bytes)})`, 'none')],
     ...row.windows.map(({ from, to }) => ['Restores', from === to ? from : `${from} to ${to}`]),
     ...(row.recovery_window ? windowRows(row.recovery_window) : []),
-    // A server of 0.1.0 sends neither `gaps` nor `retention_warning`.
-    ...(row.gaps ?? []).map(({ message }) => ['Gap', message]),
+    ...row.gaps.map(({ message }) => ['Gap', message]),
     ...(row.retention_warning ? [['Retention', row.retention_warning]] : []),
     ...(running === null ? [] : [['Running', `${running.task}, ${running.percent}%`]]),
     ...(row.last_error === '' ? [] : [['BACKUP FAILED', row.last_error]]),

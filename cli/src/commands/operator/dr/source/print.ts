@@ -36,12 +36,7 @@ export function stateText({ summary, remedy }: Reported<SourceStatus>): string {
  * Formats what the conversion of the source's snapshot has reported: the excluded paths, the differences, the closed items, and
  * the problems that stop it.
  */
-export function findingParagraphs({
-  exclude,
-  notes,
-  blockers,
-  closed = [],
-}: SourceDetails): readonly string[] {
+export function findingParagraphs({ exclude, notes, blockers, closed }: SourceDetails): readonly string[] {
   return [
     ...section('Excluded:', exclude),
     ...section('Differences:', linesOf(notes)),

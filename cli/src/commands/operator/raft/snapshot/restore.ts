@@ -6,7 +6,7 @@ import type { Client } from '../../../../client/client.ts';
 import { parseSecret } from '../../../../client/secret.ts';
 import type { HttpResponse } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
-import { Failure, hinting, orFail } from '../../../../failure.ts';
+import { Failure, orFail } from '../../../../failure.ts';
 import { flags } from '../../../../flags/flag.ts';
 import { confirmUnlessVault, yesFlag } from '../../../../input/confirmation.ts';
 import { compactJson } from '../../../../output/json.ts';
@@ -158,12 +158,7 @@ async function upload(
     label: isDryRun ? 'Uploading' : 'Restoring',
     query,
   });
-  return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent).catch(
-    hinting(
-      /unsupported path|failed to parse JSON|http: request body too large/,
-      '-dry-run and -exclude need a server of Holdfast 0.3 or later.',
-    ),
-  );
+  return orFail(isDryRun ? 'Error in the dry run' : 'Error installing the snapshot', sent);
 }
 
 async function showStatus(client: Client, terminal: Terminal): Promise<ExitCode> {

@@ -20,7 +20,7 @@ const ELECTION_MS_MAX = 30_000;
 /** Inspects the nodes, and returns the state with which the rebuild begins. Throws Failure. */
 export async function survey(run: Run): Promise<State> {
   const { description } = run.options;
-  const { sites, phase, pgpKeys, hasFailoverRole } = run.state;
+  const { sites, phase, pgpKeys } = run.state;
   if (phase !== 'finished' && sites.some(({ keys }) => keys))
     throw new Failure(
       1,
@@ -41,7 +41,6 @@ export async function survey(run: Run): Promise<State> {
     done: {},
     pgpKeys,
     rebuild,
-    ...(hasFailoverRole && { hasFailoverRole }),
   };
 }
 
