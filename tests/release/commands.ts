@@ -112,7 +112,7 @@ export async function compareCommands(comparison: Comparison<Side>, release: Pro
     const [command = '', args] = line.split(': ');
     await client.show(command, args);
   }
-  if (release.commands.some(({ name }) => name === 'recover')) await recovery(stage('recovery'));
+  await recovery(stage('recovery'));
 }
 
 async function recovery(client: Client): Promise<void> {

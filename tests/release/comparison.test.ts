@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Comparison, type Correction } from './comparison.ts';
+import { type Accepted, Comparison, missingSteps } from './comparison.ts';
+import { ACCEPTED } from './corrections.ts';
 import { metricsIn, type Observation, observeCommand, observeResponse } from './observation.ts';
 
 const json = (body: unknown, status = 200) => observeResponse(status, JSON.stringify(body));
@@ -9,9 +10,12 @@ const keys = (...rows: string[]) => table('Key    Value', '---    -----', ...row
 const metrics = (text: string) => ({ outcome: 'status 200', facts: metricsIn(text) });
 const events = (...kinds: string[]) => json({ events: kinds.map((kind) => ({ kind })) });
 const EMPTY = observeResponse(204, '');
+const NONE: Accepted = { breaks: [], changelog: '' };
+const BREAKS = [{ change: /step: status 200 became status 204/, step: 'Accept 204' }];
+const STEPS = '### Before you upgrade\n\n- Accept\n  204 in scripts.\n';
 
-async function failuresOf(released: Observation, now: Observation, corrections: readonly Correction[] = []) {
-  const comparison = new Comparison(released, now, corrections);
+async function failuresOf(released: Observation, now: Observation, accepted = NONE) {
+  const comparison = new Comparison(released, now, accepted);
   await comparison.step('step', async (side) => side);
   return comparison.failures().map((failure) => failure.split('\n')[0]);
 }
@@ -64,22 +68,35 @@ test('additions, and values that differ by nature, pass', async () => {
     assert.deepEqual(await failuresOf(released, now), []);
 });
 
-test('a correction excuses only its own change, and fails once that is gone', async () => {
-  const corrections = [
-    { change: /step: status 200 became status 204/, reason: 'An earlier release gave 204.' },
-  ];
-  const stale = 'the correction /step: status 200 became status 204/ matches no change';
-  assert.deepEqual(await failuresOf(json({}), EMPTY, corrections), []);
-  assert.deepEqual(await failuresOf(EMPTY, EMPTY, corrections), [stale]);
-  assert.deepEqual(await failuresOf(json({}), json({}, 400), corrections), [
+test('a listed break excuses only its own change, and fails once that is gone', async () => {
+  const accepted = { breaks: BREAKS, changelog: `## 2.0.0\n${STEPS}` };
+  const stale = 'the break /step: status 200 became status 204/ matches no change';
+  assert.deepEqual(await failuresOf(json({}), EMPTY, accepted), []);
+  assert.deepEqual(await failuresOf(EMPTY, EMPTY, accepted), [stale]);
+  assert.deepEqual(await failuresOf(json({}), json({}, 400), accepted), [
     'step: status 200 became status 400',
     stale,
   ]);
 });
 
+test('a listed break fails without its line in the upgrade steps of the newest release', async () => {
+  for (const changelog of [
+    '## 2.0.0\n### Before you upgrade\n\n- Do something else.\n',
+    '## 2.0.0\n### Before you upgrade\n\n### Changed\n\n- Accept 204 in scripts.\n',
+    `## 2.0.0\n\n## 1.0.0\n${STEPS}`,
+  ])
+    assert.deepEqual(await failuresOf(json({}), EMPTY, { breaks: BREAKS, changelog }), [
+      'the break /step: status 200 became status 204/ needs an upgrade step with "Accept 204" in CHANGELOG.md',
+    ]);
+});
+
+test('each break of this build has its upgrade step', () => {
+  assert.deepEqual(missingSteps(ACCEPTED), []);
+});
+
 test('a required step is a failed set-up if the release refuses it, and a change if this build does', async () => {
   const refused = json({ errors: ['busy'] }, 503);
-  const [old, built] = [new Comparison(refused, EMPTY, []), new Comparison(EMPTY, refused, [])];
+  const [old, built] = [new Comparison(refused, EMPTY, NONE), new Comparison(EMPTY, refused, NONE)];
   await assert.rejects(
     old.required('step', async (side) => side),
     /the release refuses step/,

@@ -2,12 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changesBetween, type Observation } from './observation.ts';
 
-export type Correction = {
+/** A deliberate change of what the last release did. */
+export type Break = {
   /** Matches whole lines of the report, as `STEP: CHANGE`. */
   readonly change: RegExp;
-  /** Why the release's result was wrong. */
-  readonly reason: string;
+  /** Words of its line in the upgrade steps. Without that line the change is not accepted. */
+  readonly step: string;
 };
+
+export type Accepted = { readonly breaks: readonly Break[]; readonly changelog: string };
 
 type Observe<Side> = (side: Side) => Promise<Observation>;
 
@@ -20,20 +23,15 @@ export class Comparison<Side> {
   steps = 0;
   facts = 0;
   readonly #sides: readonly [released: Side, built: Side];
-  readonly #corrections: readonly Correction[];
-  readonly #used = new Set<Correction>();
-  readonly #breaks: string[] = [];
+  readonly #accepted: Accepted;
+  readonly #used = new Set<Break>();
+  readonly #unlisted: string[] = [];
   readonly #trace: (line: string) => void;
   #failedPolls = 0;
 
-  constructor(
-    released: Side,
-    built: Side,
-    corrections: readonly Correction[],
-    trace: (line: string) => void = () => {},
-  ) {
+  constructor(released: Side, built: Side, accepted: Accepted, trace: (line: string) => void = () => {}) {
     this.#sides = [released, built];
-    this.#corrections = corrections;
+    this.#accepted = accepted;
     this.#trace = trace;
   }
 
@@ -60,7 +58,7 @@ export class Comparison<Side> {
   async read(name: string, observe: Observe<Side>): Promise<Observation> {
     for (let polls = 0; ; polls++) {
       const both = await this.onBoth(observe);
-      const changes = changesBetween(...both).filter((change) => !this.#correctionOf(`${name}: ${change}`));
+      const changes = changesBetween(...both).filter((change) => !this.#breakOf(`${name}: ${change}`));
       if (changes.length === 0) return this.#record(name, both);
       if (polls >= POLLS_MAX || this.#failedPolls >= FAILED_POLLS_MAX) {
         this.#failedPolls += polls;
@@ -70,10 +68,14 @@ export class Comparison<Side> {
     }
   }
 
-  /** The changes that are not listed, and the listed ones that did not occur. */
+  /** The changes that are not listed, and the listed ones that did not occur or have no upgrade step. */
   failures(): readonly string[] {
-    const stale = this.#corrections.filter((correction) => !this.#used.has(correction));
-    return [...this.#breaks, ...stale.map(({ change }) => `the correction ${change} matches no change`)];
+    const stale = this.#accepted.breaks.filter((one) => !this.#used.has(one));
+    return [
+      ...this.#unlisted,
+      ...stale.map(({ change }) => `the break ${change} matches no change`),
+      ...missingSteps(this.#accepted),
+    ];
   }
 
   #record(name: string, [released, now]: readonly [Observation, Observation]): Observation {
@@ -82,18 +84,27 @@ export class Comparison<Side> {
     this.#trace(`${name}: ${released.outcome}; ${[...new Set(released.facts)].join('; ')}`);
     for (const change of changesBetween(released, now)) {
       const line = `${name}: ${change}`;
-      const correction = this.#correctionOf(line);
+      const listed = this.#breakOf(line);
       const excerpts =
         released.outcome === now.outcome
           ? []
           : [released, now].map(({ excerpt = '' }) => JSON.stringify(excerpt));
-      if (correction === undefined) this.#breaks.push([line, ...excerpts].join('\n    '));
-      else this.#used.add(correction);
+      if (listed === undefined) this.#unlisted.push([line, ...excerpts].join('\n    '));
+      else this.#used.add(listed);
     }
     return released;
   }
 
-  #correctionOf(line: string): Correction | undefined {
-    return this.#corrections.find(({ change }) => change.exec(line)?.[0] === line);
+  #breakOf(line: string): Break | undefined {
+    return this.#accepted.breaks.find(({ change }) => change.exec(line)?.[0] === line);
   }
+}
+
+/** Names the breaks that lack their line under "Before you upgrade", in the newest section of the changelog. */
+export function missingSteps({ breaks, changelog }: Accepted): readonly string[] {
+  const [, newest = ''] = changelog.split(/^## /m);
+  const steps = newest.split(/^### /m).find((part) => part.startsWith('Before you upgrade\n')) ?? '';
+  return breaks
+    .filter(({ step }) => step.trim() === '' || !steps.replaceAll(/\n +/g, ' ').includes(step))
+    .map(({ change, step }) => `the break ${change} needs an upgrade step with "${step}" in CHANGELOG.md`);
 }

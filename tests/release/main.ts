@@ -11,7 +11,7 @@ import { must, needPrograms, needRoot } from '../../tools/need.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
 import { Comparison } from './comparison.ts';
-import { CORRECTIONS, LAST_RELEASE } from './corrections.ts';
+import { ACCEPTED, LAST_RELEASE } from './corrections.ts';
 import { bundle, declarationsOf, loadProgram, type Program } from './program.ts';
 import { compareReplication } from './replication.ts';
 import { compareRequests } from './requests.ts';
@@ -21,16 +21,14 @@ import { valuesOf } from './values.ts';
 
 const usage = `Usage: npm run release-check -- [options]
 
-Sends the same requests and commands to a release and to this build, and fails on a changed status, exit code, field, label, value or default.
+Sends the same requests and commands to the last release and to this build, and fails on a changed status, exit code, field, label, value or default.
 
-  --release COMMIT   the release to compare with (default: ${LAST_RELEASE})
   --build COMMIT     a commit or the absolute path of a checkout, in place of this one
   --verbose          prints each step, with what the release did`;
 
 const { values } = argumentsOf({ name: 'release-check', usage }, () =>
   parseArgs({
     options: {
-      release: { type: 'string', default: LAST_RELEASE },
       build: { type: 'string', default: ROOT },
       verbose: { type: 'boolean' },
       isolated: { type: 'boolean' },
@@ -59,7 +57,7 @@ async function check(): Promise<number> {
     if (build.root !== revision) bundle(build);
     return loadProgram(build);
   };
-  const [release, build] = [await load(values.release), await load(values.build)];
+  const [release, build] = [await load(LAST_RELEASE), await load(values.build)];
   const comparison = await compare(release, build, folder);
   const failures = comparison.failures();
   for (const failure of failures) console.log(`FAILED ${failure}`);
@@ -78,9 +76,8 @@ async function compare(
   await using cleanup = new AsyncDisposableStack();
   const world = { after: (end: () => Promise<void>) => cleanup.defer(end) };
   const start = (program: Program) => Side.start(world, program, folder('side'), release.apiLevel);
-  const corrections = Object.entries(CORRECTIONS).find(([commit]) => release.name.startsWith(commit))?.[1];
   const trace = (line: string) => values.verbose && console.log(`${process.uptime().toFixed(2)} ${line}`);
-  const comparison = new Comparison(await start(release), await start(build), corrections ?? [], trace);
+  const comparison = new Comparison(await start(release), await start(build), ACCEPTED, trace);
   try {
     await comparison.step('declarations', async ({ program }) => ({
       outcome: 'loaded',

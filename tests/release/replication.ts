@@ -14,7 +14,17 @@ import type { Side, SiteName } from './side.ts';
 const DR = 'sys/replication/dr';
 const PERFORMANCE = 'sys/replication/performance';
 const FILTER = { mode: 'deny', paths: ['plain/'] };
-const DR_VIEWS = ['status', 'verdict', 'lag', 'topology', 'events', 'safety', 'serving', 'grace', 'revived'];
+const DR_VIEWS = [
+  'status',
+  'readiness',
+  'lag',
+  'topology',
+  'events',
+  'safety',
+  'serving',
+  'grace',
+  'revived',
+];
 
 export async function compareReplication(comparison: Comparison<Side>, release: Program): Promise<void> {
   const on = (site: SiteName, stage: string) => new Client(comparison, site, stage);
