@@ -16,6 +16,7 @@ test('a path leads to one file', () => {
   );
   assert.equal(sys('replication/performance/lag'), 'core/src/requests/system/replication/lag.ts');
   assert.equal(sys('policies/acl/{name}'), 'core/src/requests/system/policies/acl.ts');
+  assert.equal(sys('import/aws-role'), 'core/src/requests/system/import/aws.ts');
   assert.equal(sys('mounts/{path...}/tune'), 'core/src/requests/system/mounts/tune.ts');
   assert.equal(sys('renew/{url_lease_id...}'), 'core/src/requests/system/leases/renew.ts');
   assert.equal(
@@ -35,7 +36,7 @@ test('every declaration has its handlers in the file its path names', () => {
   assert.deepEqual(
     misplaced(all, handlerBindings()),
     [],
-    'put the handlers of sys/a/b in core/src/requests/system/a/b.ts, and those of a backend in its folder; tools/endpoints.ts lists the paths that share a file',
+    'put the handlers of sys/a/b in core/src/requests/system/a/b.ts or a.ts, and those of a backend in its folder; tools/endpoints.ts lists the exceptions',
   );
 });
 

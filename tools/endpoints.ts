@@ -2,7 +2,7 @@
  * Enforces the rule of CONTRIBUTING.md that declarations, handlers and files correspond. This is the only definition of the
  * mapping from an API path to its file.
  */
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Endpoint } from '@holdfast/api';
 import { BACKENDS } from '@holdfast/core/backends/backends';
@@ -10,9 +10,6 @@ import { ROOT } from './layers.ts';
 
 /** An alias is served in the same file as its primary path. Paths are relative to `sys/`. */
 const ALIASES: Readonly<Record<string, string>> = {
-  'generate-root-token/attempt': 'generate-root/attempt',
-  'generate-root-token/update': 'generate-root/update',
-  'rotate/keyring': 'rotate',
   'rotate/recovery/backup': 'rekey/backup',
   'rotate/recovery/init': 'rekey/init',
   'rotate/recovery/update': 'rekey/update',
@@ -29,7 +26,8 @@ const ALIASES: Readonly<Record<string, string>> = {
   'replication/performance/verdict': 'replication/readiness',
   renew: 'leases/renew',
   revoke: 'leases/revoke',
-  'revoke-force': 'leases/revoke-force',
+  'revoke-force': 'leases/revoke-prefix',
+  'leases/revoke-force': 'leases/revoke-prefix',
   'revoke-prefix': 'leases/revoke-prefix',
 };
 
@@ -37,13 +35,10 @@ const ALIASES: Readonly<Record<string, string>> = {
 const OF_BOTH_KINDS =
   /^replication\/(?:dr\/secondary|dr|performance)\/(?=doctor|events|lag|merkle-check|put-back|readiness|recover|reindex|status|stranded)/;
 
-/** These only pass their fields on to `replication/` or `backup/`, so the commands of one role or feature share a file. */
-const COMMAND =
-  /(?<=^replication\/\w+\/(?:primary|secondary|auto-failover|backup|drill|hooks|lost-rekey|source))\/.*/;
-
 /**
  * Returns the file of an endpoint's handlers, or the folder (with a slash at its end) for engines and auth methods. Parameters
- * have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`.
+ * have no file of their own: `policies/acl/{name}` is served in `policies/acl.ts`. Small endpoints share the file of the longest
+ * prefix of their paths that has one: `wrapping/lookup` is in `wrapping.ts`, and `import/aws-role` in `import/aws.ts`.
  */
 export function handlerFileOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): string {
   const { backend, path } = endpoint;
@@ -59,7 +54,11 @@ export function handlerFileOf(endpoint: Pick<Endpoint, 'backend' | 'path'>): str
     .join('/');
   // The older paths of performance replication.
   const current = literal.replace(/^replication\/(?=primary\/|secondary\/)/, 'replication/performance/');
-  return `core/src/requests/system/${ALIASES[literal] ?? current.replace(OF_BOTH_KINDS, 'replication/').replace(COMMAND, '')}.ts`;
+  const own = ALIASES[literal] ?? current.replace(OF_BOTH_KINDS, 'replication/');
+  const files = [...own.matchAll(/[/-]|$/g)].map(
+    ({ index }) => `core/src/requests/system/${own.slice(0, index)}.ts`,
+  );
+  return files.findLast((file) => existsSync(join(ROOT, file))) ?? `core/src/requests/system/${own}.ts`;
 }
 
 function isEndpoint(value: unknown): value is Endpoint {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { pluginKeys } from '../../backends/plugins/backend.ts';
 import { putEntry } from '../../backends/plugins/entries.ts';
-import { pluginKeys } from '../../backends/plugins/storage-keys.ts';
 import { LOCAL_ENTRIES } from '../../backends/plugins/storage-paths.ts';
 import { isolationOf } from '../../backup/isolation.ts';
 import { text, utf8 } from '../../base/bytes.ts';

@@ -12,9 +12,7 @@ import { putPolicy } from '../../model/policy/policies.ts';
 import { createToken } from '../../model/tokens/create.ts';
 import { SPEC } from '../../model/tokens/testing/world.ts';
 import { handlerFixture } from '../kernel/testing/call.ts';
-import { capabilitiesRoute } from './capabilities.ts';
-import { capabilitiesAccessorRoute } from './capabilities-accessor.ts';
-import { capabilitiesSelfRoute } from './capabilities-self.ts';
+import { capabilitiesAccessorRoute, capabilitiesRoute, capabilitiesSelfRoute } from './capabilities.ts';
 
 const refused = (message: string) => (error: unknown) =>
   error instanceof Refusal && error.status === 400 && error.message === message;

@@ -1,10 +1,17 @@
-/** sys/capabilities: the capabilities of a given token. */
-import { sysCapabilities } from '@holdfast/api/endpoints/sys-capabilities';
-import { badRequest } from '../../base/refusal.ts';
-import { lookupToken } from '../../model/tokens/lookup.ts';
+/** sys/capabilities, capabilities-accessor and capabilities-self: the capabilities of a given token, or of the caller's. */
+import {
+  sysCapabilities,
+  sysCapabilitiesAccessor,
+  sysCapabilitiesSelf,
+} from '@holdfast/api/endpoints/sys-capabilities';
+import { badRequest, permissionDenied } from '../../base/refusal.ts';
+import { aclBelow } from '../../model/policy/acl-below.ts';
+import { lookupByAccessor, lookupToken } from '../../model/tokens/lookup.ts';
+import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import { systemRoute, tokenDeps } from '../kernel/core.ts';
 import { aclOfToken, tokenOrGuest } from './acl-of-token.ts';
 import { capabilitiesOn } from './capabilities-on.ts';
+import { descendantNamed, namespaceAt } from './namespaces/given.ts';
 
 export const capabilitiesRoute = systemRoute(sysCapabilities, {
   update: async ({ tx, fields, core, request }) => {
@@ -17,5 +24,33 @@ export const capabilitiesRoute = systemRoute(sysCapabilities, {
       entry,
       await aclOfToken(tx, core, entry, request.charge),
     );
+  },
+});
+
+export const capabilitiesAccessorRoute = systemRoute(sysCapabilitiesAccessor, {
+  update: async ({ tx, fields, core, request }) => {
+    const { accessor } = fields;
+    if (!accessor) throw badRequest('missing accessor');
+    const entry = await tokenOrGuest(tx, core, (from) => lookupByAccessor(from, tokenDeps(core), accessor));
+    if (entry === undefined) throw badRequest('invalid accessor');
+    return capabilitiesOn(
+      { tx, fields, core, request },
+      entry,
+      await aclOfToken(tx, core, entry, request.charge),
+    );
+  },
+});
+
+export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
+  update: async ({ caller, tx, fields, core, request }) => {
+    if (caller === undefined) throw permissionDenied();
+    const given = descendantNamed(fields.namespace);
+    if (given === '') return capabilitiesOn({ tx, fields, core, request }, caller.token, caller.acl);
+    // An unknown namespace gets the same response, so that its name is not revealed.
+    const below = await namespaceAt(tx, given);
+    const acl = aclBelow(caller.acl, given);
+    if (below)
+      return capabilitiesOn({ tx: inNamespace(tx, below), fields, core, request }, caller.token, acl);
+    return capabilitiesOn({ tx, fields, core, request }, { ...caller.token, entityId: '' }, acl);
   },
 });

@@ -2,10 +2,16 @@
  * sys/closed: lists the mounts, database connections and other items that the conversion of a Vault or OpenBao snapshot left
  * closed (stored but unusable), with the reason for each.
  */
-import { sysClosed } from '@holdfast/api/endpoints/sys-closed';
+import { sysClosed, sysClosedItem } from '@holdfast/api/endpoints/sys-closed';
 import { paceOf } from '../../base/pace.ts';
-import type { Json, Response } from '../../model/logical/request.ts';
-import { closedItems, shownType, whyUnregistered } from '../../model/mounts/closed.ts';
+import { withExternalCall } from '../../model/logical/external-call.ts';
+import { type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
+import {
+  closedItems,
+  deleteSomeOfClosedItem,
+  shownType,
+  whyUnregistered,
+} from '../../model/mounts/closed.ts';
 import { pluginOfMount } from '../../model/mounts/external-plugins.ts';
 import { mountRequestPath } from '../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../model/mounts/part-search.ts';
@@ -48,3 +54,16 @@ async function read({ tx, env, fields: { after } }: SystemContext<typeof sysClos
 }
 
 export const closedRoute = systemRoute(sysClosed, { read });
+
+/** Deletes an item that the conversion of a Vault or OpenBao snapshot left closed (stored but unusable). */
+export const closedItemRoute = systemRoute(sysClosedItem, {
+  // A closed namespace can have more entries than one transaction deletes.
+  delete: withExternalCall({
+    // The kernel passes a SystemContext to every sys route.
+    prepare: async (context) => (context as SystemContext<typeof sysClosedItem>).fields.id,
+    async call(id, { writeAll }) {
+      for (let isLeft = true; isLeft;) isLeft = await writeAll((tx) => deleteSomeOfClosedItem(tx, id));
+    },
+    handle: async () => NO_CONTENT,
+  }),
+});

@@ -1,11 +1,17 @@
-/** sys/export: prepares, shows and cancels an export of this cluster's data to Vault or OpenBao. */
-import { sysExport } from '@holdfast/api/endpoints/sys-export';
-import { fromBase64 } from '../../base/bytes.ts';
-import { badRequest } from '../../base/refusal.ts';
+/** sys/export: prepares, authorizes, runs and downloads an export of this cluster's data to Vault or OpenBao. */
+import {
+  sysExport,
+  sysExportComplete,
+  sysExportSnapshot,
+  sysExportStart,
+  sysExportUpdate,
+} from '@holdfast/api/endpoints/sys-export';
+import { EMPTY, fromBase64, wipe } from '../../base/bytes.ts';
+import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
 import { NO_CONTENT } from '../../model/logical/request.ts';
 import { decodeShare } from '../../storage/seal/share-text.ts';
-import { systemRoute } from '../kernel/core.ts';
-import { requireExportControl, requireRootTokenId } from './export/access.ts';
+import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import type { ExportControl } from '../kernel/exports.ts';
 
 /** Only printable ASCII, because key holders read the address on a terminal. */
 const ADDRESS = /^https?:\/\/[!-~]{1,255}$/;
@@ -38,5 +44,60 @@ export const exportRoute = systemRoute(sysExport, {
     requireRootTokenId(context);
     await requireExportControl(context).cancel(context.fields.force);
     return NO_CONTENT;
+  },
+});
+
+/** The ID of the caller's token. Refusal 403 unless it is a root token, whatever policies grant. */
+function requireRootTokenId({ caller }: Pick<SystemContext, 'caller'>): string {
+  if (caller === undefined || !caller.token.policies.includes('root'))
+    throw deniedByPolicy('an export needs a root token, and no other policy grants it');
+  return caller.token.id;
+}
+
+/** Returns this server's export controller. Throws Refusal 400 on an isolated copy, which has none. */
+function requireExportControl({ core: { exports } }: Pick<SystemContext, 'core'>): ExportControl {
+  if (exports === undefined) throw badRequest('this server is an isolated copy: it exports nothing');
+  return exports;
+}
+
+/** sys/export/update: submits a key share for an export to Vault or OpenBao, and returns its progress. */
+export const exportUpdateRoute = systemRoute(sysExportUpdate, {
+  async update(context) {
+    const { fields, request } = context;
+    const steps = requireExportControl(context).byNonce(fields.nonce);
+    if (fields.key !== '') {
+      const share = decodeShare(fields.key);
+      await steps.submit(share, request.remoteAddress).finally(() => wipe(share));
+    }
+    return { data: steps.attempt() };
+  },
+});
+
+/** sys/export/start: starts a prepared export to Vault or OpenBao, and returns its progress. */
+export const exportStartRoute = systemRoute(sysExportStart, {
+  async update(context) {
+    const operator = requireRootTokenId(context);
+    const steps = requireExportControl(context).byNonce(context.fields.nonce);
+    await steps.start(operator);
+    return { data: steps.attempt() };
+  },
+});
+
+/** sys/export/snapshot: downloads the snapshot that an export to Vault or OpenBao has produced. */
+export const exportSnapshotRoute = systemRoute(sysExportSnapshot, {
+  async read(context) {
+    const operator = requireRootTokenId(context);
+    const archive = requireExportControl(context).byNonce(context.fields.nonce).archive(operator);
+    return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
+  },
+});
+
+/** sys/export/complete: marks an export to Vault or OpenBao as complete, and returns its progress. */
+export const exportCompleteRoute = systemRoute(sysExportComplete, {
+  async update(context) {
+    const operator = requireRootTokenId(context);
+    const steps = requireExportControl(context).byNonce(context.fields.nonce);
+    await steps.complete(operator);
+    return { data: steps.attempt() };
   },
 });

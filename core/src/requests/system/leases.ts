@@ -1,11 +1,11 @@
-/** sys/leases: leases whose engines could not revoke them. */
-
-import { sysLeases } from '@holdfast/api/endpoints/sys-leases';
+/** sys/leases: the leases whose engines could not revoke them, their count, and tidying. */
+import { sysLeases, sysLeasesCount, sysLeasesTidy } from '@holdfast/api/endpoints/sys-leases';
 import { namespacePath, relativeTo } from '../../base/namespace.ts';
 import { paceOf } from '../../base/pace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
 import { mountOfLease, type SecretLease } from '../../model/leases/lease.ts';
 import { irrevocableLeases } from '../../model/leases/list.ts';
+import { startTidy } from '../../model/leases/tidy.ts';
 import { scanAccess } from '../../model/logical/scan-access.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 
@@ -55,4 +55,24 @@ export const leasesRoute = systemRoute(sysLeases, {
     );
     return { data: { lease_count: leases.length, leases } };
   },
+});
+
+/** sys/leases/count: how many leases each mount has that could not be revoked. */
+export const leasesCountRoute = systemRoute(sysLeasesCount, {
+  async read(context) {
+    const counts: Record<string, number> = {};
+    const leases = await leasesOfType(
+      context,
+      context.fields.type,
+      LEASES_MAX,
+      context.fields.include_child_namespaces,
+    );
+    for (const { mount_id } of leases) counts[mount_id] = (counts[mount_id] ?? 0) + 1;
+    return { data: { lease_count: leases.length, counts } };
+  },
+});
+
+/** sys/leases/tidy: requests a background scan of the lease indexes. */
+export const leasesTidyRoute = systemRoute(sysLeasesTidy, {
+  update: ({ tx }) => startTidy(tx),
 });

@@ -1,7 +1,8 @@
 /** sys/locked-users: lists the users who are locked out after failed logins, in this namespace and its descendants. */
-import { sysLockedUsers } from '@holdfast/api/endpoints/sys-locked-users';
+import { sysLockedUsers, sysLockedUserUnlock } from '@holdfast/api/endpoints/sys-locked-users';
 import { lockedUsers } from '../../backends/auth/lockout/locks.ts';
 import { type Namespace, namespaceId, namespacePath } from '../../base/namespace.ts';
+import { NO_CONTENT } from '../../model/logical/request.ts';
 import { mountByAccessorInCluster } from '../../model/mounts/table.ts';
 import { isAccessibleNamespace } from '../../model/tokens/owner.ts';
 import { systemRoute } from '../kernel/core.ts';
@@ -39,5 +40,17 @@ export const lockedUsersRoute = systemRoute(sysLockedUsers, {
       mount_accessors: mounts.sort(mostFirst),
     }));
     return { data: { by_namespace: rows.sort(mostFirst), total: sumOf(rows) } };
+  },
+});
+
+/** sys/locked-users/<accessor>/unlock/<user>. */
+export const unlockRoute = systemRoute(sysLockedUserUnlock, {
+  update: async ({ tx, core, fields }) => {
+    const { mount_accessor: accessor, alias_identifier: user } = fields;
+    if (!(await isAccessibleNamespace(tx, (await mountByAccessorInCluster(tx, accessor))?.namespace)))
+      return NO_CONTENT;
+    // User names are in lower case, ids of roles may be in any.
+    for (const name of new Set([user, user.toLowerCase()])) core.lockout.unlock(tx, accessor, name);
+    return NO_CONTENT;
   },
 });

@@ -1,9 +1,8 @@
 /** sys/remount: moves a mount. The move is complete when the request returns; its record is kept for status queries. */
-
-import { sysRemount } from '@holdfast/api/endpoints/sys-remount';
+import { sysRemount, sysRemountStatus } from '@holdfast/api/endpoints/sys-remount';
 import { uuid } from '../../base/ids.ts';
 import { relativeTo, sameNamespace } from '../../base/namespace.ts';
-import { badRequest } from '../../base/refusal.ts';
+import { badRequest, notFound } from '../../base/refusal.ts';
 import { getLease, type SecretLease } from '../../model/leases/lease.ts';
 import { noteRevokeError, revokeErrorOf } from '../../model/leases/revoke.ts';
 import { releaseLease } from '../../model/leases/revoke-prefix.ts';
@@ -155,3 +154,18 @@ async function subject({ tx, fields }: Call): Promise<Subject> {
 }
 
 export const remountRoute = withSubject(systemRoute(sysRemount, { update: serial(update) }), subject);
+
+async function read({ tx, fields }: SystemContext<typeof sysRemountStatus>): Promise<Response> {
+  const migration = await findMigration(tx, fields.migration_id);
+  if (migration === undefined) throw notFound();
+  const { id, source, target } = migration;
+  return {
+    data: {
+      migration_id: id,
+      migration_info: { source_mount: source, target_mount: target, status: 'success' },
+    },
+  };
+}
+
+/** sys/remount/status/<id>: the result of a move. */
+export const remountStatusRoute = systemRoute(sysRemountStatus, { read });

@@ -1,17 +1,13 @@
 /** Every endpoint below sys/. Add new routes here, in alphabetical order. */
-
 import type { Route } from '../../model/logical/context.ts';
 import { type Serving, served } from '../../model/logical/serving.ts';
 import { auditPathRoute, auditRoute } from './audit.ts';
 import { auditHashRoute } from './audit-hash.ts';
 import { authTuneRoute } from './auth/tune.ts';
 import { authMountRoute, authRoute } from './auth.ts';
-import { capabilitiesRoute } from './capabilities.ts';
-import { capabilitiesAccessorRoute } from './capabilities-accessor.ts';
-import { capabilitiesSelfRoute } from './capabilities-self.ts';
-import { closedItemRoute } from './closed/items.ts';
+import { capabilitiesAccessorRoute, capabilitiesRoute, capabilitiesSelfRoute } from './capabilities.ts';
 import { closedMountOpenRoute } from './closed/mounts/open.ts';
-import { closedRoute } from './closed.ts';
+import { closedItemRoute, closedRoute } from './closed.ts';
 import {
   configAuditingRequestHeaderRoute,
   configAuditingRequestHeadersRoute,
@@ -22,14 +18,20 @@ import { configStateSanitizedRoute } from './config/state/sanitized.ts';
 import { configUiHeaderRoute, configUiHeadersRoute } from './config/ui/headers.ts';
 import { decodeTokenRoute } from './decode-token.ts';
 import { eventsSubscribeRoute } from './events/subscribe.ts';
-import { exportCompleteRoute } from './export/complete.ts';
-import { exportSnapshotRoute } from './export/snapshot.ts';
-import { exportStartRoute } from './export/start.ts';
-import { exportUpdateRoute } from './export/update.ts';
-import { exportRoute } from './export.ts';
+import {
+  exportCompleteRoute,
+  exportRoute,
+  exportSnapshotRoute,
+  exportStartRoute,
+  exportUpdateRoute,
+} from './export.ts';
 import { featuresRoute } from './features.ts';
-import { generateRootAttemptRoute, generateRootTokenAttemptRoute } from './generate-root/attempt.ts';
-import { generateRootTokenUpdateRoute, generateRootUpdateRoute } from './generate-root/update.ts';
+import {
+  generateRootAttemptRoute,
+  generateRootTokenAttemptRoute,
+  generateRootTokenUpdateRoute,
+  generateRootUpdateRoute,
+} from './generate-root.ts';
 import { haStatusRoute } from './ha-status.ts';
 import { healthRoute } from './health.ts';
 import { hostInfoRoute } from './host-info.ts';
@@ -43,9 +45,17 @@ import { internalUiNamespacesRoute } from './internal/ui/namespaces.ts';
 import { internalUiResultantAclRoute } from './internal/ui/resultant-acl.ts';
 import { keyStatusRoute } from './key-status.ts';
 import { leaderRoute } from './leader.ts';
-import { leaseRoutes } from './leases/routes.ts';
-import { unlockRoute } from './locked-users/unlock.ts';
-import { lockedUsersRoute } from './locked-users.ts';
+import { leasesLookupPrefixRoute, leasesLookupRoute } from './leases/lookup.ts';
+import { renewRoutes } from './leases/renew.ts';
+import { revokeRoutes } from './leases/revoke.ts';
+import {
+  leasesRevokeForceRoute,
+  leasesRevokePrefixRoute,
+  revokeForceRoute,
+  revokePrefixRoute,
+} from './leases/revoke-prefix.ts';
+import { leasesCountRoute, leasesRoute, leasesTidyRoute } from './leases.ts';
+import { lockedUsersRoute, unlockRoute } from './locked-users.ts';
 import { loggerRoute, loggersRoute } from './loggers.ts';
 import { metricsRoute } from './metrics.ts';
 import { mfaValidateRoute } from './mfa/validate.ts';
@@ -77,12 +87,10 @@ import { rekeyBackupRoutes } from './rekey/backup.ts';
 import { rekeyInitRoutes } from './rekey/init.ts';
 import { rekeyUpdateRoutes } from './rekey/update.ts';
 import { rekeyVerifyRoutes } from './rekey/verify.ts';
-import { remountStatusRoute } from './remount/status.ts';
-import { remountRoute } from './remount.ts';
+import { remountRoute, remountStatusRoute } from './remount.ts';
 import { replicationRoutes } from './replication/routes.ts';
-import { rotateConfigRoute } from './rotate/config.ts';
 import { rotateRootRoute } from './rotate/root.ts';
-import { rotateKeyringRoute, rotateRoute } from './rotate.ts';
+import { rotateConfigRoute, rotateKeyringRoute, rotateRoute } from './rotate.ts';
 import { sealRoute } from './seal.ts';
 import { sealBackendStatusRoute } from './seal-backend-status.ts';
 import { sealStatusRoute } from './seal-status.ts';
@@ -90,17 +98,30 @@ import { sealwrapRewrapRoute } from './sealwrap/rewrap.ts';
 import { searchRoute } from './search.ts';
 import { stepDownRoute } from './step-down.ts';
 import { storageRaftRoutes } from './storage/raft/routes.ts';
-import { toolsHashAlgorithmRoute, toolsHashRoute } from './tools/hash.ts';
-import { toolsRandomRoutes } from './tools/random.ts';
+import { toolsHashAlgorithmRoute, toolsHashRoute, toolsRandomRoutes } from './tools.ts';
 import { unsealRoute } from './unseal.ts';
 import { versionHistoryRoute } from './version-history.ts';
 import { wellKnownLabelRoute, wellKnownRoute } from './well-known.ts';
-import { wrappingRoutes } from './wrapping/routes.ts';
+import { wrappingRoutes } from './wrapping.ts';
 
 /** Declares which of these paths can also be read from a loaded snapshot. */
 const SERVING: Serving = {
   inSnapshots: /^(?:policy|policies\/(?:acl|password)|quotas\/[\w-]+)(?:\/\{[^/]+)?$/,
 };
+
+const leaseRoutes: readonly Route[] = [
+  leasesCountRoute,
+  leasesLookupPrefixRoute,
+  leasesLookupRoute,
+  ...renewRoutes,
+  leasesRevokeForceRoute,
+  leasesRevokePrefixRoute,
+  ...revokeRoutes,
+  leasesRoute,
+  leasesTidyRoute,
+  revokeForceRoute,
+  revokePrefixRoute,
+];
 
 export const systemRoutes: readonly Route[] = served(SERVING, [
   auditHashRoute,

@@ -1,6 +1,10 @@
-/** sys/leases/revoke-prefix and its old path. */
-
-import { sysLeasesRevokePrefix, sysRevokePrefix } from '@holdfast/api/endpoints/sys-leases';
+/** sys/leases/revoke-prefix and revoke-force, and their old paths. */
+import {
+  sysLeasesRevokeForce,
+  sysLeasesRevokePrefix,
+  sysRevokeForce,
+  sysRevokePrefix,
+} from '@holdfast/api/endpoints/sys-leases';
 import { namespacePath, sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { SecretLease } from '../../../model/leases/lease.ts';
@@ -109,6 +113,12 @@ export function revokeBelow({ force }: { readonly force: boolean }) {
     handle: (context, prefix: string) => handle(context as Call, prefix, force, true),
   });
 }
+
+/** Leases are deleted even if their engines fail to revoke them. */
+const force = revokeBelow({ force: true });
+
+export const leasesRevokeForceRoute = systemRoute(sysLeasesRevokeForce, { update: force });
+export const revokeForceRoute = systemRoute(sysRevokeForce, { update: force });
 
 const update = revokeBelow({ force: false });
 

@@ -1,11 +1,17 @@
 /** sys/storage/raft/snapshot: saves everything that this cluster stores into one file, and restores such a file. */
-import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft';
+import {
+  sysStorageRaftSnapshot,
+  sysStorageRaftSnapshotConvert,
+  sysStorageRaftSnapshotDryRun,
+  sysStorageRaftSnapshotForce,
+} from '@holdfast/api/endpoints/sys-storage-raft';
 import { archiveOf } from '../../../../backup/archive-of.ts';
 import { Throttle, TIME_SHARES, WriteLoad } from '../../../../base/budget.ts';
 import { EMPTY } from '../../../../base/bytes.ts';
+import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { writeState } from '../../../../storage/archive/write.ts';
 import { systemRoute } from '../../../kernel/core.ts';
-import { restoreFrom } from './restore-from.ts';
+import { convertFrom, restoreFrom } from './restore-from.ts';
 
 /** Only the work beyond this time is throttled, because clients wait 60 s by default. */
 const URGENT_MS = 15_000;
@@ -39,4 +45,43 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
         revivesCredentials: fields.revive_credentials,
       },
     ),
+});
+
+/** sys/storage/raft/snapshot-force: restores an uploaded snapshot with `force`, which a snapshot of Vault or OpenBao needs. */
+export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotForce, {
+  update: ({ core, request, caller, fields }) =>
+    restoreFrom(
+      { core, request, caller },
+      {
+        force: true,
+        keepsKeys: 'keep_keys' in request.query,
+        revivesCredentials: fields.revive_credentials,
+        replacesOriginal: fields.replace_original,
+      },
+    ),
+});
+
+/**
+ * Restores an uploaded Vault or OpenBao snapshot. With `keep_closed`, items that cannot be converted are stored as unusable,
+ * instead of blocking the restore.
+ */
+export const storageRaftSnapshotConvertRoute = systemRoute(sysStorageRaftSnapshotConvert, {
+  async update({ core, request, caller, fields }) {
+    await convertFrom(
+      { core, request, caller },
+      {
+        isDryRun: false,
+        keepsClosed: fields.keep_closed,
+        replacesOriginal: fields.replace_original,
+      },
+    );
+    return NO_CONTENT;
+  },
+});
+
+/** Reports what the restore of an uploaded Vault or OpenBao snapshot would convert, without changing anything. */
+export const storageRaftSnapshotDryRunRoute = systemRoute(sysStorageRaftSnapshotDryRun, {
+  update: async ({ core, request, caller, fields }) => ({
+    data: await convertFrom({ core, request, caller }, { isDryRun: true, keepsClosed: fields.keep_closed }),
+  }),
 });

@@ -1,10 +1,15 @@
-/** sys/import/mfa-secret: imports an entity's TOTP secret from another server. An empty key deletes it. */
-
-import { sysImportMfaSecret } from '@holdfast/api/endpoints/sys-import';
-import { totpSettingsOf } from '../../../backends/engines/identity/mfa/method.ts';
+/** Imports login MFA from another server. */
+import {
+  sysImportMfaEnforcement,
+  sysImportMfaMethod,
+  sysImportMfaSecret,
+} from '@holdfast/api/endpoints/sys-import';
+import { writeEnforcement } from '../../../backends/engines/identity/mfa/enforcement.ts';
+import { totpSettingsOf, writeMethod } from '../../../backends/engines/identity/mfa/method.ts';
 import { fromBase32 } from '../../../backends/engines/totp/base32.ts';
 import { KEY_BYTES_MAX } from '../../../backends/engines/totp/key.ts';
 import { toBase64 } from '../../../base/bytes.ts';
+import { isIdentifier } from '../../../base/identifier.ts';
 import { uuid } from '../../../base/ids.ts';
 import { sameNamespace } from '../../../base/namespace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -16,8 +21,25 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { idOf, uuidOf } from './given.ts';
 
+/** sys/import/mfa-method: imports a login MFA method from another server, with its ID. */
+export const mfaMethodRoute = systemRoute(sysImportMfaMethod, {
+  async update(call) {
+    await writeMethod(call, uuidOf(call.fields.id), call.fields);
+    return NO_CONTENT;
+  },
+});
+
+/** sys/import/mfa-enforcement: imports a login MFA enforcement from another server, with its ID. */
+export const mfaEnforcementRoute = systemRoute(sysImportMfaEnforcement, {
+  async update(call) {
+    if (!isIdentifier(call.fields.name)) throw badRequest('an enforcement cannot have this name');
+    return writeEnforcement(call, uuidOf(call.fields.id));
+  },
+});
+
 const SETTINGS = ['periodSeconds', 'algorithm', 'digits', 'skew'] as const;
 
+/** sys/import/mfa-secret: imports an entity's TOTP secret from another server. An empty key deletes it. */
 export const mfaSecretRoute = systemRoute(sysImportMfaSecret, {
   async update({ tx, env, fields }) {
     const [entityId, methodId] = [idOf(fields.entity_id), uuidOf(fields.method_id)];

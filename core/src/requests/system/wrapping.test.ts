@@ -1,10 +1,10 @@
 /** Response wrapping through the whole pipeline over a real ledger, where transactions do conflict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenRoutes } from '../../../backends/auth/token/routes.ts';
-import { cubbyholeRoutes } from '../../../backends/engines/cubbyhole/backend.ts';
-import { parseJwt } from '../../../model/wrapping/jwt.ts';
-import { systemNode } from '../testing/system-node.ts';
+import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
+import { parseJwt } from '../../model/wrapping/jwt.ts';
+import { systemNode } from './testing/system-node.ts';
 
 type Body = {
   readonly errors?: readonly string[];

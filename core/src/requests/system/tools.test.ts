@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedFixture } from '../../kernel/testing/mounted.ts';
-import { systemRoutes } from '../routes.ts';
+import { mountedFixture } from '../kernel/testing/mounted.ts';
+import { systemRoutes } from './routes.ts';
 
 test('random bytes have the requested count, format and source', async () => {
   const { ask } = await mountedFixture(systemRoutes);

@@ -1,10 +1,13 @@
+/** sys/generate-root: generates a root token from a quorum of key shares. */
 import {
   sysGenerateRootAttempt,
   sysGenerateRootTokenAttempt,
+  sysGenerateRootTokenUpdate,
+  sysGenerateRootUpdate,
 } from '@holdfast/api/endpoints/sys-generate-root';
-import { badRequest } from '../../../base/refusal.ts';
-import { systemRoute } from '../../kernel/core.ts';
-import { attemptHandlers, inEnvelope } from './handlers.ts';
+import { badRequest } from '../../base/refusal.ts';
+import { systemRoute } from '../kernel/core.ts';
+import { attemptHandlers, inEnvelope, updateHandler } from './generate-root/handlers.ts';
 
 const NO_ROOT_TOKEN =
   'this cluster serves no clients, so it cannot generate a root token: generate a DR operation token instead ("operator generate-root -dr-token"), which can promote a DR secondary or demote a fenced primary';
@@ -29,4 +32,11 @@ export const generateRootTokenAttemptRoute = systemRoute(sysGenerateRootTokenAtt
   read: inEnvelope(handlers.read),
   update: inEnvelope(handlers.update),
   delete: handlers.delete,
+});
+
+const update = updateHandler('generate-root', (core) => core.ceremonies.generateRoot);
+
+export const generateRootUpdateRoute = systemRoute(sysGenerateRootUpdate, { update });
+export const generateRootTokenUpdateRoute = systemRoute(sysGenerateRootTokenUpdate, {
+  update: inEnvelope(update),
 });
