@@ -51,12 +51,23 @@ export type Target = {
 export type TargetValue = Bytes | string | object;
 
 /**
+ * What the report says about a path:
+ *   note     a difference that weakens nothing and loses nothing
+ *   login    a client that must log in again
+ *   warning  the target itself is less strict, and no entry could change that; shown before the key holders are asked
+ *   loss     it is not exported, or is exported so that it grants less; the export then needs `-partial`
+ */
+export type FindingKind = 'note' | 'login' | 'warning' | 'loss';
+
+/**
  * One unit of export, and everything that an exporter may use for it. API paths and target keys are relative to the mount. With a
  * leading slash, they are relative to the root of the cluster.
  */
 export type ExportItem = {
   /** What follows `keys` in the key; '' for a single entry. */
   readonly name: string;
+  /** Its API path, if its section has a `path`; otherwise '', the mount. */
+  readonly path: string;
   readonly value: Bytes;
   /** `value` as a JSON document of the barrier. Pass it to `fieldsOf`, so that each field needs a decision. */
   json<T>(): T;
@@ -88,20 +99,8 @@ export type ExportItem = {
    * was exported.
    */
   part(path: string, work: () => Promise<void>): Promise<boolean>;
-  /** Reports a difference that weakens nothing and loses nothing. Equal messages are merged. */
-  note(path: string, text: string): void;
-  /**
-   * Reports where the target itself is less strict, and no entry could change that. The operator sees it before the key holders
-   * are asked.
-   */
-  warn(path: string, text: string): void;
-  /**
-   * Reports that `path` is not exported, or is exported so that it grants less. The writes stay. The export then needs
-   * `-partial`.
-   */
-  lose(path: string, reason: string): void;
-  /** Names a client that must log in again. */
-  needsLogin(client: string, text: string): void;
+  /** Adds a finding about `path`, or else the item's own, to the report. The writes stay. Equal messages are merged. */
+  report(kind: FindingKind, text: string, path?: string): void;
   /**
    * Registers a write for something that the target must check on its own host. The CLI sends it to the target before it takes
    * the snapshot. It contains no secret.

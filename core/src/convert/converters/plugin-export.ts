@@ -1,8 +1,7 @@
 /**
  * Exports an external plugin's mount to Vault or OpenBao (the target). Its entries, leases and logins are already stored in the
  * target's form. Holdfast stores each entry below `RAW_ENTRIES`. A value that is too large for one entry is split into pieces
- * below `VALUE_PIECES_PREFIX`, and its entry is left empty; the export joins the pieces again. `ifLeftOut` says what is omitted along with an
- * entry that cannot be exported: the whole mount.
+ * below `VALUE_PIECES_PREFIX`, and its entry is left empty; the export joins the pieces again.
  */
 import { isObject } from '@holdfast/api/values';
 import { getEntry, RAW_ENTRIES, VALUE_PIECES_PREFIX } from '../../backends/plugins/entries.ts';

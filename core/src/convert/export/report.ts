@@ -1,16 +1,16 @@
 /**
- * Builds the report of an export to Vault or OpenBao, in bounded memory. Blockers stop the export, losses need `-partial`,
- * warnings name weaker restrictions, logins name clients that must log in again, and notes are harmless. A check is a read that
- * is compared on both servers afterwards. A preparation is a request that the CLI sends to the target beforehand.
+ * Builds the report of an export to Vault or OpenBao, in bounded memory. A check is a read that is compared on both servers
+ * afterwards. A preparation is a request that the CLI sends to the target beforehand.
  */
 import type { ExportCheck, ExportReport } from '@holdfast/api/export-status';
 import type { Json } from '../../model/logical/request.ts';
 import { mountRequestPath, publicType } from '../../model/mounts/mount.ts';
 import type { Product } from '../contract/converter.ts';
-import type { ExportedMount } from '../contract/exporter.ts';
+import type { ExportedMount, FindingKind } from '../contract/exporter.ts';
 import { FindingList } from '../run/finding-list.ts';
 
-export type FindingKind = 'blockers' | 'losses' | 'warnings' | 'logins' | 'notes';
+/** A blocker stops the export. Only the run reports one. */
+type Kind = FindingKind | 'blocker';
 
 type Row = {
   readonly path: string;
@@ -32,21 +32,21 @@ export class Report {
   /** By their JSON: several mounts may need one plugin. */
   readonly #preparations = new Map<string, ExportReport['preparations'][number]>();
   readonly #rows = new Map<ExportedMount, Row>();
-  readonly #lists: Readonly<Record<FindingKind, FindingList>> = {
-    blockers: new FindingList(NAMED_PATHS_MAX),
-    losses: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
-    warnings: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
-    logins: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
-    notes: new FindingList(NOTED_PATHS_MAX),
+  readonly #lists: Readonly<Record<Kind, FindingList>> = {
+    blocker: new FindingList(NAMED_PATHS_MAX),
+    loss: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
+    warning: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
+    login: new FindingList(NAMED_PATHS_MAX, NAMED_CHARACTERS_MAX),
+    note: new FindingList(NOTED_PATHS_MAX),
   };
 
   count(mount: ExportedMount, items: number): void {
     this.#rowOf(mount).exported += items;
   }
 
-  add(kind: FindingKind, mount: ExportedMount, path: string, text: string): void {
+  add(kind: Kind, mount: ExportedMount, path: string, text: string): void {
     const row = this.#rowOf(mount);
-    if (kind === 'blockers' || kind === 'losses') row.lost += 1;
+    if (kind === 'blocker' || kind === 'loss') row.lost += 1;
     this.#lists[kind].add(row, path, text);
   }
 
@@ -69,16 +69,15 @@ export class Report {
       for (const check of [...samples.values()].flatMap(({ kept }) => kept)) checks.add(check);
       return row;
     });
-    const { blockers, losses, warnings, logins, notes } = this.#lists;
     return {
       product,
       exported: mounts.reduce((sum, { exported }) => sum + exported, 0),
       mounts: mounts.sort((a, b) => (a.path < b.path ? -1 : 1)).slice(0, MOUNTS_MAX),
-      blockers: blockers.all(),
-      losses: losses.all(),
-      warnings: warnings.all(),
-      logins: logins.all(),
-      notes: notes.all(),
+      blockers: this.#lists.blocker.all(),
+      losses: this.#lists.loss.all(),
+      warnings: this.#lists.warning.all(),
+      logins: this.#lists.login.all(),
+      notes: this.#lists.note.all(),
       omitted: Object.values(this.#lists).reduce((sum, { omitted }) => sum + omitted, 0),
       checks: checks.kept,
       preparations: [...this.#preparations.values()],

@@ -25,7 +25,7 @@ import {
   planTables,
 } from '../converters/system/tables-export.ts';
 import { Unconvertible } from '../source/storage.ts';
-import { type Effect, Item, type ItemDeps, type MountContext } from './item.ts';
+import { type Effect, type Entry, type ItemDeps, itemOf, type MountContext } from './item.ts';
 import { MountIndex } from './mounts.ts';
 import type { Output, TargetWrite } from './output.ts';
 import { Report } from './report.ts';
@@ -78,15 +78,10 @@ class Run {
     this.#tx = tx;
     this.#pace = pace;
     this.#deps = {
-      env: core.env,
-      config: core.config,
-      target,
-      now: core.env.clock.now(),
-      isDryRun,
-      tokenTexts,
+      shared: { env: core.env, config: core.config, target, now: core.env.clock.now(), isDryRun, tokenTexts },
       mounts,
       leftOut: new Set(),
-      placeOf: (mount) => this.#mountContextOf(mount),
+      contextOf: (mount) => this.#mountContextOf(mount),
     };
   }
 
@@ -109,12 +104,12 @@ class Run {
     const sections = mount.exporter?.sections(mount) ?? [];
     for (const section of sections) {
       if ('skipped' in section) continue;
-      const { path } = section;
       const work = (item: ExportItem) =>
-        path ? item.part(path(item.name), () => section.export(item)) : section.export(item);
+        section.path ? item.part(item.path, () => section.export(item)) : section.export(item);
       for await (const [key, value] of this.#entriesOf(mount, section, sections)) {
         if (mount.exporter === undefined) return;
-        await this.#item(mount, section, work, key.slice(section.keys.length), value);
+        const name = key.slice(section.keys.length);
+        await this.#item(mount, section, work, { name, path: section.path?.(name) ?? '', value });
         this.#input.progress(++this.#entries);
       }
     }
@@ -151,13 +146,12 @@ class Run {
     mount: ExportedMount,
     step: Step,
     work: (item: ExportItem) => Promise<unknown>,
-    name = '',
-    value: Bytes = EMPTY,
+    entry: Entry = { name: '', path: '', value: EMPTY },
   ): Promise<void> {
     await this.#pace();
     const effects: Effect[] = [];
     try {
-      await work(new Item(this.#deps, await this.#mountContextOf(mount), effects, name, value));
+      await work(itemOf(this.#deps, await this.#mountContextOf(mount), entry, effects));
     } catch (error) {
       if (!(error instanceof Unconvertible)) throw this.#withoutValues(mount, step, error);
       effects.length = 0;
@@ -177,8 +171,8 @@ class Run {
   }
 
   #fail(mount: ExportedMount, { ifLeftOut }: Step, path: string, reason: string): void {
-    if (ifLeftOut === 'nothing') this.#report.add('losses', mount, path, `not exported: ${reason}`);
-    else if (ifLeftOut === 'everything') this.#report.add('blockers', mount, path, reason);
+    if (ifLeftOut === 'nothing') this.#report.add('loss', mount, path, `not exported: ${reason}`);
+    else if (ifLeftOut === 'everything') this.#report.add('blocker', mount, path, reason);
     else
       this.#leaveOut(
         mount,
@@ -190,12 +184,12 @@ class Run {
   #leaveOut(mount: PlannedMount, reason: string): void {
     const path = mountRequestPath(mount.entry);
     if (SINGLETON_TYPES.has(mount.entry.type)) {
-      this.#report.add('blockers', mount, path, reason);
+      this.#report.add('blocker', mount, path, reason);
       return;
     }
     mount.exporter = undefined;
     this.#input.output.drop(mount.prefix);
-    this.#report.add('losses', mount, path, `the mount is not exported: ${reason}`);
+    this.#report.add('loss', mount, path, `the mount is not exported: ${reason}`);
   }
 
   /** Replaces an unexpected error, because a parser's message may quote a stored value. */
@@ -204,7 +198,7 @@ class Run {
     const location = `${mountRequestPath(entry)} (${keys})`;
     const frames =
       error instanceof Error ? error.stack?.split('\n').filter((line) => /^ {4}at /.test(line)) : undefined;
-    this.#deps.env.log
+    this.#input.core.env.log
       .named('export')
       .write('error', 'failed to export an item', { place: location, stack: frames?.join('\n') ?? '' });
     return new Fault(`an internal error occurred at an item of ${location}; the server log has its place`);

@@ -1,8 +1,7 @@
 /**
  * Exports an AppRole mount to Vault or OpenBao. A role keeps its HMAC key, so each secret ID keeps its hash. Vault stores the key
  * as a JSON string, which cannot hold the random bytes of a role that 0.4.0 or earlier created: that role gets a new key, and
- * loses its secret IDs. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted
- * with it. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ * loses its secret IDs.
  */
 
 import { keyedHash, ROLE_IDS, ROLES, type Role, SALT } from '../../../backends/auth/approle/role.ts';
@@ -19,7 +18,7 @@ import { fromBase64, toBase64, tryText, utf8 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
-import { localPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
+import { localPrefix } from '../../../model/mounts/mount.ts';
 import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
@@ -94,12 +93,12 @@ function keyText({ key }: Role): string | undefined {
 async function reportLostSecretIds(item: ExportItem, ids: ReadTx, role: Role): Promise<void> {
   for await (const hash of hashesOf(item, ids, role)) {
     if ((await findByHash(ids, item.env, role, hash)) === undefined) continue;
-    item.lose(
-      `role/${role.name}/secret-id`,
+    item.report(
+      'loss',
       'the secret IDs of a role that Holdfast 0.4.0 or earlier created cannot be exported; generate new ones on the target',
+      `role/${role.name}/secret-id`,
     );
-    const client = `${mountRequestPath(item.mount.entry)}role/${role.name}`;
-    item.needsLogin(client, 'its clients need a new secret ID for their next login');
+    item.report('login', 'its clients need a new secret ID for their next login', `role/${role.name}`);
     return;
   }
 }
@@ -130,9 +129,10 @@ async function exportSecretId(item: ExportItem, ids: ReadTx, owner: Owner, hash:
   });
   if (secretId.expirationTime !== undefined)
     await item.once(`late expiry/${owner.uuid}`, () =>
-      item.warn(
-        `role/${owner.name}/secret-id`,
+      item.report(
+        'warning',
         'the target accepts an expired secret ID until its next tidy, which runs every minute',
+        `role/${owner.name}/secret-id`,
       ),
     );
 }

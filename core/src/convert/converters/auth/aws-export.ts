@@ -1,7 +1,6 @@
 /**
  * Exports an aws auth mount to Vault or OpenBao (the target). Entries of its identity access list and role tag deny list apply
  * until a tidy removes them, so the expired ones are exported too. The agenda is Holdfast's schedule of background tasks.
- * `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or the whole mount.
  */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { seconds } from '../../../backends/accounts/schedule.ts';

@@ -1,7 +1,4 @@
-/**
- * Exports a cert auth mount to Vault or OpenBao (the target). `ifLeftOut` says what is omitted along with an entry that cannot be
- * exported: nothing else, or the whole mount.
- */
+/** Exports a cert auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/cert/config.ts';
 import { LISTS, type Origin, SERIALS, serialsKey } from '../../../backends/auth/cert/lists.ts';
 import { certificatesIn, getRole, ROLES } from '../../../backends/auth/cert/role.ts';

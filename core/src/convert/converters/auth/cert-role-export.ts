@@ -25,7 +25,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
   const isVault = item.target.product === 'vault';
   checkEnforced(role, isVault);
   const [certificate, authorities] = [trusted(role.certificate), trusted(role.ocsp.authorities)];
-  const failOpen = await mayFailOpen(item, path, role.ocsp);
+  const failOpen = await mayFailOpen(item, role.ocsp);
   item.put(`cert/${item.name}`, {
     Name: item.name,
     ...fieldsOf(role, {
@@ -41,7 +41,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
     ...(await storedTokenFields(item, path, role, TWINS)),
   });
   if (role.allowed.uris?.length)
-    item.note(path, 'the target refuses a certificate without a common name, such as a SPIFFE SVID');
+    item.report('note', 'the target refuses a certificate without a common name, such as a SPIFFE SVID');
   const except = rewritten(
     {
       certificate: role.certificate,
@@ -103,14 +103,10 @@ function ocspFields(ocsp: OcspRules, isVault: boolean): Json {
  * Returns the `ocsp_fail_open` to export. It is cleared if any role of the mount fails closed: for a login that names no role,
  * the target applies one role's setting to all.
  */
-async function mayFailOpen(
-  item: ExportItem,
-  path: string,
-  { enabled, failOpen }: OcspRules,
-): Promise<boolean> {
+async function mayFailOpen(item: ExportItem, { enabled, failOpen }: OcspRules): Promise<boolean> {
   if (!enabled || !failOpen || !(await item.once('fails closed', () => hasClosedRole(item)))) return failOpen;
-  item.lose(
-    path,
+  item.report(
+    'loss',
     'ocsp_fail_open is cleared, because the target would also apply it to the other roles; move the role to a mount of its own',
   );
   return false;

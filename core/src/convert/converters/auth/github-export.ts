@@ -1,7 +1,4 @@
-/**
- * Exports a github auth mount to Vault or OpenBao (the target). `ifLeftOut` says what is omitted along with an entry that cannot
- * be exported: nothing else, or the whole mount.
- */
+/** Exports a github auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, getConfig } from '../../../backends/auth/github/config.ts';
 import { type Mapping, TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
 import type { Credential } from '../../../backends/auth/github/renewal.ts';
@@ -40,8 +37,8 @@ async function exportConfig(item: ExportItem): Promise<void> {
     ...(await storedTokenFields(item, 'config', config, TWINS)),
   });
   if (config.token.policies.length > 0)
-    item.note(
-      'config',
+    item.report(
+      'note',
       'Vault renews no token that has policies from token_policies; assign them in map/teams/default instead',
     );
   item.verify('config');

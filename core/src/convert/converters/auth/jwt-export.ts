@@ -1,7 +1,4 @@
-/**
- * Exports a jwt or oidc auth mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be
- * exported is reported, and nothing else is omitted with it.
- */
+/** Exports a jwt or oidc auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config, DISCOVERY_PATH } from '../../../backends/auth/jwt/config.ts';
 import {
   hasInlineKey,
@@ -96,8 +93,8 @@ function providerFields(item: ExportItem, provider: Json): Json {
       'the target would use its own Google credentials, which a namespace may not; put the key itself into gsuite_service_account',
     );
   if (usesServer)
-    item.note(
-      'config',
+    item.report(
+      'note',
       'logins call Google Workspace, so the target needs the Google credentials that this cluster has',
     );
   const typed = new Map<string, unknown>(switchesOf(provider).map((name) => [name, isOn(provider, name)]));
@@ -111,13 +108,16 @@ async function exportRole(item: ExportItem): Promise<void> {
   const role = item.json<Role>();
   const path = `role/${item.name}`;
   if (role.groupsClaimOptional && role.groupsClaim !== '')
-    item.lose(path, 'the target has no groups_claim_optional, and refuses logins without the groups claim');
+    item.report(
+      'loss',
+      'the target has no groups_claim_optional, and refuses logins without the groups claim',
+    );
   if (
     Object.values(role.boundClaims ?? {})
       .flat()
       .some((value) => typeof value === 'number')
   )
-    item.warn(path, 'the target lets 1.5 match a bound claim of 1, and matches no number in a list');
+    item.report('warning', 'the target lets 1.5 match a bound claim of 1, and matches no number in a list');
   item.put(path, {
     ...fieldsOf(role, {
       type: 'role_type',

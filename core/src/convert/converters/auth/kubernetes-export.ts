@@ -1,7 +1,4 @@
-/**
- * Exports a kubernetes auth mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be exported
- * is reported, and nothing else is omitted with it.
- */
+/** Exports a kubernetes auth mount to Vault or OpenBao (the target). */
 import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
 import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
@@ -58,8 +55,8 @@ async function exportConfig(item: ExportItem): Promise<void> {
   });
   item.put('config', fields);
   if (!disableLocal && (caCert === '' || config.reviewerJwt === ''))
-    item.note(
-      'config',
+    item.report(
+      'note',
       "it uses the CA or service account of the server's pod; if this cluster runs in one, the target needs the same",
     );
   const except = rewritten(
@@ -88,8 +85,8 @@ async function dropAnnotations(item: ExportItem): Promise<void> {
     throw new Unconvertible(
       'OpenBao has no use_annotations_as_alias_metadata, and a policy template uses such metadata; remove one of the two',
     );
-  item.note(
-    'config',
+  item.report(
+    'note',
     'OpenBao has no use_annotations_as_alias_metadata: a login removes the annotations from its alias',
   );
 }

@@ -1,7 +1,4 @@
-/**
- * Exports an ldap auth mount to Vault or OpenBao (the target). The agenda is Holdfast's schedule of background tasks. `ifLeftOut`
- * says what is omitted along with an entry that cannot be exported: nothing else, or the whole mount.
- */
+/** Exports an ldap auth mount to Vault or OpenBao (the target). The agenda is Holdfast's schedule of background tasks. */
 
 import { getPassword } from '../../../backends/accounts/password.ts';
 import { SEED } from '../../../backends/accounts/seed.ts';
@@ -61,7 +58,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
   const { settings } = config;
   const bindpass = await bindPasswordOf(item);
   checkLogins(config, bindpass);
-  reportRootSchedule(item, 'config', config.schedule, settings.disable_automated_rotation);
+  reportRootSchedule(item, config.schedule, settings.disable_automated_rotation);
   const fields = fieldsOf(config, {
     // Holdfast refuses an empty password whatever `deny_null_bind` says.
     settings: () => ({
@@ -77,8 +74,8 @@ async function exportConfig(item: ExportItem): Promise<void> {
   });
   item.put('config', { ...fields, ...(await storedTokenFields(item, 'config', config)) });
   if (settings.case_sensitive_names)
-    item.warn(
-      'config',
+    item.report(
+      'warning',
       'the target matches entries of users/ with the name as it is typed, and not as the directory spells it',
     );
   const { url, certificate, deny_null_bind } = settings;

@@ -16,22 +16,15 @@ export const ROTATION_FIELDS: readonly string[] = [
 
 const LACKING = { omitted: 'the target has no scheduled root rotation' };
 
-/**
- * Reports a rotation schedule that the target cannot keep. `path` is the API path of the configuration. `isSuspended` is its
- * `disable_automated_rotation`.
- */
-export function reportRootSchedule(
-  item: ExportItem,
-  path: string,
-  schedule: Schedule,
-  isSuspended: boolean,
-): void {
+/** Reports a rotation schedule that the target cannot keep. `isSuspended` is its `disable_automated_rotation`. */
+export function reportRootSchedule(item: ExportItem, schedule: Schedule, isSuspended: boolean): void {
   fieldsOf(schedule, { periodMs: LACKING, cron: LACKING, windowMs: LACKING, since: LACKING });
   if (schedule.periodMs === 0 && schedule.cron === '') return;
-  if (isSuspended) item.note(path, 'its suspended rotation schedule is dropped, because the target has none');
+  if (isSuspended)
+    item.report('note', 'its suspended rotation schedule is dropped, because the target has none');
   else
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'the target does not rotate the root credential on a schedule; call rotate-root from a scheduled job instead',
     );
 }

@@ -54,5 +54,9 @@ async function dropAliasMetadata(item: ExportItem, path: string): Promise<void> 
     throw new Unconvertible(
       'OpenBao has no alias_metadata, and a policy template uses the custom metadata of the aliases of this mount; remove one of the two',
     );
-  item.note(path, 'OpenBao has no alias_metadata: aliases keep their custom metadata, but new ones get none');
+  item.report(
+    'note',
+    'OpenBao has no alias_metadata: aliases keep their custom metadata, but new ones get none',
+    path,
+  );
 }

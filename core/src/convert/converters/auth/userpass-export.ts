@@ -1,7 +1,4 @@
-/**
- * Exports a userpass auth mount to Vault or OpenBao. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported,
- * and nothing else is omitted with it.
- */
+/** Exports a userpass auth mount to Vault or OpenBao. */
 import { USERS, type User } from '../../../backends/auth/userpass/user.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';

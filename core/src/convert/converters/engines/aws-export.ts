@@ -1,7 +1,6 @@
 /**
  * Exports an AWS secrets mount to Vault (the target); the inverse of `aws.ts`. OpenBao does not have the engine built in. A
- * lease's data has a `serial` only for an IAM user, and not for STS credentials. `ifLeftOut` says what is omitted along with an
- * entry that cannot be exported: nothing else, or the whole mount.
+ * lease's data has a `serial` only for an IAM user, and not for STS credentials.
  */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { KEPT, SETTINGS, type Settings } from '../../../backends/engines/aws/account.ts';
@@ -34,7 +33,11 @@ export const awsEngineExporter: Exporter = {
     const hasRoles = async (folder: string) => (await item.view.scan(folder, 1)).length > 0;
     const isInUse = (await hasRoles(ROLES)) || (await hasRoles(STATIC_ROLES));
     if (isInUse && (await getRootKey(item.view)).keys.accessKeyId === '')
-      item.warn(SETTINGS, "it has no access key, so the target uses its own server's AWS credentials");
+      item.report(
+        'warning',
+        "it has no access key, so the target uses its own server's AWS credentials",
+        SETTINGS,
+      );
   },
   sections: () => [
     // Without its key, the mount would act with the credentials of the target's server.
@@ -91,11 +94,12 @@ async function exportAccount(item: ExportItem): Promise<void> {
     }),
   });
   if (root.pending !== undefined)
-    item.lose(
-      SETTINGS,
+    item.report(
+      'loss',
       `an interrupted rotation may have left a second access key on the IAM user ${root.pending.user}, which the target will not delete: let the rotation finish, and export again`,
+      SETTINGS,
     );
-  reportRootSchedule(item, SETTINGS, settings.schedule, settings.isScheduleDisabled);
+  reportRootSchedule(item, settings.schedule, settings.isScheduleDisabled);
   item.verify(SETTINGS, { except: ROTATION_FIELDS });
 }
 
@@ -142,8 +146,8 @@ async function exportRole(item: ExportItem): Promise<void> {
     !role.policy_document &&
     !role.policy_arns?.length
   )
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'if its iam_groups ever have no policies, Vault gives a session all permissions of the IAM role',
     );
   item.verify(path);
@@ -158,8 +162,8 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
     throw new Unconvertible('it has no access key yet: wait for its first rotation, and export again');
   const isAssumed = role.assumeRoleArn !== '';
   if (isAssumed)
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'its access key is exported, but will not be rotated: Vault Community does not support assume_role_arn',
     );
   item.put(
@@ -188,8 +192,8 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
     }),
   );
   if (key.previousKeyId !== undefined)
-    item.note(
-      path,
+    item.report(
+      'note',
       'when you delete a static role, Vault deletes its current access key, but not the previous one',
     );
   item.verify(path);
@@ -200,9 +204,10 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
 
 /** Reports the access keys of a deleted static role that Holdfast has yet to delete in AWS. */
 async function reportRetired(item: ExportItem): Promise<void> {
-  item.lose(
-    'static-roles',
+  item.report(
+    'loss',
     `a deleted role still has access keys on the IAM user ${item.json<RetiredKeys>().role.username}, which the target will not delete: delete them in AWS`,
+    'static-roles',
   );
 }
 

@@ -68,15 +68,15 @@ export async function exportConnection(item: ExportItem): Promise<void> {
   if (pending !== undefined) {
     const login = { ConnectionName: name, UserName: connection_details['username'] };
     putIntent(item, 'rotateRootWALKey', { ...login, NewPassword: pending, OldPassword: current });
-    item.note(
-      path,
+    item.report(
+      'note',
       'a rotation of its root password is unfinished; the target rolls it back within a minute',
     );
   }
-  reportRootSchedule(item, path, schedule, connection.isScheduleDisabled);
+  reportRootSchedule(item, schedule, connection.isScheduleDisabled);
   if (connection.skipsImportRotation)
-    item.note(
-      path,
+    item.report(
+      'note',
       'the target lacks skip_static_role_import_rotation, and rotates each new static role at once',
     );
   item.verify(path, {
@@ -152,7 +152,7 @@ function detailsOf(connection: Connection): Json {
  * since its root password may have no other copy.
  */
 function changesOf(item: ExportItem, connection: Connection, password: string): Changes {
-  const { name, details } = connection;
+  const { details } = connection;
   const kind = dialectOf(connection)?.kind;
   if (kind === undefined) return {};
   try {
@@ -163,15 +163,15 @@ function changesOf(item: ExportItem, connection: Connection, password: string): 
       throw new Unconvertible('the target would let a namespace use a Unix socket or file of the server');
     const changes = ADDRESS_CHANGES[kind]({ details, password, product: item.target.product });
     if ('connection_url' in changes && changes.connection_url !== details.connection_url)
-      item.note(
-        `config/${name}`,
+      item.report(
+        'note',
         'its connection_url is rewritten, so that the target uses the same login and TLS settings',
       );
     return changes;
   } catch (error) {
     if (!(error instanceof Unconvertible)) throw error;
-    item.lose(
-      `config/${name}`,
+    item.report(
+      'loss',
       `${error.message}. It is exported with its passwords but without its address, so it creates, rotates and revokes nothing until you write the address in the target`,
     );
     return { connection_url: undefined, host: undefined };

@@ -1,7 +1,4 @@
-/**
- * Exports a database secrets mount to Vault or OpenBao (the target); the inverse of `database.ts`. With `ifLeftOut: 'nothing'`,
- * an entry that cannot be exported is reported, and nothing else is omitted with it.
- */
+/** Exports a database secrets mount to Vault or OpenBao (the target); the inverse of `database.ts`. */
 import { getUserState } from '../../../backends/accounts/serials.ts';
 import {
   CONNECTIONS,
@@ -51,9 +48,10 @@ function pathOf(connection: string): string {
 
 /** Reports a deleted connection that Holdfast keeps in order to drop its remaining users. */
 async function reportRetired(item: ExportItem): Promise<void> {
-  item.lose(
-    pathOf(item.name),
+  item.report(
+    'loss',
     'it was deleted, and the target cannot drop the users that it still has: revoke their leases before the export',
+    pathOf(item.name),
   );
 }
 
@@ -67,9 +65,10 @@ async function leaseOf(item: ExportItem, user: User): Promise<Json> {
   if (connection === undefined) throw new Unconvertible(`the connection of the user ${name} was deleted`);
   if (!user.isNamedByPlugin) await mustBeOwn(item, user);
   if (item.isLeftOut(pathOf(connection.name)))
-    item.lose(
-      pathOf(connection.name),
+    item.report(
+      'loss',
       'its leases are exported, but cannot be revoked until you create it in the target',
+      pathOf(connection.name),
     );
 
   const found = await getRole(item.view, user.role);
@@ -80,9 +79,10 @@ async function leaseOf(item: ExportItem, user: User): Promise<Json> {
   // The target prefers the connection and the statements of the role to those of the lease. No role has a space in its name.
   const isDetached = found !== undefined && !sameJson(ofRole, statements);
   if (isDetached)
-    item.note(
-      `roles/${user.role}`,
+    item.report(
+      'note',
       'the leases from before its connection or its hosts were changed can be revoked, but not renewed',
+      `roles/${user.role}`,
     );
   const ofHoldfast = { omitted: 'for a failover, or for a mount that was moved' };
   return fieldsOf(user, {

@@ -41,8 +41,8 @@ export async function exportRole(item: ExportItem): Promise<void> {
       'its users would outlive their leases, because creation_statements has {{name}} without quotes: set revocation_statements',
     );
   if (dialect && dialect.kind !== 'redis' && role.credential.type === 'client_certificate')
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'the plugin of the target does not support client certificates, so the role generates nothing',
     );
   const statements = {
@@ -71,7 +71,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
     ...(statements.rollback === role.rollback ? [] : ['rollback_statements']),
   ];
   if (except.length > 0)
-    item.note(path, 'its statements are rewritten, so that the target runs the same as Holdfast');
+    item.report('note', 'its statements are rewritten, so that the target runs the same as Holdfast');
   item.verify(path, { except });
 }
 
@@ -126,7 +126,7 @@ export async function exportStaticRole(item: ExportItem): Promise<void> {
     });
   }
   if (connection && dialectOf(connection)?.kind === 'mysql' && rotation.length === 0)
-    item.note(path, "without rotation_statements, the target rotates only the account whose host is '%'");
+    item.report('note', "without rotation_statements, the target rotates only the account whose host is '%'");
   item.verify(path, {
     except: [...except, ...(rotation === role.statements ? [] : ['rotation_statements'])],
   });

@@ -1,9 +1,7 @@
 /**
  * Exports a KV mount to Vault or OpenBao (the target); the inverse of `kv.ts`. All three servers store the client's JSON, so its
  * bytes are copied, which preserves the digits of its numbers. `asMigrated` holds what an earlier migration from Vault recorded
- * beyond Holdfast's own fields: times with nanoseconds, and authors. `ifLeftOut` says what is omitted along with an entry that
- * cannot be exported: nothing else, or the whole mount. `part` exports one API object; if that fails, it drops the writes,
- * reports the path and returns false.
+ * beyond Holdfast's own fields: times with nanoseconds, and authors.
  */
 import type { Encodable } from '@holdfast/api/protobuf-writer';
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
@@ -129,7 +127,11 @@ async function exportSecret(item: ExportItem, history: HistoryWithLastChange): P
       item.put(names.versionKey(path, number), encodeMessage(DATED_DOCUMENT, document));
       isReadable = checkNumbers(item, data);
     } else if (!stored.destroyed && !item.isDryRun)
-      item.lose(`metadata/${path}`, 'the data of a version is missing, so that version arrives as destroyed');
+      item.report(
+        'loss',
+        'the data of a version is missing, so that version arrives as destroyed',
+        `metadata/${path}`,
+      );
     versions.push({ number: Number(number), version: versionOf(item, stored, data === undefined) });
     await pace();
   }
@@ -144,14 +146,16 @@ async function exportSecret(item: ExportItem, history: HistoryWithLastChange): P
 function checkNumbers(item: ExportItem, document: Bytes): boolean {
   const precision = precisionOf(document);
   if (precision === 'rounded')
-    item.note(
-      `data/${item.name}`,
+    item.report(
+      'note',
       'a version has a number that the target rounds to a double in its responses; store it as a string if its digits matter',
+      `data/${item.name}`,
     );
   if (precision === 'overflow')
-    item.lose(
-      `data/${item.name}`,
+    item.report(
+      'loss',
       'the target cannot read a version with a number beyond the range of a double; store it as a string, and destroy that version',
+      `data/${item.name}`,
     );
   return precision !== 'overflow';
 }

@@ -1,7 +1,6 @@
 /**
  * Exports an LDAP secrets mount to Vault (the target); the inverse of `ldap.ts`. OpenBao does not have the engine built in. A
- * loan is the check-out of a library account, and an intent is the target's write-ahead entry for an unfinished rotation. With
- * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
+ * loan is the check-out of a library account, and an intent is the target's write-ahead entry for an unfinished rotation.
  */
 
 import { CONNECTIONS, DIRECTORY, getConnection, ROOT } from '../../../backends/directory/connection.ts';
@@ -54,7 +53,11 @@ export const ldapEngineExporter: Exporter = {
     // The engine gives each lease one of the two.
     const secret = internal as User | LoanLease;
     if (item.isLeftOut(CONFIG))
-      item.lose(CONFIG, 'the leases are exported, but cannot be revoked until you configure the target');
+      item.report(
+        'loss',
+        'the leases are exported, but cannot be revoked until you configure the target',
+        CONFIG,
+      );
     return secret.kind === 'loan' ? leaseOfLoan(item, secret) : { internal: await leaseOfUser(item, secret) };
   },
 };
@@ -85,7 +88,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
       limits: { omitted: 'a copy of the TTLs of the mount' },
     }),
   );
-  reportRootSchedule(item, CONFIG, config.schedule, config.settings.disable_automated_rotation);
+  reportRootSchedule(item, config.schedule, config.settings.disable_automated_rotation);
   item.verify(CONFIG, {
     except: [...ROTATION_FIELDS, ...(/\s|,$/.test(config.settings.url) ? ['url'] : [])],
   });

@@ -53,7 +53,7 @@ export async function exportSet(item: ExportItem): Promise<void> {
   }
   item.verify(path);
   if (isSettled) item.verify(`${path}/status`, { except: ['borrower_client_token', 'borrower_entity_id'] });
-  else item.note(path, 'the target rotates the passwords of its available accounts before it lends them');
+  else item.report('note', 'the target rotates the passwords of its available accounts before it lends them');
 }
 
 /**
@@ -96,18 +96,18 @@ async function exportAccount(
     return false;
   }
   // Holdfast does not keep a password that it has lent. The target replaces this stand-in at the check-in.
-  store(await checkOutOf(item, set, account.loan), account.loan.id);
+  store(await checkOutOf(item, account.loan), account.loan.id);
   if (!(await leasedLoans(item)).has(account.loan.id)) putLease(item, set, name, account.loan.maxTime);
   return true;
 }
 
-async function checkOutOf(item: ExportItem, set: string, loan: Loan): Promise<Json> {
+async function checkOutOf(item: ExportItem, loan: Loan): Promise<Json> {
   const home = namespaceId(item.mount.entry.namespace);
   const entity = (loan.namespaceId ?? home) === home ? loan.entityId : '';
   const token = (await borrowers(item)).get(loan.tokenHash) ?? loan.shownHash ?? '';
   if (entity === '' && token === '')
-    item.note(
-      SETS + set,
+    item.report(
+      'note',
       'a borrower without an entity, whose token is not in -tokens, cannot check in; its loan ends with its lease',
     );
   const ofLease = { omitted: 'its lease ends it' };

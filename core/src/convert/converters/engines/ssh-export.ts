@@ -1,7 +1,6 @@
 /**
  * Exports an SSH secrets mount to Vault or OpenBao (the target). OpenBao gets every issuer, and Vault gets the default one as its
- * CA. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part`
- * exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ * CA.
  */
 import { type Issuer, type Issuers, KEY } from '../../../backends/engines/ssh/issuer.ts';
 import { pairOf, privateKeyFile } from '../../../backends/engines/ssh/openssh/private-key.ts';
@@ -11,7 +10,6 @@ import { EMPTY, fromBase64, toHex } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
@@ -91,8 +89,9 @@ async function exportZeroAddress(item: ExportItem): Promise<void> {
 async function reportPassword(item: ExportItem): Promise<void> {
   const { role, expireTime } = item.json<Password>();
   if (expireTime > item.now)
-    item.needsLogin(
-      `${mountRequestPath(item.mount.entry)}creds/${role}`,
+    item.report(
+      'login',
       'its unused one-time passwords do not work on the target, because Holdfast stores only their hashes; request new ones there',
+      `creds/${role}`,
     );
 }

@@ -97,8 +97,8 @@ function principalLists(role: CaRole): readonly ('allowed_users' | 'allowed_doma
 function emptyPrincipalsOf(item: ExportItem, role: CaRole): Json {
   const allowsAll = principalLists(role).some((list) => role[list] === '*');
   if (item.target.product === 'openbao' && allowsAll && !role.allow_empty_principals)
-    item.warn(
-      `roles/${item.name}`,
+    item.report(
+      'warning',
       'it allows every principal, so OpenBao also signs a certificate without principals, despite allow_empty_principals',
     );
   return { allow_empty_principals: role.allow_empty_principals };
@@ -122,8 +122,8 @@ function commasOf(item: ExportItem, role: CaRole): Json {
     );
   }
   if (isRestricted)
-    item.warn(
-      `roles/${item.name}`,
+    item.report(
+      'warning',
       'OpenBao trims the spaces around a value of the entity in a list of principals, whereas Holdfast refuses such a value',
     );
   return { allow_commas_in_identity_templates: allows };

@@ -1,7 +1,4 @@
-/**
- * Exports a TOTP secrets mount to Vault or OpenBao (the target). With `ifLeftOut: 'nothing'`, an entry that cannot be exported is
- * reported, and nothing else is omitted with it.
- */
+/** Exports a TOTP secrets mount to Vault or OpenBao (the target). */
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
 import { KEYS, type Key } from '../../../backends/engines/totp/key.ts';
 import { currentPeriod } from '../../../backends/engines/totp/periods.ts';
@@ -43,8 +40,8 @@ async function exportKey(item: ExportItem): Promise<void> {
   );
   const spent = (await getJson<readonly number[]>(item.view, SPENT + item.name)) ?? [];
   if (spent.some((period) => period + key.skew >= currentPeriod(item.env, key)))
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'a code that was just used is valid once more on the target; wait three periods of the key before clients use the target',
     );
   item.verify(path);

@@ -1,7 +1,6 @@
 /**
  * Exports a transit mount to Vault or OpenBao (the target). The target stores each key as two entries, `policy/` and `archive/`,
- * which are also the two parts of a transit key backup. So the code that writes backups builds them. `ifLeftOut` says what is
- * omitted along with an entry that cannot be exported: nothing else, or the whole mount.
+ * which are also the two parts of a transit key backup. So the code that writes backups builds them.
  */
 import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
 import type { Config } from '../../../backends/engines/transit/config-keys.ts';
@@ -56,8 +55,8 @@ async function exportKey(item: ExportItem): Promise<void> {
     throw new Unconvertible('its latest version is missing');
   checkVersions(item, key, versions);
   if ((await putKeyPolicy(item, { key, versions }, fields)) > TARGET_ENTRY_BYTES_MAX)
-    item.note(
-      path,
+    item.report(
+      'note',
       'all its versions work, but the target cannot rotate or change it until you raise max_entry_size there; or trim it before the export',
     );
   item.verify(path, { except: wouldChangeKdf(item, key) ? ['imported_key'] : [] });
@@ -94,9 +93,10 @@ function policyOf(item: ExportItem, key: Key): Json {
         throw new Unconvertible(
           'Vault cannot both keep the key derivation of this imported key and forbid its rotation; encrypt its data with another key before the export',
         );
-      item.note(
-        `keys/${key.name}`,
+      item.report(
+        'note',
         'it arrives as not imported, as after a rotation, because Vault would change its key derivation; import_version no longer works',
+        `keys/${key.name}`,
       );
       return { Imported: false };
     },
@@ -124,10 +124,10 @@ function policyOf(item: ExportItem, key: Key): Json {
  * note. `recovered` holds the keys that former primaries generated under the same version number.
  */
 function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
-  const findings = new Map<string, 'lose' | 'note'>();
+  const findings = new Map<string, 'loss' | 'note'>();
   for (const [number, version] of versions) {
     const found = (text: string, isTrue: boolean) => {
-      if (isTrue) findings.set(text, number < key.minDecryptionVersion ? 'note' : 'lose');
+      if (isTrue) findings.set(text, number < key.minDecryptionVersion ? 'note' : 'loss');
       return {};
     };
     fieldsOf<KeyVersion>(version, {
@@ -150,7 +150,7 @@ function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
       certificates: AS_IN_BACKUP,
     });
   }
-  for (const [text, kind] of findings) item[kind](`keys/${key.name}`, text);
+  for (const [text, kind] of findings) item.report(kind, text, `keys/${key.name}`);
 }
 
 /** Exports the wrapping key. The target stores it like any transit key, and would upgrade one that has no HMAC key. */

@@ -31,9 +31,10 @@ export function pack(item: ExportItem, path: string, type: Packed, id: string, b
   const message = { type: `type.googleapis.com/identity.${type}`, bytes };
   item.append(key, encodeMessage(BUCKET, { key, items: [{ id, message }] }));
   if (bytes.length > ENTRY_BYTES_MAX)
-    item.note(
-      path,
+    item.report(
+      'note',
       'it is larger than 1 MiB: raise max_entry_size on the target, or writes to it and to others in its storage bucket fail',
+      path,
     );
 }
 

@@ -1,8 +1,7 @@
 /**
  * Exports entities and their aliases to Vault or OpenBao (the target). A user whose entity is missing would get a new,
- * unrestricted one, so a failure stops the export. The target stores entities in 256 buckets, to which `pack` appends. `checkedTargetId`
- * and `idInTarget` give an ID as the target needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what
- * is omitted along with an entry that cannot be exported: everything, which stops the export.
+ * unrestricted one, so a failure stops the export. The target stores entities in 256 buckets, to which `pack` appends.
+ * `checkedTargetId` and `idInTarget` give an ID as the target needs it: in a namespace, OpenBao appends the namespace's ID.
  */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Alias } from '../../../model/identity/alias.ts';
@@ -84,12 +83,20 @@ async function isAliasExported(
 ): Promise<boolean> {
   // A replicated merge or recovery can leave a local alias whose logins go to another entity. The target would merge the two.
   if (local && ((await entityByFactors(item.tx, mountAccessor, name)) ?? entity).id !== entity.id) {
-    item.note(`entity/id/${entity.id}`, 'exported without a local alias whose logins go to another entity');
+    item.report(
+      'note',
+      'exported without a local alias whose logins go to another entity',
+      `entity/id/${entity.id}`,
+    );
     return false;
   }
   if (!isLeftOutMount(item, mountAccessor) || (await policyUsesOf(item)).accessors.has(mountAccessor))
     return true;
-  item.note(`entity/id/${entity.id}`, 'exported without its alias on an auth method that is not exported');
+  item.report(
+    'note',
+    'exported without its alias on an auth method that is not exported',
+    `entity/id/${entity.id}`,
+  );
   return false;
 }
 

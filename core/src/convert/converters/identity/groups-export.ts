@@ -1,9 +1,8 @@
 /**
  * Exports identity groups to Vault or OpenBao (the target). A group may restrict its members by its policies, its name and login
  * enforcements, so a failure stops the export. The target stores groups in 256 buckets, to which `pack` appends.
- * `ancestorMembers` are the members from other namespaces (foreign members). `checkedTargetId` and `idInTarget` give an ID as the target
- * needs it: in a namespace, OpenBao appends the namespace's ID. `ifLeftOut` says what is omitted along with an entry that cannot
- * be exported: everything, which stops the export.
+ * `ancestorMembers` are the members from other namespaces (foreign members). `checkedTargetId` and `idInTarget` give an ID as the
+ * target needs it: in a namespace, OpenBao appends the namespace's ID.
  */
 import { isWithin, namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -86,11 +85,12 @@ async function aliasFields(
   hasMembers: boolean,
 ): Promise<Json | undefined> {
   if (isLeftOutMount(item, alias.mountAccessor)) {
-    item.warn(
-      `group/id/${group.id}`,
+    item.report(
+      'warning',
       hasMembers
         ? 'the auth method of its alias is not exported, so it keeps its present members until you delete the alias'
         : 'exported without its alias on an auth method that is not exported',
+      `group/id/${group.id}`,
     );
     if (!hasMembers) return undefined;
   }
@@ -135,9 +135,10 @@ async function dropForeignMembers(item: ExportItem, group: Group): Promise<void>
     throw new Unconvertible(
       `the target cannot have its members from other namespaces, and they could do more without the policy ${policy}: restrict them in their own namespace, and remove them from this group`,
     );
-  item.lose(
-    `group/id/${group.id}`,
+  item.report(
+    'loss',
     'exported without its members from other namespaces: its policies no longer apply to them',
+    `group/id/${group.id}`,
   );
 }
 

@@ -1,8 +1,6 @@
 /**
  * Exports login MFA methods, enforcements and secrets to Vault or OpenBao (the target). The target applies an enforcement to the
- * same logins: by accessor and type in its namespace and below, and by entity and group in its own. With `ifLeftOut: 'nothing'`,
- * an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that
- * fails, it drops the writes, reports the path and returns false.
+ * same logins: by accessor and type in its namespace and below, and by entity and group in its own.
  */
 import { USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
@@ -90,9 +88,10 @@ async function exportMethod(item: ExportItem): Promise<void> {
     selfEnrollment: { omitted: 'without it, the target refuses a user who has no secret' },
   });
   if (method.selfEnrollment)
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'exported without self-enrollment, which the target lacks: users without a secret cannot log in until you generate one',
+      path,
     );
   const message: Json = { type: 'totp', id, name, totp, namespace: namespaceId(item.tx.namespace) };
   item.put(systemKey(item, MFA_METHODS + method.id), encodeMessage(MFA_METHOD, message));
@@ -124,7 +123,7 @@ async function writeEnforcement(item: ExportItem, path: string, enforcement: Enf
   const methodIds: string[] = [];
   for (const id of enforcement.methodIds) if (await exportedMethod(item, id)) methodIds.push(id);
   if (methodIds.length === 0)
-    item.note(path, 'it has no method in the target, and refuses the logins that it covers');
+    item.report('note', 'it has no method in the target, and refuses the logins that it covers', path);
   const entityIds = await withSuccessors(item, enforcement.entityIds);
   const id = (await claim(item, 'enforcement', enforcement.id)) ? enforcement.id : uuid(item.env.entropy);
   const message = fieldsOf(enforcement, {
@@ -157,9 +156,10 @@ async function withSuccessors(item: ExportItem, ids: readonly string[]): Promise
 
 async function noteUse(item: ExportItem): Promise<void> {
   if (item.json<Use>().spentUntil > item.now && !item.isDryRun)
-    item.warn(
-      'mfa/method/totp',
+    item.report(
+      'warning',
       'the target does not know which passcodes were just used, and accepts each once more until it expires',
+      'mfa/method/totp',
     );
 }
 

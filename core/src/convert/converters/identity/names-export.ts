@@ -37,9 +37,10 @@ export async function checkedTargetId(item: ExportItem, id: string): Promise<str
       `OpenBao changes the ID ${id} to ${renamed}, and the policy ${policy} may restrict by it: repeat its rules with the new ID`,
     );
   await item.once('renamed', () =>
-    item.note(
-      'entity',
+    item.report(
+      'note',
       "OpenBao appends the namespace's ID to the IDs of entities, groups and aliases, so policy templates and the sub claim give other values, and earlier identity tokens fail introspection",
+      'entity',
     ),
   );
   return renamed;
@@ -76,9 +77,10 @@ export async function uniqueName(
 /** Returns the metadata fields of the entity or group at `path`. */
 export function metadataFields(item: ExportItem, path: string, metadata: StringMap | null): Json {
   if (Object.keys(metadata ?? {}).some((key) => !METADATA_KEY.test(key)))
-    item.note(
-      path,
+    item.report(
+      'note',
       'the target refuses to update it while a metadata key begins with "vault-", or has characters other than letters, digits and =/+_-',
+      path,
     );
   return { metadata: pairMessages(metadata) };
 }

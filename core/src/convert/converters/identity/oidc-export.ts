@@ -1,8 +1,6 @@
 /**
  * Exports identity token keys and roles, and the OIDC provider, to Vault or OpenBao (the target). If the key or provider
  * `default` is missing, the target creates one that allows every client. So a key or provider that fails stops the export.
- * `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or everything, which stops the
- * export.
  */
 import { CONFIG_KEY, type Config } from '../../../backends/engines/identity/oidc/config.ts';
 import {
@@ -81,8 +79,8 @@ async function exportConfig(item: ExportItem): Promise<void> {
     fieldsOf(config, { issuer: 'issuer', first: { omitted: 'the address of this cluster' } }),
   );
   if (config.issuer === '' && config.first !== undefined)
-    item.note(
-      'oidc/config',
+    item.report(
+      'note',
       "where no issuer is set, tokens name the target's api_addr as their issuer: set it to keep the one that services expect",
     );
   item.verify('oidc/config');

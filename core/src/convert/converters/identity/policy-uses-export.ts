@@ -35,9 +35,10 @@ export function policyUsesOf(item: ExportItem): Promise<PolicyUses> {
 /** Reports policies that read alias metadata. The products differ there, and no entry of the target can change that. */
 export async function noteAliasMetadata(item: ExportItem): Promise<void> {
   for (const name of (await policyUsesOf(item)).byAliasMetadata)
-    item.warn(
-      `/${namespacePath(item.tx.namespace)}sys/policies/acl/${name}`,
+    item.report(
+      'warning',
       "its template reads the metadata of an alias, which in the target is that of the alias's latest login: logins that share an alias, as the secret IDs of a role do, get each other's paths",
+      `/${namespacePath(item.tx.namespace)}sys/policies/acl/${name}`,
     );
 }
 

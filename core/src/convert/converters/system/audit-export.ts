@@ -2,8 +2,6 @@
  * Exports audit devices and audited headers to Vault or OpenBao (the target). A server that can open no audit device serves
  * nothing, so the target enables each one itself, before the snapshot. The export then gives it Holdfast's salt, so that old and
  * new logs have the same hashes. In the dry run, `item.prepare` records the request with which the CLI enables the device there.
- * With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports
- * one API object; if that fails, it drops the writes, reports the path and returns false.
  */
 import { boolOption } from '../../../model/audit/options.ts';
 import type { AuditEntry } from '../../../model/audit/table.ts';
@@ -51,9 +49,17 @@ async function exportDevice(item: ExportItem, path: string, entry: AuditEntry): 
   });
   const dropped = SELECTING_OPTIONS.filter((name) => entry.options[name]);
   if (dropped.length > 0)
-    item.note(path, `the target has no option ${dropped.join(', ')}, so the device logs every entry whole`);
+    item.report(
+      'note',
+      `the target has no option ${dropped.join(', ')}, so the device logs every entry whole`,
+      path,
+    );
   if (boolOption(entry.options, 'log_raw', false))
-    item.warn(path, 'it has log_raw, so on both servers it logs the secrets that the verification reads');
+    item.report(
+      'warning',
+      'it has log_raw, so on both servers it logs the secrets that the verification reads',
+      path,
+    );
   const own = await deviceInTarget(item, entry.path);
   if (own !== undefined) item.put(`audit/${own.text('uuid')}/salt`, entry.salt);
   else if (!item.target.has('audit', entry.type))

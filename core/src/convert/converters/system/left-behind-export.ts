@@ -1,8 +1,7 @@
 /**
  * Lists the system entries that an export to Vault or OpenBao (the target) leaves out, each with its reason, and reports those
  * that an operator must know about. `note` reports a harmless difference, and `lose` a loss that the operator must accept. A
- * closed item is data from an earlier migration that could not be converted, and was kept in a disabled form. With `ifLeftOut:
- * 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
+ * closed item is data from an earlier migration that could not be converted, and was kept in a disabled form.
  */
 import { SETTINGS_PREFIX } from '../../../backup/rows.ts';
 import type { ClosedItem } from '../../../model/mounts/closed.ts';
@@ -14,7 +13,7 @@ import { STRANDED_PREFIX } from '../../../replication/skeleton/stranded/set.ts';
 import { ADOPTION_KEY } from '../../../storage/barrier/barrier.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 
-type ReportRule = readonly [folder: string, report: 'note' | 'lose', path: string, text: string];
+type ReportRule = readonly [folder: string, report: 'note' | 'loss', path: string, text: string];
 
 const DELETED = 'local/core/recently-deleted/';
 
@@ -88,7 +87,7 @@ const IN_ROOT: readonly ReportRule[] = [
   ...IN_EACH_NAMESPACE,
   [
     SECONDARIES_PREFIX,
-    'lose',
+    'loss',
     'replication/performance',
     'the local mounts, tokens and leases of performance secondaries are not exported. Stop the secondaries: they would go on serving, rotating and revoking',
   ],
@@ -115,33 +114,41 @@ const IN_ROOT: readonly ReportRule[] = [
 export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
   ...SKIPPED.flatMap(([skipped, ...all]) => all.map((keys) => ({ keys, skipped }))),
   reported('local/core/closed/items/', async (item) =>
-    item.lose(
-      `/${item.json<ClosedItem>().path}`,
+    item.report(
+      'loss',
       'not exported: it was kept closed when it came from Vault or OpenBao (see sys/closed)',
+      `/${item.json<ClosedItem>().path}`,
     ),
   ),
   reported(RETAINED, async (item) => {
     const { path, isDiscarded } = item.json<Retained>();
     if (!isDiscarded)
-      item.lose(
-        `/${path}`,
+      item.report(
+        'loss',
         'not exported: its local data is retained, because its shared mount or namespace is missing',
+        `/${path}`,
       );
   }),
   reported('local/core/interrupted-calls', async (item) => {
     for (const path of (await recentInterruptions(item.tx, item.now)).paths)
-      item.note(
-        `/${path}`,
+      item.report(
+        'note',
         'a call to its external system was interrupted recently: check that its stored credentials work',
+        `/${path}`,
       );
   }),
   reported('local/core/raft/autopilot', async (item) =>
-    item.note('storage/raft/autopilot/configuration', 'it is not exported: set it again on the target'),
+    item.report(
+      'note',
+      'it is not exported: set it again on the target',
+      'storage/raft/autopilot/configuration',
+    ),
   ),
   reported(ADOPTION_KEY, async (item) =>
-    item.note(
-      'replication/reindex',
+    item.report(
+      'note',
       'this cluster once adopted damaged or partially synced data: entries that were lost then are missing on the target too',
+      'replication/reindex',
     ),
   ),
 ];
@@ -149,12 +156,13 @@ export const LEFT_BEHIND_EXPORTS: readonly ExportSection[] = [
 /** Reports the features that this cluster uses and that are not exported, such as replication and backups. */
 export async function reportFeaturesInUse(item: ExportItem): Promise<void> {
   if (!item.mount.entry.namespace && Object.keys(item.config.userLockout?.stanzas ?? {}).length > 0)
-    item.warn(
-      '/user_lockout',
+    item.report(
+      'warning',
       "these stanzas are not part of the data: copy them into the target's configuration",
+      '/user_lockout',
     );
   for (const [folder, report, path, text] of item.mount.entry.namespace ? IN_EACH_NAMESPACE : IN_ROOT) {
-    if ((await item.tx.scan(folder, 1)).length > 0) item[report](path, text);
+    if ((await item.tx.scan(folder, 1)).length > 0) item.report(report, text, path);
   }
 }
 

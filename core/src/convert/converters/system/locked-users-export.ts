@@ -1,8 +1,4 @@
-/**
- * Exports the users that are locked out after failed logins to Vault or OpenBao (the target). `ifLeftOut` says what is omitted
- * along with an entry that cannot be exported: everything, which stops the export. `part` exports one API object; if that fails,
- * it drops the writes, reports the path and returns false.
- */
+/** Exports the users that are locked out after failed logins to Vault or OpenBao (the target). */
 import { LOCKS, type Lock } from '../../../backends/auth/lockout/locks.ts';
 import { lockoutSettings } from '../../../backends/auth/lockout/settings.ts';
 import { namespaceId } from '../../../base/namespace.ts';

@@ -1,9 +1,7 @@
 /**
  * Exports the plugin catalog and version pins to Vault or OpenBao (the target). The target checks a plugin's file when it is
  * registered, so the CLI registers it there before the snapshot. The export then adds its environment, which is secret. The dry
- * run, which precedes every export, finds the registrations that the CLI must send. With `ifLeftOut: 'nothing'`, an entry that
- * cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that fails, it drops the
- * writes, reports the path and returns false.
+ * run, which precedes every export, finds the registrations that the CLI must send.
  */
 import {
   CATALOG_PREFIX,
@@ -89,16 +87,21 @@ async function register(item: ExportItem, entry: CatalogEntry): Promise<void> {
   if (own === undefined) item.prepare(`sys/plugins/catalog/${entry.kind}/${entry.name}`, body);
   else if (own.texts('env').length === 0) item.put(`/${key}`, { ...own.all(), env: entry.env });
   if (!entry.isAllowedInNamespaces && item.namespaces().length > 1)
-    item.warn(path, 'in OpenBao, whoever may enable a mount in a namespace may use every registered plugin');
+    item.report(
+      'warning',
+      'in OpenBao, whoever may enable a mount in a namespace may use every registered plugin',
+      path,
+    );
 }
 
 async function exportPin(item: ExportItem): Promise<void> {
   const pin = item.json<PluginId>();
   const path = `plugins/pins/${pin.kind}/${pin.name}`;
   if (item.target.product === 'openbao' || item.target.has(pin.kind, pin.name))
-    return item.note(
-      path,
+    return item.report(
+      'note',
       'the pin is not exported; each mount and connection keeps the version that it runs now',
+      path,
     );
   await item.part(path, async () => {
     await mustRunOnTarget(item, pin);

@@ -1,8 +1,7 @@
 /**
  * Exports ACL and password policies to Vault or OpenBao (the target). An ACL policy may deny, so none is left out: it keeps its
  * text, or is changed so that it grants no more. A closed policy is one that an earlier migration could not convert, and that
- * grants nothing. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or everything,
- * which stops the export. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ * grants nothing.
  */
 import { parsePattern } from '@holdfast/api/policy-pattern';
 import { isWithin, namespacePath, relativeTo } from '../../../base/namespace.ts';
@@ -80,14 +79,16 @@ async function writeAcl(item: ExportItem, path: string, entry: PolicyEntry): Pro
     }),
   });
   if (entry.isClosed)
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'it is closed, and grants nothing on the target either: write its original text there, which its comment holds',
+      path,
     );
   if (entry.needsCas && isVault)
-    item.lose(path, 'Vault has no cas_required: a write of the policy needs no version');
+    item.report('loss', 'Vault has no cas_required: a write of the policy needs no version', path);
   if (entry.policy !== DEFAULT_POLICY)
-    for (const warning of policyWarnings(rules, entry, item.target.product)) item.warn(path, warning);
+    for (const warning of policyWarnings(rules, entry, item.target.product))
+      item.report('warning', warning, path);
   if (text === entry.policy) item.verify(path, { except: ['modified'] });
 }
 
@@ -130,25 +131,27 @@ async function textOf(
     rules = before.map(apply);
     if (rules.every((rule, at) => rule === before[at])) continue;
     keepsText = false;
-    item[report](path, text);
+    item.report(report, text, path);
   }
   const denials = await runPaced(addedDenials(rules, product), pace);
   if (denials.some(hasWildcard))
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'deny rules with wildcards are added, because its grants would bypass its denials on the target. They may deny more than Holdfast does',
+      path,
     );
   else if (denials.length > 0)
-    item.note(
-      path,
+    item.report(
+      'note',
       'deny rules are added, because its grants would bypass its denials on the target. Add them to the source of the policy too',
+      path,
     );
   const added =
     denials.length > 0
       ? `\n# Added by the export: Holdfast extends the denials above to these paths.\n${denials.map(ruleText).join('')}`
       : '';
   if (keepsText && !(added && isJsonText(entry.policy))) return entry.policy + added;
-  item.note(path, 'its text is rewritten for the target, and keeps the original as a comment');
+  item.report('note', 'its text is rewritten for the target, and keeps the original as a comment', path);
   return `${rules.map(ruleText).join('')}${added}\n# The text in Holdfast:\n${asComment(entry.policy)}`;
 }
 
@@ -187,5 +190,5 @@ async function exportPasswordPolicy(item: ExportItem): Promise<void> {
     }),
   );
   if (keepsText) item.verify(path);
-  else item.note(path, 'its text is rewritten for the target, with the same rules');
+  else item.report('note', 'its text is rewritten for the target, with the same rules', path);
 }

@@ -14,7 +14,7 @@ import { isDenial, pathOf } from './policy-denials-export.ts';
 import { LACKING } from './policy-text-export.ts';
 
 export type Change = {
-  readonly report: 'note' | 'lose';
+  readonly report: 'note' | 'loss';
   readonly text: string;
   /** Returns the same rule if it needs no change. */
   readonly apply: (rule: PathRule) => PathRule;
@@ -39,7 +39,7 @@ export function changesFor(
   };
   if (product === 'openbao') {
     const patch: Change = {
-      report: 'lose',
+      report: 'loss',
       text: 'patch is removed from a wildcard rule, because in OpenBao it would also allow changes to ACL policies: grant it on narrower paths',
       apply: (rule) =>
         semantics !== 'openbao' && patchesPolicies(rule, namespaces)
@@ -50,13 +50,13 @@ export function changesFor(
   }
   return [
     {
-      report: 'lose',
+      report: 'loss',
       text: 'Vault has no expiration, so its expiring rules grant nothing and keep their denials: rewrite or delete the policy there',
       apply: (rule) => (rule.expireTime === undefined ? rule : withoutGrants(rule)),
     },
     lacking,
     {
-      report: 'lose',
+      report: 'loss',
       text: 'subscribe is removed from rules without list, because Vault sends events without that capability: add list if the rule is meant to allow them',
       apply: (rule) =>
         isOfVault(semantics) || rule.permissions.capabilities.has('list')

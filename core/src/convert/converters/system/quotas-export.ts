@@ -1,7 +1,6 @@
 /**
  * Exports quotas to Vault or OpenBao (the target). Both products have only rate limits, by client address, and only the root
- * namespace owns any. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with
- * it.
+ * namespace owns any.
  */
 import { uuid } from '../../../base/ids.ts';
 import { namespaceId, namespacePath } from '../../../base/namespace.ts';
@@ -25,7 +24,11 @@ export const QUOTA_EXPORTS: readonly ExportSection[] = [false, true].flatMap((is
   {
     keys: quotaFolder('lease-count', isLocal),
     export: async (item) =>
-      item.lose(`quotas/lease-count/${item.name}`, 'not exported: the target has no lease count quotas'),
+      item.report(
+        'loss',
+        'not exported: the target has no lease count quotas',
+        `quotas/lease-count/${item.name}`,
+      ),
     ifLeftOut: 'nothing',
   },
 ]);
@@ -57,15 +60,15 @@ async function exportConfig(item: ExportItem): Promise<void> {
   );
   item.put(HAS_EXEMPT_PATHS, 'true');
   if (!isVault && config.absoluteExemptPaths?.length)
-    item.lose(
-      'quotas/config',
+    item.report(
+      'loss',
       'OpenBao has no absolute_rate_limit_exempt_paths, so rate limits apply to these paths',
     );
   const paths = [...config.exemptPaths, ...(config.absoluteExemptPaths ?? [])];
   if (literal(paths).length === paths.length) item.verify('quotas/config');
   else
-    item.note(
-      'quotas/config',
+    item.report(
+      'note',
       'exempt paths that begin with ! or end with * are removed: they exempt nothing in Holdfast',
     );
 }
@@ -82,7 +85,7 @@ async function exportRateLimit(item: ExportItem): Promise<void> {
     async () => new Set((await listQuotas(item.tx, 'rate-limit')).map((one) => quotaKey('rate-limit', one))),
   );
   if (!applied.has(quotaKey('rate-limit', limit)))
-    return item.note(path, 'not exported: it applies only on other clusters');
+    return item.report('note', 'not exported: it applies only on other clusters');
   if (!limit.isLocal && applied.has(quotaKey('rate-limit', { ...limit, isLocal: true })))
     throw new Unconvertible('a local rate limit has the same name: create one of them under another name');
 
@@ -90,7 +93,7 @@ async function exportRateLimit(item: ExportItem): Promise<void> {
   const inside = limit.path.slice(namespacePath(limit.namespace).length);
   const mount = home && inside !== '' ? item.mountOf(inside, home) : undefined;
   if (home === undefined || (inside !== '' && mount?.exporter === undefined))
-    return item.note(path, 'not exported: the mount or namespace that it limits is not exported');
+    return item.report('note', 'not exported: the mount or namespace that it limits is not exported');
   const mountPath = mount ? pathInNamespace(mount.entry) : '';
   item.put(`sys/${path}`, {
     id: uuid(item.env.entropy),
@@ -114,8 +117,8 @@ async function exportRateLimit(item: ExportItem): Promise<void> {
   });
   if (limit.groupBy === undefined) item.verify(path, { except: ['role'] });
   else
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'the target has no group_by: it allows each client address the lower of rate and secondary_rate',
     );
 }

@@ -1,7 +1,4 @@
-/**
- * Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. With
- * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
- */
+/** Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. */
 import { ANY_MODE_KEY } from '../../../model/identity/policy-mode.ts';
 import type { CorsRules } from '../../../requests/kernel/answer.ts';
 import { CORS_KEY } from '../../../requests/system/config/cors.ts';
@@ -42,7 +39,11 @@ async function exportUiHeaders(item: ExportItem): Promise<void> {
 async function exportAnyMode(item: ExportItem): Promise<void> {
   if (item.namespaces().length === 1) return;
   item.put('core/group-policy-application-mode', { group_policy_application_mode: 'any' });
-  item.note(GROUP_POLICY, 'OpenBao obeys the mode "any", but has no endpoint that shows or changes it');
+  item.report(
+    'note',
+    'OpenBao obeys the mode "any", but has no endpoint that shows or changes it',
+    GROUP_POLICY,
+  );
 }
 
 /**

@@ -155,7 +155,7 @@ export async function exportTables(item: ExportItem): Promise<void> {
   }
   if (item.target.product === 'openbao') return;
   for await (const { path } of eachDescendant(item.tx, undefined, (one) => !one.isDeleting))
-    item.lose(`/${path}`, 'the namespace is not exported: only OpenBao takes namespaces');
+    item.report('loss', 'the namespace is not exported: only OpenBao takes namespaces', `/${path}`);
 }
 
 async function exportNamespace(item: ExportItem, { namespace, prefix }: ExportedNamespace): Promise<void> {
@@ -176,18 +176,20 @@ async function exportNamespace(item: ExportItem, { namespace, prefix }: Exported
   });
   item.put(`${parent.prefix}${NAMESPACE_ROWS}${id}`, { ...row, uuid: id });
   if (!item.config.sharesCredentials)
-    item.warn(
-      `/${entry.path}`,
+    item.report(
+      'warning',
       "in OpenBao, whoever may configure a mount in the namespace can make it use the server's own credentials, files and Unix sockets",
+      `/${entry.path}`,
     );
 }
 
 /** Locks the namespace in the target with a random key, because Holdfast has only the hash of the unlock key. */
 function lockFields(item: ExportItem, path: string, lock: string | undefined): Json {
   if (lock === undefined) return {};
-  item.note(
-    `/${path}`,
+  item.report(
+    'note',
     'the namespace arrives locked, and its unlock key no longer works: unlock it with a root token',
+    `/${path}`,
   );
   return { unlock_key: base62(item.env.entropy, UNLOCK_KEY_LENGTH) };
 }

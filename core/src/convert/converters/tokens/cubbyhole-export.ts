@@ -1,9 +1,7 @@
 /**
  * Exports cubbyholes to Vault or OpenBao. Only its token can read a cubbyhole, so only those of tokens that the operator supplied
  * are exported. A token's status is `returns` if it is exported, and `isGiven` means that the operator supplied it. The target
- * names a cubbyhole's folder by the token's cubbyhole ID, or else by a salted hash of the token. With `ifLeftOut: 'nothing'`, an
- * entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one API object; if that fails,
- * it drops the writes, reports the path and returns false.
+ * names a cubbyhole's folder by the token's cubbyhole ID, or else by a salted hash of the token.
  */
 import { utf8 } from '../../../base/bytes.ts';
 import { CUBBYHOLE_PREFIX } from '../../../model/tokens/keys.ts';
@@ -37,14 +35,14 @@ async function exportEntry(root: ExportItem): Promise<void> {
   const isWrapping = isWrappingToken(token.entry);
   const client = `/${clientOf(token.entry)}`;
   // The export of the token itself reports a wrapped response that is lost.
-  if (!token.isGiven) return isWrapping ? undefined : root.lose(client, NOT_GIVEN);
+  if (!token.isGiven) return isWrapping ? undefined : root.report('loss', NOT_GIVEN, client);
   const item = await root.at(builtInMount(root, 'cubbyhole', token.home));
   await item.part(client, async () => {
     const folder =
       cubbyholeIdOf(tokens, token) ||
       saltedSha1(item, utf8(item.mount.uuid), tokens.nameOf(token.home, token.text));
     item.put(`${folder}/${path}`, isWrapping && path === 'wrapinfo' ? wrapInfoOf(item.json()) : item.value);
-    if (!isWrapping && item.namespaces().length > 1) root.note('', OWN_NAMESPACE);
+    if (!isWrapping && item.namespaces().length > 1) root.report('note', OWN_NAMESPACE, '');
   });
 }
 

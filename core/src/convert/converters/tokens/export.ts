@@ -2,8 +2,7 @@
  * Exports the token store and the leases to Vault or OpenBao (the target). Tokens and leases are one store for the cluster, so
  * the root namespace's mount exports those of all namespaces. A token keeps working only if the operator has supplied it in the
  * `-tokens` file. Its status is `returns` if it is exported. A long token is the signed form of a service token that Vault
- * issues, and the grace is the extension that tokens and leases get after a failover or restore. With `ifLeftOut: 'nothing'`, an
- * entry that cannot be exported is reported, and nothing else is omitted with it.
+ * issues, and the grace is the extension that tokens and leases get after a failover or restore.
  */
 import { ROLES } from '../../../backends/auth/token/role.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -57,16 +56,17 @@ async function start(item: ExportItem): Promise<void> {
   const home = item.namespaceOf(namespaceId(item.mount.entry.namespace));
   if (home !== undefined) item.put(SALT, tokens.saltOf(home));
   if (home?.namespace !== undefined) return;
-  item.note('', BATCH_TOKENS);
+  item.report('note', BATCH_TOKENS, '');
   const pace = paceOf(item.env);
   for (const [at, id] of tokens.givenIds.entries()) {
     const token = id === undefined ? undefined : await tokens.statusOf(id);
     const position = `/token ${at + 1} of the -tokens file`;
-    if (token?.kind === 'left-out') item.lose(position, `not exported: ${token.reason}`);
+    if (token?.kind === 'left-out') item.report('loss', `not exported: ${token.reason}`, position);
     else if (token?.kind !== 'returns')
-      item.lose(
-        position,
+      item.report(
+        'loss',
         'not exported: it is a batch token, or is unknown, expired or revoked; remove it from the file',
+        position,
       );
     await pace();
   }

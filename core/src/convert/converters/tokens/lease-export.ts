@@ -2,7 +2,7 @@
  * Exports the lease of a secret to Vault or OpenBao (the target), under the same ID. One that has ended is exported too, because
  * its secret may still exist in a database or a cloud. It is exported as expired, and without its failed attempts, so the target
  * revokes it at once. A lease's holder is the token that it belongs to in the target. A stand-in is a random token text that no
- * client has. `part` exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ * client has.
  */
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
@@ -151,9 +151,10 @@ async function lifeOf(
   const expireTime = (await graceEnd(item.tx, lease, item.now)) ?? lease.expireTime;
   if (expireTime <= item.now) return ended;
   if (token?.kind === 'left-out') {
-    item.lose(
-      `/${lease.id}`,
+    item.report(
+      'loss',
       `the target revokes this lease at once, because its token is not exported: ${token.reason}`,
+      `/${lease.id}`,
     );
     return ended;
   }

@@ -2,8 +2,7 @@
  * Exports a service token to Vault or OpenBao (the target), with its accessor, its link to its parent, and its lease. A token
  * whose text the operator has not supplied is exported under a random stand-in text, which no client holds. The text is the
  * secret string that a client presents, and `isGiven` means that the operator supplied it. `tokenAsAssumed` and `tokenGraceEnd`
- * account for renewals that a failover or restore may have lost. `part` exports one API object; if that fails, it drops the
- * writes, reports the path and returns false.
+ * account for renewals that a failover or restore may have lost.
  */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
@@ -50,18 +49,18 @@ export async function exportToken(root: ExportItem): Promise<void> {
   const client = clientOf(token.entry);
   if (token.kind === 'left-out') {
     const text = `these tokens are not exported: ${token.reason}`;
-    return token.isReported ? root.needsLogin(client, text) : root.lose(`/${client}`, text);
+    return root.report(token.isReported ? 'login' : 'loss', text, `/${client}`);
   }
   const item = await root.at(builtInMount(root, 'auth/token', token.home));
   await item.part(`/${client}`, async () => {
     const entity = await entityOf(item, token);
     const auth = { ...(await aliasesOf(item, token, entity)), ...(await renewalOf(item, token)) };
     await putToken(item, tokens, { ...token, entry: withEntity(item, token.entry, entity) }, auth);
-    if (token.creator === 'refused') return item.lose(`/${client}`, CREATOR_REFUSED);
-    if (token.creator === 'enabled') item.warn(`/${client}`, CREATOR_IGNORED);
+    if (token.creator === 'refused') return item.report('loss', CREATOR_REFUSED, `/${client}`);
+    if (token.creator === 'enabled') item.report('warning', CREATOR_IGNORED, `/${client}`);
     if (token.isGiven) return;
     const type = token.mount?.entry.type;
-    item.needsLogin(client, type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN);
+    item.report('login', type === undefined ? UNREAD : type === 'token' ? NO_LOGIN : LOG_IN, `/${client}`);
   });
 }
 
@@ -90,7 +89,7 @@ export async function putToken(
   if (parent !== undefined) {
     const folder = `/${parent.home.prefix}${PARENTS}${tokens.nameOf(parent.home, parent.text)}/`;
     item.put(folder + withNamespaceSuffix(name, namespace), EMPTY);
-    if (namespace !== undefined) item.warn('/auth/token/tidy', TIDY_UNLINKS);
+    if (namespace !== undefined) item.report('warning', TIDY_UNLINKS, '/auth/token/tidy');
   }
   if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
   const path = relativeTo(namespace, entry.path);
@@ -171,7 +170,11 @@ async function entityOf(
   if (entity === undefined || !isGiven) return entity;
   const identity = await item.at(builtInMount(item, 'identity', home));
   if (identity.isLeftOut(`entity/id/${entity.id}`))
-    item.lose(`/${clientOf(entry)}`, 'the target refuses this token, because its entity is not exported');
+    item.report(
+      'loss',
+      'the target refuses this token, because its entity is not exported',
+      `/${clientOf(entry)}`,
+    );
   return entity;
 }
 
@@ -218,9 +221,10 @@ async function renewalOf(item: ExportItem, { entry, mount, isGiven }: ExportedTo
   } catch (error) {
     if (!(error instanceof Unconvertible)) throw error;
     if (isGiven)
-      item.lose(
-        `/${clientOf(entry)}`,
+      item.report(
+        'loss',
         `the token works until it expires, but cannot be renewed: ${error.message}`,
+        `/${clientOf(entry)}`,
       );
     return { renewable: false };
   }

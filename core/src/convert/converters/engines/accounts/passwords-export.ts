@@ -67,9 +67,10 @@ export async function passwordOf(
   });
   const isUnchecked = password.isRotated && !(await isCurrent(item, password.epoch));
   if (password.abandoned !== undefined || (isUnchecked && password.pending === undefined))
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'its password is exported, but a failed rotation or a former primary may have changed it, and only Holdfast can recover the new one: rotate it, and export again',
+      path,
     );
   return password;
 }
@@ -97,14 +98,19 @@ export async function staticRotationOf(item: ExportItem, role: Rotating): Promis
   const periodMs = obstacle === undefined ? schedule.periodMs || (await periodFor(item, schedule)) : NEVER_MS;
   const isReplaced = obstacle !== undefined || (schedule.cron !== '' && parsed === undefined);
   if (obstacle !== undefined)
-    item.lose(path, `its password is exported, but will not be rotated: ${obstacle}`);
+    item.report('loss', `its password is exported, but will not be rotated: ${obstacle}`, path);
   else if (isReplaced)
-    item.lose(
-      path,
+    item.report(
+      'loss',
       'the target does not support its rotation_schedule. It rotates on the next date, and then with the shortest interval of the schedule as its rotation_period',
+      path,
     );
   else if (hasTimeZone(schedule.cron))
-    item.note(path, 'after the next rotation, Vault ignores the time zone of rotation_schedule and uses UTC');
+    item.report(
+      'note',
+      'after the next rotation, Vault ignores the time zone of rotation_schedule and uses UTC',
+      path,
+    );
 
   // OpenBao adds the period to the last rotation, and both products discard the intent of a role that was never rotated.
   const hasOwnDate = item.target.product === 'vault';

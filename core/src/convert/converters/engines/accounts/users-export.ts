@@ -2,8 +2,7 @@
  * Exports the dynamic users of the database, LDAP and AWS engines to Vault or OpenBao (the target). The target knows such a user
  * only by its lease, so each one without a lease is reported as lost. Holdfast numbers the users of each connection and epoch, so
  * that after a failover it can search for those whose leases were lost. A user's state is `intended` until its creation has
- * finished, and `leased` afterwards. `isUnique` means that the name itself shows that Holdfast generated it. With `ifLeftOut:
- * 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it.
+ * finished, and `leased` afterwards. `isUnique` means that the name itself shows that Holdfast generated it.
  */
 import { DUE, PLANS, type Plan, SECONDARY_AGENDA } from '../../../../backends/accounts/agenda.ts';
 import { SEED } from '../../../../backends/accounts/seed.ts';
@@ -88,9 +87,10 @@ async function reportUnleased(item: ExportItem, pathOf: (connection: string) => 
     return keys;
   });
   if (leased.has(USERS + item.name) || (await item.view.get(USERS + item.name)) === undefined) return;
-  item.lose(
-    pathOf(item.name.slice(0, item.name.indexOf('/'))),
+  item.report(
+    'loss',
     `the creation of ${name === undefined ? 'a user' : `the user ${name}`} was interrupted, and it has no lease: if it exists, delete it manually`,
+    pathOf(item.name.slice(0, item.name.indexOf('/'))),
   );
 }
 
@@ -99,8 +99,9 @@ async function reportSearch(item: ExportItem, pathOf: (connection: string) => st
   const [, connection] = /^search\/(.*)$/s.exec(item.name) ?? [];
   if (connection === undefined || item.json<Plan>().error === undefined) return;
   if ((await item.view.scan(`series/${connection}/`, 1)).length === 0) return;
-  item.lose(
-    pathOf(connection),
+  item.report(
+    'loss',
     'the search for users whose leases were lost in a failover or restore is failing, and the target will not find them: repair the connection, and export again',
+    pathOf(connection),
   );
 }

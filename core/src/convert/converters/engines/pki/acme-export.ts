@@ -1,8 +1,4 @@
-/**
- * Exports a PKI mount's ACME accounts, their completed orders, and unused EAB keys to Vault or OpenBao (the target). With
- * `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted with it. `part` exports one
- * API object; if that fails, it drops the writes, reports the path and returns false.
- */
+/** Exports a PKI mount's ACME accounts, their completed orders, and unused EAB keys to Vault or OpenBao (the target). */
 
 import type { ExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { orderStatus } from '../../../../backends/engines/pki/acme/orders.ts';
@@ -70,7 +66,7 @@ async function exportOrder(item: ExportItem): Promise<void> {
   const { id, accountId, issued } = order;
   if (issued === undefined) {
     if (orderStatus(item.env, order) !== 'invalid')
-      item.note('acme', 'unfinished orders are not exported; their clients must order again');
+      item.report('note', 'unfinished orders are not exported; their clients must order again', 'acme');
     return;
   }
   await item.part(`${accountPath(accountId)}/orders/${id}`, async () => {

@@ -1,8 +1,7 @@
 /**
  * Exports a PKI mount's certificates and revocations to Vault or OpenBao (the target). In Holdfast, a revocation's `list`
- * identifies the CRL that it belongs on. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing
- * else, or the whole mount. `authorityOf` gives the `list` of an issuer. A stand-in is an unsigned placeholder for a revoked
- * certificate that Holdfast does not store.
+ * identifies the CRL that it belongs on. `authorityOf` gives the `list` of an issuer. A stand-in is an unsigned placeholder for a
+ * revoked certificate that Holdfast does not store.
  *
  * A revocation of the target names one issuer. OCSP finds it by its key, and responds for that issuer, or for all if it names
  * none. A CRL is built from all entries, whatever their keys. So a serial number that belongs on further CRLs gets one more entry
@@ -143,9 +142,10 @@ async function exportUnified(item: ExportItem): Promise<void> {
 
 async function reportPendingRevocation(item: ExportItem): Promise<void> {
   if ((await getRevocation(item.view, item.name)) === undefined)
-    item.lose(
-      `certs/revocation-queue/${withColons(item.name)}`,
+    item.report(
+      'loss',
       'the request for a cross-cluster revocation is still pending, and the target has no queue; wait for it, or revoke the certificate itself',
+      `certs/revocation-queue/${withColons(item.name)}`,
     );
 }
 
@@ -201,14 +201,16 @@ async function putEntries(
   if (isFirst) put(0);
   for (const { zeros, issuer } of listers) put(zeros, issuer.id);
   if (isFirst)
-    item.note(
-      revokedPath(serial),
+    item.report(
+      'note',
       'its issuer is unknown, so it goes on every CRL; certs/revoked on the target lists it again for each, with leading zeros',
+      revokedPath(serial),
     );
   else
-    item.lose(
-      revokedPath(serial),
+    item.report(
+      'loss',
       'two CAs use this serial number. It stays on their CRLs, but the OCSP responder of the target knows it for only one',
+      revokedPath(serial),
     );
 }
 

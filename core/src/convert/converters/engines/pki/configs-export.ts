@@ -1,6 +1,6 @@
 /**
  * Exports the configuration of a PKI mount to Vault or OpenBao (the target). Each of the two ignores the fields that only the
- * other has. `ifLeftOut` says what is omitted along with an entry that cannot be exported: nothing else, or the whole mount.
+ * other has.
  */
 
 import { acmeConfig } from '../../../../backends/engines/pki/acme/config.ts';
@@ -60,16 +60,18 @@ export async function exportCrlConfig(item: ExportItem): Promise<void> {
     except: [...SET_SWITCHES, ...(config.max_crl_entries === 0 ? ['max_crl_entries'] : [])],
   });
   if (item.target.product === 'openbao' && config.max_crl_entries > 0)
-    item.note('config/crl', 'OpenBao has no max_crl_entries, and builds a CRL of any length');
+    item.report('note', 'OpenBao has no max_crl_entries, and builds a CRL of any length', 'config/crl');
   if (config.unified_crl || config.cross_cluster_revocation)
-    item.note(
-      'config/crl',
+    item.report(
+      'note',
       'the target has no unified-crl, unified-ocsp or cross-cluster revocation; its crl and ocsp cover all revocations that this cluster knows',
+      'config/crl',
     );
   if (isSplit(item.view))
-    item.note(
-      'certs',
+    item.report(
+      'note',
       'the certificates and ACME accounts of other clusters are not exported, and their revocations only with unified_crl',
+      'certs',
     );
 }
 
@@ -113,21 +115,22 @@ async function exportAcmeConfig(item: ExportItem): Promise<void> {
   });
   item.put('config/acme', fields);
   item.verify('config/acme', { except: ignored.length > 0 ? ['enabled'] : [] });
-  const note = (text: string) => item.note('config/acme', text);
   if (ignored.length > 0) {
     const text = `OpenBao has no ${ignored.join(' or ')}, so ACME is disabled there; enable it if you can do without`;
-    return config.enabled ? item.lose('config/acme', text) : note(text);
+    return item.report(config.enabled ? 'loss' : 'note', text);
   }
   if (!config.enabled) return;
-  if (isOpenBao && config.max_ttl > ACME_TTL_MS) note('OpenBao limits ACME certificates to 90 days');
+  if (isOpenBao && config.max_ttl > ACME_TTL_MS)
+    item.report('note', 'OpenBao limits ACME certificates to 90 days');
   if (config.challenge_permitted_ip_ranges.length === 0)
-    item.warn(
-      'config/acme',
+    item.report(
+      'warning',
       'the target may validate challenges at loopback and link-local addresses; restrict its outgoing connections',
     );
   const allowed = item.mount.entry.config.allowedResponseHeaders.map((name) => name.toLowerCase());
   if (!ACME_HEADERS.every((name) => allowed.includes(name.toLowerCase())))
-    note(
+    item.report(
+      'note',
       `ACME clients fail on the target until you tune the mount with allowed_response_headers=${ACME_HEADERS.join()}`,
     );
 }

@@ -66,9 +66,10 @@ export async function exportCrls(item: ExportItem, catalog: Catalog): Promise<vo
     delta_last_modified: goTimeOf(item.now),
   });
   if (renewed.length > 0 && !config.auto_rebuild && !config.disable)
-    item.note(
-      'config/crl',
+    item.report(
+      'note',
       'without auto_rebuild, the target does not renew a CRL before it expires; set auto_rebuild=true there, or read crl/rotate regularly',
+      'config/crl',
     );
 }
 
@@ -104,8 +105,9 @@ async function signCrls(
   item.put(`crls/${id}`, complete);
   item.put(`crls/${id}-delta`, await signCrl(authority, delta, pace));
   if (complete.length > CRL_BYTES_LARGE)
-    item.note(
-      `issuer/${issuer.id}/crl`,
+    item.report(
+      'note',
       'the target stores a CRL in one entry, and cannot rebuild one above 1 MiB by default; raise max_entry_size in its Raft storage, or run tidy first',
+      `issuer/${issuer.id}/crl`,
     );
 }

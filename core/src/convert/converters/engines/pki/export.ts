@@ -1,6 +1,6 @@
 /**
  * Exports a PKI mount to Vault or OpenBao (the target); the inverse of `converter.ts`. The catalog is the entry that lists the
- * mount's issuers and keys. `ifLeftOut` says what is omitted along with an entry that cannot be exported: the whole mount.
+ * mount's issuers and keys.
  */
 
 import { CATALOG, getCatalog } from '../../../../backends/engines/pki/catalog.ts';
@@ -38,9 +38,10 @@ export const pkiExporter: Exporter = {
     const isKnown =
       (await item.view.get(CERTIFICATE_PREFIX + serial)) ?? (await getRevocation(item.view, serial));
     if (!isKnown && lease.expireTime > item.now)
-      item.lose(
-        `cert/${withColons(serial)}`,
+      item.report(
+        'loss',
         'the certificate of this lease is not stored, so the target cannot revoke it: put it back or revoke it first',
+        `cert/${withColons(serial)}`,
       );
     const shown = { serial_number: withColons(serial) };
     return {
@@ -59,6 +60,10 @@ async function exportCatalog(item: ExportItem): Promise<void> {
   } catch (error) {
     // The backend refuses an issuer or a key that a client has just deleted or changed.
     if (!item.isDryRun || !(error instanceof Refusal)) throw error;
-    item.note('issuers', 'the issuers changed during the dry run, and were not all checked; run it again');
+    item.report(
+      'note',
+      'the issuers changed during the dry run, and were not all checked; run it again',
+      'issuers',
+    );
   }
 }

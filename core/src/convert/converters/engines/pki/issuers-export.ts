@@ -1,7 +1,6 @@
 /**
  * Exports a PKI mount's keys and issuers to Vault or OpenBao (the target). They keep their IDs. The catalog is the entry that
- * lists them. A key is held if Holdfast has the private key, and awaited if it was imported without its private half. `part`
- * exports one API object; if that fails, it drops the writes, reports the path and returns false.
+ * lists them. A key is held if Holdfast has the private key, and awaited if it was imported without its private half.
  */
 
 import {
@@ -84,9 +83,10 @@ async function exportKey(item: ExportItem, key: NamedKey): Promise<void> {
 }
 
 function noteAwaited(item: ExportItem, { id }: AwaitedKey): void {
-  item.note(
-    `key/${id}`,
+  item.report(
+    'note',
     'Holdfast never received this private key, so the target does not list it; write your copy to keys/import there',
+    `key/${id}`,
   );
 }
 
@@ -150,7 +150,7 @@ function withheldUsages(item: ExportItem, issuer: Issuer, certificate: Certifica
   const withheld = Object.entries(reasons).flatMap(([name, reason]) =>
     reason && usage.includes(name) ? [{ name, reason }] : [],
   );
-  for (const { reason } of withheld) item.lose(`issuer/${issuer.id}`, reason);
+  for (const { reason } of withheld) item.report('loss', reason, `issuer/${issuer.id}`);
   return withheld.map(({ name }) => name);
 }
 
@@ -159,9 +159,10 @@ function settingsOf(item: ExportItem, issuer: Issuer, withheld: readonly string[
   // OpenBao makes none of these checks.
   const enterpriseOnly = (name: string) => (isSet: boolean) => {
     if (isSet && item.target.product === 'vault')
-      item.lose(
-        `issuer/${issuer.id}`,
+      item.report(
+        'loss',
         `Vault Community has no ${name}, and refuses the certificates that fail this check`,
+        `issuer/${issuer.id}`,
       );
     return {};
   };
@@ -209,9 +210,10 @@ async function noteConstraints(item: ExportItem, path: string, chain: readonly I
   if (item.target.product !== 'openbao') return;
   const certificates = await Promise.all(chain.map((one) => issuerCertificate(item.view, one)));
   if (certificates.some(({ extensions }) => extensions.has(NAME_CONSTRAINTS)))
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'OpenBao does not check the name constraints of the chain when it signs; clients reject a certificate that violates them',
+      path,
     );
 }
 

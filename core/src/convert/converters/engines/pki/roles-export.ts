@@ -1,7 +1,6 @@
 /**
  * Exports PKI roles to Vault or OpenBao (the target). A request that names a missing role is refused on every path, so it is safe
- * to leave a role out. With `ifLeftOut: 'nothing'`, an entry that cannot be exported is reported, and nothing else is omitted
- * with it.
+ * to leave a role out.
  */
 
 import { getRole, ROLE_PREFIX, type Role } from '../../../../backends/engines/pki/role.ts';
@@ -72,9 +71,8 @@ const DECISIONS: Decisions<Role> = {
 async function exportRole(item: ExportItem): Promise<void> {
   const role = await getRole(item.view, item.name);
   if (role === undefined) return;
-  const path = `roles/${item.name}`;
   const isVault = item.target.product === 'vault';
-  const narrowed = isVault ? forVault(item, path, role) : forOpenBao(item, path, role);
+  const narrowed = isVault ? forVault(item, role) : forOpenBao(item, role);
   const fields = fieldsOf<Role>({ ...role, ...narrowed }, DECISIONS);
   const { not_after_bound, allowed_ip_sans_cidr, serial_number_source, ...common } = fields;
   item.put(`role/${item.name}`, {
@@ -86,43 +84,46 @@ async function exportRole(item: ExportItem): Promise<void> {
   });
   // OpenBao shows ranges without host bits, and replaces sizes that do not apply to the key type.
   const reshaped = isVault ? [] : ['allowed_ip_sans_cidr', 'signature_bits'];
-  item.verify(path, { except: [...Object.keys(narrowed), ...reshaped] });
+  item.verify(item.path, { except: [...Object.keys(narrowed), ...reshaped] });
 }
 
-function forVault(item: ExportItem, path: string, role: Role): Partial<Role> {
+function forVault(item: ExportItem, role: Role): Partial<Role> {
   if (role.not_after_bound !== 'permit')
     throw new Unconvertible(
       'Vault has no not_after_bound, so a request could choose any expiry. Deny the parameter not_after in the policies, and set not_after_bound=permit',
     );
   if ((role.allowed_domains_template && role.allow_glob_domains) || role.allowed_uri_sans_template)
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'Vault may accept a wildcard or a separator in an identity value of a template; make sure that clients cannot choose these values',
     );
   if (!role.allow_ip_sans || role.allowed_ip_sans_cidr.length === 0) return {};
-  item.lose(path, 'Vault has no allowed_ip_sans_cidr, so the role is exported with allow_ip_sans=false');
+  item.report('loss', 'Vault has no allowed_ip_sans_cidr, so the role is exported with allow_ip_sans=false');
   return { allow_ip_sans: false };
 }
 
-function forOpenBao(item: ExportItem, path: string, role: Role): Partial<Role> {
-  item.note(path, 'the role gets not_before_bound=forbid, because no request chooses a not_before here');
+function forOpenBao(item: ExportItem, role: Role): Partial<Role> {
+  item.report('note', 'the role gets not_before_bound=forbid, because no request chooses a not_before here');
   if (role.not_after_bound !== 'permit')
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'OpenBao applies not_after_bound to issue and sign, but not to sign-verbatim; reserve that path for operators',
     );
   if (role.allowed_uri_sans_template)
-    item.warn(
-      path,
+    item.report(
+      'warning',
       'OpenBao accepts a /, ? or # in an identity value of allowed_uri_sans; make sure that clients cannot choose these values',
     );
   if (role.serial_number_source !== 'json') return {};
   if (role.allowed_serial_numbers.length === 0) {
-    item.note(path, 'OpenBao has no serial_number_source, and refuses a CSR with a serialNumber attribute');
+    item.report(
+      'note',
+      'OpenBao has no serial_number_source, and refuses a CSR with a serialNumber attribute',
+    );
     return {};
   }
-  item.lose(
-    path,
+  item.report(
+    'loss',
     'OpenBao has no serial_number_source=json, so the role is exported without allowed_serial_numbers',
   );
   return { allowed_serial_numbers: [] };
