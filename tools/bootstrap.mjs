@@ -141,33 +141,27 @@ if (script === 'prepare') {
 }
 if (!installed()) await install();
 
+/** The programs of each script. A key of two words takes the first argument. */
 const scripts = {
   demo: [['tools/demo/main.ts', ...args]],
   test: [['tools/test.ts', ...args]],
-  proof: [['tools/proof.ts', ...args]],
+  proof: [['tools/runner.ts', 'proof', ...args]],
+  search: [['tools/runner.ts', 'search', ...args]],
   check: [['tools/check.ts', ...args]],
-  picture: [['tools/layers.ts']],
   build: [['tools/build.ts', ...args]],
-  manual: [['tools/manual.ts']],
-  release: [['packaging/release-main.ts', ...args]],
-  screenshots: [['tools/build.ts'], ['web/e2e/screenshots.ts', ...args]],
-  sim: [['sim/src/main.ts', ...args]],
-  histories: [['sim/src/histories/main.ts', ...args]],
-  chaos: [['tests/chaos/main.ts', ...args]],
-  lifecycle: [['tests/lifecycle/main.ts', ...args]],
-  'release-check': [['tools/build.ts'], ['tests/release/main.ts', ...args]],
-  fuzz: [['tests/proof/fuzz/main.ts', ...args]],
-  crash: [['tests/proof/crash/main.ts', ...args]],
-  soak: [['tests/soak/main.ts', ...args]],
-  bench: [['bench/main.ts', ...args]],
-  'api-coverage': [['tools/coverage/main.ts']],
+  'build manual': [['tools/manual.ts']],
   generate: [['tools/generate/main.ts']],
-  stalls: [['bench/main.ts', 'stalls', 'dr-stalls', ...args]],
+  'generate picture': [['tools/layers.ts']],
+  'generate api-coverage': [['tools/coverage/main.ts']],
+  'generate screenshots': [['tools/build.ts'], ['web/e2e/screenshots.ts', ...args.slice(1)]],
+  bench: [['bench/main.ts', ...args]],
+  release: [['packaging/release-main.ts', ...args]],
+  'release-check': [['tools/build.ts'], ['tests/release/main.ts', ...args]],
 };
 if (script === 'format') {
   run(join(bin, 'biome'), ['check', '--write', '.']);
 } else if (script !== undefined && script in scripts) {
-  for (const command of scripts[script]) run(pinnedNode(), command);
+  for (const command of scripts[`${script} ${args[0]}`] ?? scripts[script]) run(pinnedNode(), command);
 } else {
   console.error(
     `bootstrap: unknown script ${script ?? '(none)'}; known: format, ${Object.keys(scripts).join(', ')}`,

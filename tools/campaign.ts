@@ -1,16 +1,50 @@
 /**
- * The seed and the size of a campaign, which is a file named `*.campaign.test.ts`. Both are fixed in the gate. `npm run proof` runs
- * the file at full size with a new seed, and resumes it at the first top-level test that has not passed.
+ * The seed and the size of a campaign, which is a file named `*.campaign.test.ts`. Both are fixed in the gate. The proof or the search
+ * runs the file at full size with a new seed, and resumes it at the first top-level test that has not passed.
  */
-export const IS_PROOF: boolean = process.env['HOLDFAST_TEST_PURPOSE'] === 'proof';
+
+/** The options of the command line that campaigns obey. `npm run search -- --help` describes them. */
+export type Options = {
+  readonly count?: number;
+  readonly setup?: string;
+  readonly 'real-crypto'?: boolean;
+  readonly keep?: boolean;
+  readonly anywhere?: boolean;
+  readonly case?: readonly string[];
+  readonly workers?: number;
+  readonly history?: string;
+  readonly steps?: string;
+  readonly length?: number;
+  readonly cover?: boolean;
+  readonly shrink?: boolean;
+  readonly secrets?: number;
+  readonly build?: string;
+};
+
+/** A campaign that the command line names. Without `cases` it runs those that it runs by default. */
+export type Asked = Options & { readonly cases: readonly string[] };
+
+export const IS_PROOF: boolean = (process.env['HOLDFAST_TEST_PURPOSE'] ?? 'gate') !== 'gate';
 
 export const SEED: number = Number(process.env['HOLDFAST_TEST_SEED'] ?? 1);
+
+/** Undefined unless this campaign is named. */
+export const ASKED: Asked | undefined = JSON.parse(process.env['HOLDFAST_TEST_ASKED'] ?? '{}').asked;
 
 export function sized<T>(sizes: { readonly gate: T; readonly proof: T }): T {
   return IS_PROOF ? sizes.proof : sizes.gate;
 }
 
-/** Returns every case under `npm run proof`, and the first of every `stride` cases in the gate. */
+/** Returns every case at full size, and the first of every `stride` cases in the gate. */
 export function sampleOf<T>(cases: readonly T[], stride: number): readonly T[] {
   return IS_PROOF ? cases : cases.filter((_, at) => at % stride === 0);
+}
+
+/** The cases that the command line names, or else `byDefault`. */
+export function casesAmong<T extends { readonly name: string }>(
+  all: readonly T[],
+  byDefault: readonly T[] = all,
+): readonly T[] {
+  const names = ASKED?.cases ?? [];
+  return names.length === 0 ? byDefault : all.filter(({ name }) => names.includes(name));
 }

@@ -3,6 +3,7 @@ import { writeSync } from 'node:fs';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
 import { FAILURE_EVENT } from './fail-process.ts';
+import { cpuMsOf } from './processes.ts';
 
 const RUNNER = 3;
 
@@ -18,7 +19,9 @@ export type Finding =
   /** `isUnmet`: the machine lacks something that the test needs. */
   | { readonly kind: 'failed'; readonly name: string; readonly report: string; readonly isUnmet: boolean }
   /** Without it, the process has exited in the middle of its tests. */
-  | { readonly kind: 'ended' };
+  | { readonly kind: 'ended' }
+  /** Of the process so far. It precedes the end, and each outermost test that has passed. */
+  | { readonly kind: 'cpu'; readonly ms: number };
 
 function send(finding: Finding): void {
   writeSync(RUNNER, `${JSON.stringify(finding)}\n`);
@@ -33,6 +36,8 @@ export default async function* findings(events: AsyncIterable<TestEvent>): Async
   for await (const event of events) {
     if (event.type === 'test:start') path.splice(event.data.nesting, path.length, event.data.name);
     const finding = findingOf(event, path);
+    if (finding?.kind === 'ended' || (finding?.kind === 'passed' && finding.isOutermost))
+      send({ kind: 'cpu', ms: cpuMsOf(process.pid) });
     if (finding !== undefined) send(finding);
   }
   yield '';

@@ -1,6 +1,6 @@
 /**
  * The picture of the architecture, as a table that the build checks: a folder may import only from rows below
- * its own. `npm run picture` prints it with line counts, `npm run generate` puts it without them into ARCHITECTURE.md, and
+ * its own. `npm run generate -- picture` prints it with line counts, `npm run generate` puts it without them into ARCHITECTURE.md, and
  * `layers.test.ts` fails on an import that points up.
  */
 import { globSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** `npm run manual`: the manual into web/dist/manual, from where the server serves it under /ui/manual/. */
+/** `npm run build -- manual`: the manual into web/dist/manual, from where the server serves it under /ui/manual/. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { packUiFiles } from '@holdfast/server/http/ui-files';

@@ -1,6 +1,8 @@
 /** Processes as Linux shows them in /proc. On other systems, none has children or files. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
+const TICK_MS = 10;
+
 export function allProcesses(): readonly number[] {
   return readdirSync('/proc').map(Number).filter(Number.isInteger);
 }
@@ -12,6 +14,17 @@ export function procFile(pid: number, file: string): string {
   } catch {
     return '';
   }
+}
+
+/** The CPU time of the process, and of the descendants that have ended and were waited for. */
+export function cpuMsOf(pid: number): number {
+  const stat = procFile(pid, 'stat');
+  // utime, stime, cutime and cstime, counted from behind the program's name.
+  const ticks = stat
+    .slice(stat.lastIndexOf(') ') + 2)
+    .split(' ')
+    .slice(11, 15);
+  return TICK_MS * ticks.reduce((sum, some) => sum + Number(some), 0);
 }
 
 /** Where its standard output and standard error lead, such as `socket:[4711]`. */

@@ -88,7 +88,7 @@ function indented(text: string): string {
 }
 
 /** Minutes and seconds. */
-function clock(ms: number): string {
+export function clock(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }

@@ -26,7 +26,7 @@ const SLOW_FILES_A_PROCESS = 24;
  * The tests of packages rebuild the program that all others run.
  */
 const ALONE =
-  /^tests\/.*\b(?:nodes|hosts|chaos|lifecycle|overload|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
+  /^tests\/.*\b(?:nodes|(?<!proof\/)hosts|failures|chaos|lifecycle|overload|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
 
 export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
   const { unit = [], slow = [], system = [] } = Object.groupBy(campaignsFirst(files), tierOf);
@@ -44,7 +44,7 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
 }
 
-/** Sorts campaigns first. They are the likeliest to fail, and fixing a failure restarts `npm run proof`. */
+/** Sorts campaigns first. They are the likeliest to fail, and fixing a failure restarts the proof or the search. */
 function campaignsFirst(files: readonly string[]): readonly string[] {
   return files.toSorted((one, other) => Number(isCampaign(other)) - Number(isCampaign(one)));
 }

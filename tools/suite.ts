@@ -2,6 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Asked } from './campaign.ts';
+import type { Journal } from './journal.ts';
 import { ROOT } from './layers.ts';
 import { needBundledEtcd } from './need.ts';
 import { familyOf, signalIfAlive } from './processes.ts';
@@ -9,7 +12,7 @@ import { Progress } from './progress.ts';
 import { run } from './run.ts';
 import { type Batch, runSchedule, scheduleOf } from './schedule.ts';
 import { moduleFor } from './shared-processes.ts';
-import { type Failure, runProcess } from './test-process.ts';
+import { runProcess, type Time } from './test-process.ts';
 import { isCampaign, isTier, type Purpose, selectTests, type Tier, tierOf } from './tiers.ts';
 
 /**
@@ -19,18 +22,20 @@ import { isCampaign, isTier, type Purpose, selectTests, type Tier, tierOf } from
 const MINUTES_MAX: Readonly<Record<Purpose, Readonly<Record<Tier, number>>>> = {
   gate: { unit: 30, slow: 60, system: 20 },
   proof: { unit: 30, slow: 360, system: 180 },
+  search: { unit: 30, slow: 360, system: 180 },
 };
+/** A named campaign has the size that was asked for. */
+const ASKED_MINUTES_MAX = 14 * 24 * 60;
+/** After an interruption, for removing servers, mounts and network namespaces. */
+const TEARDOWN_MS_MAX = 30_000;
 
-/** Where a run that can be resumed keeps its results. Each of its files has a process of its own. */
-export type Journal = {
-  /** The top-level tests of a campaign that have passed. */
-  passedIn(file: string): readonly string[];
-  testPassed(file: string, name: string): void;
-  testFailed(file: string, failure: Failure): void;
-  fileEnded(file: string, failures: readonly Failure[]): void;
+export type RunOptions = {
+  readonly purpose: Purpose;
+  readonly seed: number;
+  readonly asked?: Asked | undefined;
+  /** With one, each file has a process of its own. */
+  readonly journal?: Journal;
 };
-
-export type RunOptions = { readonly purpose: Purpose; readonly seed: number; readonly journal?: Journal };
 
 /** Variables with which a test checks less, or records its result in place of checking it. */
 const TEST_OPTIONS =
@@ -52,14 +57,24 @@ export function filesFor(purpose: Purpose, words: readonly string[]): readonly s
 /** Resolves to whether all tests have passed. The other files still run after a failure, so that one run shows every failure. */
 export async function runSuite(
   files: readonly string[],
-  { purpose, seed, journal }: RunOptions,
+  { purpose, seed, asked, journal }: RunOptions,
 ): Promise<boolean> {
   await prepare(files);
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupt);
+  const processes: Promise<unknown>[] = [];
+  /** Once it is set, no result counts: the signal has ended those tests. */
+  let interruption: Promise<never> | undefined;
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.on(signal, () => {
+      interruption ??= interrupt(processes);
+    });
   using progress = new Progress(files.length);
-  const env = { HOLDFAST_TEST_PURPOSE: purpose, HOLDFAST_TEST_SEED: `${seed}` };
+  const env = {
+    HOLDFAST_TEST_PURPOSE: purpose,
+    HOLDFAST_TEST_SEED: `${seed}`,
+    HOLDFAST_TEST_ASKED: JSON.stringify({ asked }),
+  };
 
   let sharedProcesses = 0;
 
@@ -71,25 +86,38 @@ export async function runSuite(
       const name = isShared ? `process ${++sharedProcesses} (${batch.length} files)` : first;
       const tier = tierOf(first);
       let lastTest = '';
+      let recorded: Time = { ms: 0, cpuMs: 0 };
+      const recordTime = (part: string, { ms, cpuMs }: Time) => {
+        journal?.spent(first, part, { ms: ms - recorded.ms, cpuMs: cpuMs - recorded.cpuMs });
+        recorded = { ms, cpuMs };
+      };
       progress.began(name);
-      const outcome = await runProcess({
+      const running = runProcess({
         ...(isShared ? { module: moduleFor(batch, folder), files: batch } : { module: first }),
         tier,
-        limitMs: MINUTES_MAX[purpose][tier] * 60_000,
+        limitMs: (asked ? ASKED_MINUTES_MAX : MINUTES_MAX[purpose][tier]) * 60_000,
         env,
         passedBefore: journal?.passedIn(first) ?? [],
         isLowPriority,
         isVerbose: files.length === 1,
-        onFinding(finding) {
+        onFinding(finding, soFar) {
+          if (interruption) return;
           if (finding.kind === 'failed') journal?.testFailed(first, finding);
           if (finding.kind !== 'passed') return;
           if (!finding.isOutermost) lastTest = finding.name;
-          else if (isCampaign(first)) journal?.testPassed(first, finding.name);
+          else if (isCampaign(first)) {
+            journal?.testPassed(first, finding.name);
+            recordTime(finding.name, soFar);
+          }
           // The suite of a file that awaits at its top level is empty, and its tests come last.
           else if (batch.includes(finding.name) && lastTest.startsWith(finding.name))
             progress.fileEnded(finding.name);
         },
       });
+      processes.push(running);
+      const outcome = await running;
+      await interruption;
+      recordTime('the rest', outcome);
       progress.ended(name, batch, outcome);
       journal?.fileEnded(first, outcome.failures);
     },
@@ -98,10 +126,10 @@ export async function runSuite(
   return !progress.hasFailed;
 }
 
-/** Exits at once, so that no test that the signal ends counts as failed. */
-function interrupt(): void {
+async function interrupt(processes: readonly Promise<unknown>[]): Promise<never> {
   for (const pid of familyOf(process.pid).slice(1)) signalIfAlive(pid, 'SIGTERM');
-  process.exit(130);
+  await Promise.race([Promise.allSettled(processes), pause(TEARDOWN_MS_MAX)]);
+  return process.exit(130);
 }
 
 async function prepare(files: readonly string[]): Promise<void> {

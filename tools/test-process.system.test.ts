@@ -128,6 +128,14 @@ test('a file without tests fails the process that it shares', async () => {
   assert.equal(outcome.failures[0]?.report, `These files have no tests: ${files[2]}, ${files[3]}.`);
 });
 
+test('the CPU time of a file includes that of the processes that it has started', async () => {
+  const { cpuMs } = await run(
+    planted(`import { execFileSync } from 'node:child_process';
+    test('a', () => void execFileSync(process.execPath, ['-e', 'while (process.cpuUsage().user < 6e5);']));`),
+  );
+  assert.ok(cpuMs >= 600, `${cpuMs}`);
+});
+
 test('tests that have passed before are left out by their exact names', async () => {
   const file = planted(`test('a (1)', lose); test('a (1) b', () => {});`);
   const { passed, failures } = await run(file, { passedBefore: ['a (1)'] });

@@ -26,17 +26,19 @@ export type TestProcess = {
   readonly isLowPriority?: boolean;
   /** Prints every test and all output as they come. */
   readonly isVerbose?: boolean;
-  readonly onFinding?: (finding: Finding) => void;
+  readonly onFinding?: (finding: Finding, soFar: Time) => void;
 };
 
 export type Failure = Omit<Finding & { kind: 'failed' }, 'kind'>;
 
-export type Outcome = {
+/** Wall time, and the CPU time of a process with its servers. */
+export type Time = { readonly ms: number; readonly cpuMs: number };
+
+export type Outcome = Time & {
   readonly passed: number;
   readonly failures: readonly Failure[];
   /** The end of what the process and its servers have printed. */
   readonly output: string;
-  readonly ms: number;
 };
 
 export async function runProcess(job: TestProcess): Promise<Outcome> {
@@ -56,7 +58,8 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
 
   const failures: Failure[] = [];
   const fail = (report: string) => failures.push({ name: 'the process', report, isUnmet: false });
-  let [passed, output, hasEnded] = [0, '', false];
+  let [passed, output, hasEnded, cpuMs] = [0, '', false, 0];
+  const soFar = (): Time => ({ ms: Math.round(performance.now() - started), cpuMs });
   let withoutTests = (job.files ?? []).map((file) => ({ file, path: resolve(ROOT, file) }));
   for (const stream of [stdout, stderr]) {
     stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -67,6 +70,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
   createInterface(findings).on('line', (line) => {
     const finding = JSON.parse(line) as Finding;
     if (finding.kind === 'ended') hasEnded = true;
+    else if (finding.kind === 'cpu') cpuMs = finding.ms;
     else if (finding.kind === 'failed') failures.push(finding);
     else if (!finding.isSuite) {
       passed++;
@@ -74,7 +78,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
         ({ file, path }) => !finding.name.startsWith(file) && finding.file !== path,
       );
     }
-    job.onFinding?.(finding);
+    job.onFinding?.(finding, soFar());
   });
   using _watchdog = watchdog(child.pid, job.limitMs, (killed) =>
     fail(`It was still running after ${job.limitMs / 1000} s; killed ${killed.join(', ')}.`),
@@ -88,7 +92,7 @@ export async function runProcess(job: TestProcess): Promise<Outcome> {
     else if (withoutTests.length > 0)
       fail(`These files have no tests: ${withoutTests.map(({ file }) => file).join(', ')}.`);
   }
-  return { passed, failures: withoutRepeats(failures), output, ms: performance.now() - started };
+  return { passed, failures: withoutRepeats(failures), output, ...soFar() };
 }
 
 /** The process reports a forbidden call itself, and so does the test unless it catches the error. */

@@ -26,20 +26,20 @@ test("a file's name or folder gives its tier", () => {
   assert.deepEqual(files.map(tierOf), ['unit', 'slow', 'system', 'system', 'system']);
 });
 
-test('the gate and the proof together run every test file, and only campaigns twice', () => {
+test('the gate, the proof and the search together run every test file, and only campaigns twice', () => {
   const gate = TIERS.flatMap((tier) => filesOf('gate', [tier]));
-  const proof = filesOf('proof', []);
-  assert.deepEqual([...gate, ...proof.filter((file) => !gate.includes(file))].sort(), ALL);
+  const rest = [...filesOf('proof', []), ...filesOf('search', [])];
+  assert.deepEqual([...gate, ...rest.filter((file) => !gate.includes(file))].sort(), ALL);
   assert.deepEqual(
-    proof.filter((file) => gate.includes(file) && !isCampaign(file)),
+    rest.filter((file) => gate.includes(file) && !isCampaign(file)),
     [],
   );
 });
 
-test('.ci/run runs every tier, and the hosted workflow runs .ci/run and the proof', () => {
+test('.ci/run runs every tier, and the hosted workflow runs .ci/run, the proof and the search', () => {
   const tiers = [...read('.ci/run').matchAll(/^npm test(?: -- (.*))?$/gm)].map(([, words = 'unit']) => words);
   assert.deepEqual(tiers.join(' ').split(' '), TIERS);
-  assert.match(read('.github/workflows/ci.yml'), / \.ci\/run$.* npm run proof/ms);
+  assert.match(read('.github/workflows/ci.yml'), /"proof", "search".* \.ci\/run$.* npm run "\$RUN"/ms);
 });
 
 test('a schedule has every file once', () => {
@@ -67,7 +67,7 @@ test('a test, the source beside it and its folder are found by their paths', () 
 });
 
 test('a folder leaves out the proof below it, unless that is what is named', () => {
-  const file = 'sim/src/proof/other-node.slow.test.ts';
+  const file = 'sim/src/proof/mutants.campaign.slow.test.ts';
   assert.ok(!filesOf('gate', ['sim']).includes(file));
   assert.ok(filesOf('gate', ['sim/src/proof']).includes(file));
 });

@@ -11,8 +11,11 @@ export function isTier(word: string): word is Tier {
   return TIERS.some((tier) => tier === word);
 }
 
-/** Which of the two runs the tests belong to. `npm test` runs tiers of the gate. */
-export type Purpose = 'gate' | 'proof';
+/** Which run the tests belong to. `npm test` runs tiers of the gate. */
+export type Purpose = 'gate' | 'proof' | 'search';
+
+/** Beyond the gate, these tests belong to the search, and all others to the proof. */
+const OF_SEARCH = /^(?:sim|tests\/proof\/(?:crash|fuzz))\//;
 
 /** Returns the tier of a file. Every function here takes a path relative to the repository root. */
 export function tierOf(file: string): Tier {
@@ -20,7 +23,7 @@ export function tierOf(file: string): Tier {
   return hasSuffix(file, 'system') || /^(?:tests|web\/e2e)\//.test(file) ? 'system' : 'unit';
 }
 
-/** The gate runs a campaign with a fixed seed, and the proof runs it again, at full size and with a new seed. */
+/** The gate runs a campaign with a fixed seed, and the proof or the search runs it again, at full size and with a new seed. */
 export function isCampaign(file: string): boolean {
   return hasSuffix(file, 'campaign');
 }
@@ -30,8 +33,9 @@ function hasSuffix(file: string, suffix: string): boolean {
 }
 
 export function belongsTo(purpose: Purpose, file: string): boolean {
-  const isProofOnly = file.split('/').includes('proof');
-  return purpose === 'gate' ? !isProofOnly : isProofOnly || isCampaign(file);
+  const isInGate = !file.split('/').includes('proof');
+  if (purpose === 'gate') return isInGate;
+  return (!isInGate || isCampaign(file)) && OF_SEARCH.test(file) === (purpose === 'search');
 }
 
 /** The test files below `place`, or of the whole repository. */

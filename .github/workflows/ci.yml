@@ -1,4 +1,4 @@
-# The gate for each push, and the proof each night.
+# The gate for each push, and the proof and the search each night.
 name: CI
 
 on:
@@ -15,13 +15,16 @@ concurrency:
   group: ${{ github.event_name }}-${{ github.event.pull_request.number || github.sha }}
   cancel-in-progress: true
 
-env:
-  IS_PUSH: ${{ github.event_name == 'push' || github.event_name == 'pull_request' }}
-
 jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        run: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["gate"]' || '["proof", "search"]') }}
+    env:
+      RUN: ${{ matrix.run }}
     steps:
       # The tests of the two compatibility promises build earlier releases from their commits.
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
@@ -37,27 +40,27 @@ jobs:
       - run: npm ci
       # The tests create network namespaces and mounts, and install what else they need.
       - name: Gate
-        if: env.IS_PUSH == 'true'
+        if: matrix.run == 'gate'
         timeout-minutes: 60
         run: sudo env PATH="$PATH" .ci/run
-      # A proof that has run out of time resumes the next night. One that has passed begins again with a new seed.
+      # A run that has run out of time resumes the next night. One that has passed begins again with a new seed.
       - uses: actions/cache/restore@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
-        if: env.IS_PUSH != 'true'
+        if: matrix.run != 'gate'
         with:
-          path: coverage/proof
-          key: proof-${{ github.sha }}-${{ github.run_id }}
-          restore-keys: proof-${{ github.sha }}-
-      - name: Proof
-        if: env.IS_PUSH != 'true'
+          path: coverage/${{ matrix.run }}
+          key: ${{ matrix.run }}-${{ github.sha }}-${{ github.run_id }}
+          restore-keys: ${{ matrix.run }}-${{ github.sha }}-
+      - name: Proof or search
+        if: matrix.run != 'gate'
         timeout-minutes: 340
         run: |
-          if sudo env PATH="$PATH" npm run proof -- --status; then again=--restart; fi
-          sudo env PATH="$PATH" npm run proof -- ${again:+"$again"}
+          if sudo env PATH="$PATH" npm run "$RUN" -- --status; then again=--restart; fi
+          sudo env PATH="$PATH" npm run "$RUN" -- ${again:+"$again"}
       - uses: actions/cache/save@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
-        if: always() && env.IS_PUSH != 'true'
+        if: always() && matrix.run != 'gate'
         with:
-          path: coverage/proof
-          key: proof-${{ github.sha }}-${{ github.run_id }}
+          path: coverage/${{ matrix.run }}
+          key: ${{ matrix.run }}-${{ github.sha }}-${{ github.run_id }}
 
   # A job of its own: a new advisory fails it without a change to the code, and must not hide the result of the tests.
   dependencies:

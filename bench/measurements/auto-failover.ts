@@ -1,8 +1,9 @@
 /** Automatic failover as a client of Vault Agent sees it. The chaos scenarios inject the faults, and their checker judges each round. */
-import { endAll, runScenario } from '../../tests/chaos/run.ts';
+import { runScenario } from '../../tests/chaos/run.ts';
 import type { Scenario } from '../../tests/chaos/scenario.ts';
 import { wanScenario } from '../../tests/chaos/scenarios/wan.ts';
 import { linkCutScenario, SHORTEST, siteLossScenario } from '../../tests/chaos/scenarios/witness-agent.ts';
+import { endAll } from '../../tests/chaos/world.ts';
 import { must } from '../../tools/need.ts';
 import { measurement, type Run } from '../measurement.ts';
 import { atLeast, atMost, median } from '../results/figure.ts';

@@ -4,7 +4,7 @@ import { messageOf } from '@holdfast/api/values';
 import { endsOf, wholeNumber, wrongArgument } from './arguments.ts';
 import { OUTAGES } from './checkers/r56-whoever-may-serve-does.ts';
 import { MUTANTS } from './mutants/all.ts';
-import { KILL_SEEDS_MAX, killAll, killAnywhere } from './mutants/kill.ts';
+import { KILL_SEEDS_MAX, killAll, killAnywhere } from './mutants/kill-all.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import { type Result, runScenario } from './run.ts';
 import { keepSeed, keptSeeds } from './seeds.ts';

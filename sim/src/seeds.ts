@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Scenario } from './world/scenario.ts';
+import type { Scenario, Setup } from './world/scenario.ts';
 
 export type KeptSeed = {
   /** What went wrong and what was done about it. */
@@ -29,4 +29,10 @@ export function keepSeed(seed: KeptSeed): string {
   const name = `${seed.invariant.toLowerCase()}-${seed.scenario.profile}-${seed.scenario.seed}`;
   writeFileSync(join(FOLDER, `${name}.json`), `${JSON.stringify(seed, null, 2)}\n`);
   return name;
+}
+
+/** The command that prints a world event by event. `setup` is needed if the seed has not chosen it. */
+export function replayOf({ profile, seed, realCrypto }: Scenario, setup?: Setup): string {
+  const options = `${setup ? ` --setup ${setup}` : ''}${realCrypto ? ' --real-crypto' : ''}`;
+  return `npm run search -- worlds/${profile} --seed ${seed} --count 1${options}`;
 }

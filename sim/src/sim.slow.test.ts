@@ -1,13 +1,11 @@
 /** The machinery of the simulation itself, and the worlds that once failed. `worlds.campaign.slow.test.ts` runs the many worlds. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { FAILOVER_INVARIANTS, INVARIANTS, RAFT_INVARIANTS, SET_INVARIANTS } from './checkers/invariants.ts';
 import { scenarioOf } from './profiles.ts';
 import { runScenario } from './run.ts';
-import { keptSeeds } from './seeds.ts';
+import { keptSeeds, replayOf } from './seeds.ts';
 import type { Scenario } from './world/scenario.ts';
 
 const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS, ...FAILOVER_INVARIANTS];
@@ -16,7 +14,7 @@ const ALL_INVARIANTS = [...INVARIANTS, ...SET_INVARIANTS, ...RAFT_INVARIANTS, ..
 async function mustHold(scenario: Scenario): Promise<string> {
   const { violations, lastLines, hash } = await runScenario(scenario);
   const [first] = violations;
-  const what = `npm run sim -- --seed ${scenario.seed} --profile ${scenario.profile}`;
+  const what = replayOf(scenario);
   assert.equal(first, undefined, `${first?.invariant} ${first?.text}\n${lastLines.join('\n')}\n${what}`);
   return hash;
 }
@@ -70,7 +68,7 @@ test('keys are used only when confirmed, and a lost rekey stops the rejoin', asy
 
 test('an armed pair fails over in both directions, and the former primary follows', async () => {
   const { violations, faults } = await runScenario(scenarioOf(3, 'witness'));
-  assert.deepEqual(violations, [], 'npm run sim -- --seed 3 --profile witness');
+  assert.deepEqual(violations, [], replayOf(scenarioOf(3, 'witness')));
   assert.equal(faults['automatic failover'], 2);
 });
 
@@ -85,7 +83,7 @@ test('four clusters with both kinds of link forward writes and converge, standby
     ['root-keys', 1, 'root key rotation'],
   ] as const) {
     const { violations, faults } = await runScenario(scenarioOf(seed, profile));
-    assert.deepEqual(violations, [], `npm run sim -- --seed ${seed} --profile ${profile}`);
+    assert.deepEqual(violations, [], replayOf(scenarioOf(seed, profile)));
     assert.ok((faults[event] ?? 0) > 0, `${profile} has no ${event}`);
   }
 });
@@ -94,21 +92,6 @@ test('every invariant from R1 to R61 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
   const expected = Array.from({ length: 61 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched.sort(), expected.sort());
-});
-
-test('unknown arguments exit with status 2, and run nothing', () => {
-  const main = fileURLToPath(new URL('./main.ts', import.meta.url));
-  const mistakes = [
-    ['--mutants', 'no-such-mutant'],
-    ['--seeds', '5..1'],
-    ['--seeds', '1..2..3'],
-    ['seed', '7'],
-  ];
-  for (const mistake of mistakes) {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...mistake], { encoding: 'utf8' });
-    assert.deepEqual({ status, stdout }, { status: 2, stdout: '' }, mistake.join(' '));
-    assert.match(stderr, /^sim: /, mistake.join(' '));
-  }
 });
 
 test('docs/internals/guarantees.md states every invariant', () => {

@@ -16,13 +16,6 @@ export type Result = {
 const RUNS_PER_WORKERS = 4;
 const WORKERS = 2;
 
-const live = new Set<World>();
-
-/** Tears down all running scenarios, as on an interrupt. */
-export async function endAll(): Promise<void> {
-  await Promise.allSettled([...live].map((world) => world.end()));
-}
-
 /** Runs a scenario. Never rejects: a failure is reported in the result line, with the seed that reproduces it. */
 export async function runScenario(
   scenario: Scenario,
@@ -35,7 +28,6 @@ export async function runScenario(
 ): Promise<Result> {
   const world = new World(seed, scenario.withoutWorkers === undefined ? workers : 0);
   const served = world.workers === 0 ? '' : `, ${world.workers} workers`;
-  live.add(world);
   const begun = performance.now();
   const story = await scenario.run(world, rounds, scenario.cases ?? []).then(
     (notes) => ({ held: true, word: 'ok    ', notes }),
@@ -48,7 +40,6 @@ export async function runScenario(
     () => undefined,
     (error: unknown) => `the stage could not be removed: ${reason(error)}`,
   );
-  live.delete(world);
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
   const notes = [story.notes, end].filter((text) => text !== undefined && text !== '').join('; ');
   return {

@@ -1,14 +1,17 @@
 /**
  * Chaos with real processes. The proof runs every scenario, with the counts that docs/internals/guarantees.md names. Two run at a
- * time, because most of the time one waits. `npm run chaos -- --scenario NAME --seed SEED --rounds ROUNDS` replays a failure.
+ * time, because most of the time one waits.
  */
 
 import assert from 'node:assert/strict';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { describe, it } from 'node:test';
-import { SEED, sized } from '../../tools/campaign.ts';
+import { ASKED, casesAmong, SEED, sized } from '../../tools/campaign.ts';
 import { ABSENT } from './absent.ts';
 import { runScenario } from './run.ts';
 import { SCENARIOS } from './scenarios.ts';
+import { endAllOnInterrupt } from './world.ts';
 
 const FAULTS = 19;
 
@@ -17,7 +20,7 @@ type Run = {
   readonly name: string;
   readonly seed: number;
   readonly rounds: number;
-  readonly cases?: readonly string[];
+  readonly cases?: readonly string[] | undefined;
 };
 
 /** The runs of the gate. A failure that the proof finds is added here. */
@@ -26,20 +29,28 @@ const FIXED: readonly Run[] = [
   { name: 'failover', seed: 1, rounds: 4 },
 ];
 
-const ALL = SCENARIOS.filter(({ onRequest }) => onRequest === undefined).map(({ name, rounds }) => ({
-  name,
-  seed: SEED,
-  rounds,
-}));
+const BY_DEFAULT = SCENARIOS.filter(({ onRequest }) => onRequest === undefined);
+const NEW = casesAmong(SCENARIOS, BY_DEFAULT).map(
+  ({ name, rounds }): Run => ({ name, seed: SEED, rounds: ASKED?.count ?? rounds, cases: ASKED?.case }),
+);
 
-describe('chaos with real processes', { concurrency: 2 }, () => {
-  for (const { name, seed, rounds, ...narrowed } of sized<readonly Run[]>({ gate: FIXED, proof: ALL })) {
+const HISTORY = ASKED?.history && resolve(process.env['INIT_CWD'] ?? '', ASKED.history);
+if (HISTORY) writeFileSync(HISTORY, '', { mode: 0o600 });
+endAllOnInterrupt();
+
+describe('chaos with real processes', { concurrency: ASKED ? 1 : 2 }, () => {
+  for (const { name, seed, rounds, cases } of sized({ gate: FIXED, proof: NEW })) {
     const scenario =
       SCENARIOS.find((one) => one.name === name) ?? assert.fail(`no scenario is named ${name}`);
     it(`${name} x ${rounds} (${scenario.covers}): ${scenario.about}`, async (t) => {
-      const { held, line } = await runScenario({ ...scenario, ...narrowed }, seed, rounds);
+      for (const one of cases ?? []) assert.ok(scenario.cases?.includes(one), `${name} has no case ${one}`);
+      const narrowed = { ...scenario, ...(cases && { cases }) };
+      const { held, line, world } = await runScenario(narrowed, seed, rounds, ASKED?.workers);
       t.diagnostic(line);
-      assert.ok(held, line);
+      if (HISTORY)
+        for (const event of world.histories.flatMap(({ events }) => events))
+          appendFileSync(HISTORY, `${JSON.stringify({ scenario: name, ...event })}\n`);
+      assert.ok(held, `${line}\nReplay: npm run search -- chaos/${name} --seed ${seed} --count ${rounds}`);
     });
   }
 });

@@ -11,6 +11,7 @@ import { conversionScenario } from './scenarios/conversion.ts';
 import { rotPrimaryScenario, rotSecondaryScenario } from './scenarios/corruption.ts';
 import { diskFullScenario, slowDiskScenario, syncErrorScenario } from './scenarios/disk.ts';
 import { watchedEnableScenario } from './scenarios/enable.ts';
+import { enduranceScenario } from './scenarios/endurance.ts';
 import { failoverScenario } from './scenarios/failover.ts';
 import { fewFilesScenario } from './scenarios/files.ts';
 import {
@@ -83,4 +84,10 @@ export const SCENARIOS: readonly Scenario[] = [
   hostsScenario,
   watchedEnableScenario,
   conversionScenario,
+  enduranceScenario,
 ];
+
+export function descriptionOf({ covers, about, rounds, onRequest, cases }: Scenario): string {
+  const when = onRequest === undefined ? `${rounds} rounds` : `on request: ${onRequest}`;
+  return `${covers}: ${about} (${when})${cases ? `; cases: ${cases.join(', ')}` : ''}`;
+}

@@ -17,6 +17,21 @@ export type RelayedSite = {
   readonly links: Relay;
 };
 
+const live = new Set<World>();
+let interruption: Promise<never> | undefined;
+
+export async function endAll(): Promise<void> {
+  await Promise.allSettled([...live].map((world) => world.end()));
+}
+
+/** Mounts and network namespaces would outlast the process. */
+export function endAllOnInterrupt(): void {
+  for (const signal of ['SIGINT', 'SIGTERM'])
+    process.on(signal, () => {
+      interruption ??= endAll().then(() => process.exit(130));
+    });
+}
+
 export class World implements Cleanup {
   readonly seed: number;
   /** Request workers that each server starts with; 0 leaves that to the server. */
@@ -25,12 +40,13 @@ export class World implements Cleanup {
   readonly tally: Tally = new Tally();
   readonly histories: History[] = [];
   readonly #ends: (() => Promise<void>)[] = [];
-  #ended = false;
+  #ended = interruption !== undefined;
 
   constructor(seed: number, workers = 0) {
     this.workers = workers;
     this.seed = seed;
     this.random = new Random(seed);
+    live.add(this);
   }
 
   /** Options for every server of this world. */
@@ -55,6 +71,7 @@ export class World implements Cleanup {
     for (const end of this.#ends.splice(0).reverse()) {
       await end().catch((error: unknown) => failures.push(error));
     }
+    live.delete(this);
     if (failures.length > 0) throw failures[0];
   }
 

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { coveredBy } from './coverage.ts';
-import { choose, formatMoves, impossiblePairs, mistakeIn, pairsIn, parseMoves, shrink } from './plan.ts';
+import {
+  choose,
+  cover,
+  formatMoves,
+  impossiblePairs,
+  mistakeIn,
+  pairsIn,
+  parseMoves,
+  shrink,
+} from './plan.ts';
 import { shapeNamed } from './shapes.ts';
 import { STEPS } from './steps.ts';
 
@@ -43,9 +51,7 @@ test('impossible pairs follow from the preconditions', () => {
 for (const shape of ['raft', 'single', 'single-upgrade'].map(shapeNamed)) {
   test(`runs that prefer uncovered pairs reach every possible pair on ${shape.name}`, () => {
     const covered = new Set<string>();
-    for (let seed = 1; ; seed++) {
-      const moves = choose(shape, seed, 30, covered);
-      if (moves.length === 0) break;
+    for (const moves of cover(shape, 1, 30)) {
       assert.equal(mistakeIn(shape, moves), false);
       for (const pair of pairsIn(moves.map(({ step }) => step.name))) covered.add(pair);
     }
@@ -61,10 +67,10 @@ test('shrinking keeps the steps that fail, and those that they need', async () =
   assert.equal(formatMoves(shortest), 'snapshot:4,rotate:9,restore-snapshot:2');
 });
 
-test('the pairs of a failed run are not covered', () => {
-  const run = (steps: readonly string[], passed: boolean) => ({ shape: 'raft', seed: 1, steps, passed });
-  assert.deepEqual(
-    [...coveredBy([run(['kill', 'join'], true), run(['join', 'kill'], false)])],
-    ['kill > join'],
-  );
+test('new steps continue from the situation that the given ones leave', () => {
+  const start = parseMoves('snapshot:4,failover:9');
+  for (let seed = 1; seed <= 5; seed++) {
+    const moves = choose(RAFT, seed, 12, [], start);
+    assert.deepEqual([moves.slice(0, 2), moves.length > 2, mistakeIn(RAFT, moves)], [start, true, false]);
+  }
 });

@@ -9,7 +9,7 @@ const MOVE_SEED_MAX = 99;
 /** Steps, and the situation after them. */
 type Path = { readonly now: Situation; readonly steps: readonly Step[] };
 
-export function pairOf(first: string, second: string): string {
+function pairOf(first: string, second: string): string {
   return `${first} > ${second}`;
 }
 
@@ -38,19 +38,23 @@ export function impossiblePairs(shape: Shape): ReadonlyMap<string, string> {
 
 /**
  * A random walk that always takes a shortest way to a pair that is neither in `covered` nor in the walk. It is shorter than
- * `length` when no such pair is within reach.
+ * `length` when no such pair is within reach. It begins with `start`.
  */
 export function choose(
   shape: Shape,
   seed: number,
   length: number,
   covered: Iterable<string> = [],
+  start: readonly Move[] = [],
 ): readonly Move[] {
   const random = new Random(seed);
   const done = new Set(covered);
   const lastPair = ({ steps }: Path) => pairsIn(steps.slice(-2).map(({ name }) => name))[0];
   const isNew = (pair: string | undefined) => pair !== undefined && !done.has(pair);
-  let walk: Path = { now: startOf(shape), steps: [] };
+  let walk: Path = {
+    now: start.reduce((now, { step }) => after(step, now, shape), startOf(shape)),
+    steps: start.map(({ step }) => step),
+  };
   const wayToNewPair = (order: readonly Step[]): Path | undefined => {
     for (const path of pathsFrom(walk, shape, order)) if (isNew(lastPair(path))) return path;
     return undefined;
@@ -64,7 +68,18 @@ export function choose(
     done.add(lastPair(next) ?? '');
     walk = next;
   }
-  return walk.steps.map((step) => ({ step, seed: random.between(1, MOVE_SEED_MAX) }));
+  return walk.steps.map((step, at) => start[at] ?? { step, seed: random.between(1, MOVE_SEED_MAX) });
+}
+
+/** Walks that together take every possible ordered pair of steps, for the seeds from `seed` on. */
+export function* cover(shape: Shape, seed: number, length: number): Generator<readonly Move[]> {
+  const covered = new Set<string>();
+  for (let next = seed; ; next++) {
+    const moves = choose(shape, next, length, covered);
+    if (moves.length === 0) return;
+    for (const pair of pairsIn(moves.map(({ step }) => step.name))) covered.add(pair);
+    yield moves;
+  }
 }
 
 /** Why `moves` cannot run in this order; false if they can. */

@@ -40,22 +40,14 @@ export type Outcome = {
   };
 };
 
-const worlds = new Set<World>();
-
-/** Stops the servers of all runs. */
-export async function endAll(): Promise<void> {
-  await Promise.allSettled([...worlds].map((world) => world.end()));
-}
-
 export function replayCommand({ shape, seed, secrets, build, moves }: Run): string {
   const options = `${secrets === SECRETS ? '' : ` --secrets ${secrets}`}${build === ROOT ? '' : ` --build ${build}`}`;
-  return `npm run lifecycle -- --shape ${shape.name} --seed ${seed}${options} --steps=${formatMoves(moves)}`;
+  return `npm run search -- lifecycle/${shape.name} --seed ${seed}${options} --steps=${formatMoves(moves)}`;
 }
 
 /** A failed run keeps its folder, with each node's log and data. */
 export async function execute(run: Run, progress: (line: string) => void): Promise<Outcome> {
   const world = new World(run.seed);
-  worlds.add(world);
   const folder = mkdtempSync(join(tmpdir(), `holdfast-lifecycle-${run.seed}-`));
   let stage = 'setup';
   let completed = 0;
@@ -106,7 +98,6 @@ export async function execute(run: Run, progress: (line: string) => void): Promi
     return { completed, failure: { stage, report: report.join('\n') } };
   } finally {
     await world.end();
-    worlds.delete(world);
   }
   // An etcd member outlives its node by a moment.
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });

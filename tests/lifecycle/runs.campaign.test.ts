@@ -1,12 +1,13 @@
-/** The life-cycle campaign: fixed runs, and in the proof a new run on every shape. */
+/** The life-cycle campaign: fixed runs in the gate. The proof builds each shape once, and takes new steps after its fixed ones. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEED, sized } from '../../tools/campaign.ts';
+import { ASKED, type Asked, casesAmong, IS_PROOF, SEED } from '../../tools/campaign.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { choose, formatMoves, mistakeIn, parseMoves } from './plan.ts';
-import { execute, type Run, SECRETS } from './run.ts';
-import { SHAPES, shapeNamed } from './shapes.ts';
+import { endAllOnInterrupt } from '../chaos/world.ts';
+import { choose, cover, formatMoves, mistakeIn, parseMoves, shrink } from './plan.ts';
+import { execute, type Run, replayCommand, SECRETS } from './run.ts';
+import { SHAPES, type Shape, shapeNamed } from './shapes.ts';
 import { STEPS } from './steps.ts';
 
 /** A failure that the proof finds is added here. The steps are written out, so that a new step changes no run. */
@@ -15,6 +16,7 @@ const IN_GATE: readonly Run[] = [
   run('single-upgrade', 748_853_653, 100, 'upgrade:46,switchover:89,upgrade:79,rotate-root:13'),
 ];
 
+/** At most one for each shape. */
 const IN_PROOF: readonly Run[] = [
   run(
     'raft-dr',
@@ -40,28 +42,51 @@ function run(shape: string, seed: number, secrets: number, steps: string): Run {
 
 test('the fixed runs take every step', () => {
   const taken = new Set([...IN_GATE, ...IN_PROOF].flatMap(({ moves }) => moves.map(({ step }) => step)));
+  assert.equal(new Set(IN_PROOF.map(({ shape }) => shape)).size, IN_PROOF.length);
   assert.deepEqual(
     STEPS.filter((step) => !taken.has(step)).map(({ name }) => name),
     [],
   );
 });
 
-const NEW_RUN_STEPS = 10;
+const NEW_STEPS = 10;
+const ASKED_STEPS = 20;
 
-const NEW_RUNS = SHAPES.map(
-  (shape): Run => ({
-    shape,
-    seed: SEED,
-    secrets: SECRETS,
-    build: ROOT,
-    moves: choose(shape, SEED, NEW_RUN_STEPS, []),
-  }),
-);
+function runsOn(shape: Shape): readonly Run[] {
+  if (ASKED) return askedRuns(shape, ASKED);
+  const fixed = IN_PROOF.find((one) => one.shape === shape) ?? run(shape.name, SEED, SECRETS, '');
+  return [{ ...fixed, moves: choose(shape, SEED, fixed.moves.length + NEW_STEPS, [], fixed.moves) }];
+}
 
-for (const one of sized({ gate: IN_GATE, proof: [...IN_PROOF, ...NEW_RUNS] })) {
-  test(`${one.shape.name} loses nothing through ${formatMoves(one.moves)}`, async (t) => {
+function askedRuns(shape: Shape, asked: Asked): readonly Run[] {
+  const { count = 1, steps, length = ASKED_STEPS, secrets = SECRETS, build = ROOT } = asked;
+  assert.ok(
+    !asked.cover || (steps ?? asked.count) === undefined,
+    '--cover takes neither --steps nor --count',
+  );
+  const walks = asked.cover
+    ? [...cover(shape, SEED, length)]
+    : Array.from({ length: count }, (_, at) =>
+        steps === undefined ? choose(shape, SEED + at, length) : parseMoves(steps),
+      );
+  return walks.map((moves, at) => ({ shape, seed: SEED + at, secrets, build, moves }));
+}
+
+endAllOnInterrupt();
+
+for (const one of IS_PROOF ? casesAmong(SHAPES).flatMap(runsOn) : IN_GATE) {
+  test(`${one.shape.name} with seed ${one.seed} loses nothing through ${formatMoves(one.moves)}`, async () => {
     assert.equal(mistakeIn(one.shape, one.moves), false);
-    const { failure } = await execute(one, (line) => t.diagnostic(line));
+    const { completed, failure } = await execute(one, console.log);
+    if (failure && ASKED?.shrink) {
+      const moves = await shrink(
+        one.shape,
+        one.moves.slice(0, completed + 1),
+        async (fewer) =>
+          (await execute({ ...one, moves: fewer }, console.log)).failure?.stage === failure.stage,
+      );
+      console.log(`Shortest failing run: ${replayCommand({ ...one, moves })}`);
+    }
     assert.ok(failure === undefined, failure?.report ?? '');
   });
 }

@@ -1,4 +1,4 @@
-/** `npm run api-coverage`: prints every API path with its operations and tests. */
+/** `npm run generate -- api-coverage`: prints every API path with its operations and tests. */
 import { coverageTable } from './page.ts';
 
 process.stdout.write(await coverageTable());

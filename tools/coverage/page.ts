@@ -32,7 +32,7 @@ const INTRODUCTION = `# API coverage
 
 This generated page counts the paths in Vault's API documentation, and those that Holdfast implements. The reference is the
 [documentation of Vault 1.14, with additions from 1.18](../../tools/coverage/documented-paths.txt). A path counts as tested when a
-test names it literally. In a clone, \`npm run api-coverage\` prints every path with its operations and tests.
+test names it literally. In a clone, \`npm run generate -- api-coverage\` prints every path with its operations and tests.
 `;
 
 /** docs/reference/coverage.md: the counts, and the documented paths that are missing. */

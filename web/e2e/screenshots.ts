@@ -1,4 +1,4 @@
-/** `npm run screenshots`: retakes the pictures that the README and the manual show. */
+/** `npm run generate -- screenshots`: retakes the pictures that the README and the manual show. */
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import type { Visitor } from './visitor.ts';
 
 const COMMAND: Command = {
   name: 'screenshots',
-  usage: `npm run screenshots -- [SCREEN...] [--minutes M]
+  usage: `npm run generate -- screenshots [SCREEN...] [--minutes M]
 
 Retakes the pictures in docs/pictures that the README and the manual show, or only those of the named screens. Runs
 three real clusters for a few minutes. To add a picture, link pictures/SCREEN-wide-light.png (or narrow, or dark) from

@@ -36,7 +36,7 @@ export function headlineOf({ history, violation }: Result): string {
 }
 
 export function reportOf(result: Result): string {
-  const replay = `Replay it with: npm run histories -- --seed ${result.history.seed}`;
+  const replay = `Replay it with: npm run search -- histories --seed ${result.history.seed} --count 1`;
   return [headlineOf(result), ...result.lines.map((line) => `  ${line}`), replay].join('\n');
 }
 

@@ -1,6 +1,6 @@
 import type { Setup } from '../world/scenario.ts';
 
-/** In place of a profile: the generated histories of `npm run histories`. */
+/** In place of a profile: the generated histories. */
 export const HISTORIES = 'histories';
 
 /** One place of the source that is changed. */

@@ -24,29 +24,19 @@ const IMAGES_AT_ONCE = 4;
 /** The maximum number of events after a boundary at which the power is cut. */
 const EVENTS_BEHIND = 12;
 
-/**
- * Checks images number `from` (0 by default) to `from + images - 1`; the same seed on the same recording gives the
- * same ones. Each boundary is visited once before any is visited again.
- */
+/** The same seed on the same recording gives the same images. Each boundary is visited once before any is visited again. */
 export async function explore(
   recording: Recording,
-  options: {
-    readonly images: number;
-    readonly seed: number;
-    readonly folder: string;
-    readonly from?: number;
-    readonly progress?: (done: number) => void;
-  },
+  options: { readonly images: number; readonly seed: number; readonly folder: string },
 ): Promise<Explored> {
-  const { from = 0, images } = options;
   const boundaries = boundariesInTurn(recording.trace);
   const kinds = new Set<string>();
   const visited = new Set<number>();
   const problems: Problem[] = [];
-  let next = from;
+  let next = 0;
   let done = 0;
   const explorer = async (folder: string): Promise<void> => {
-    while (next < from + images && problems.length < PROBLEMS_MAX) {
+    while (next < options.images && problems.length < PROBLEMS_MAX) {
       const number = next++;
       const random = seededRandom(options.seed + number);
       const boundary = boundaries[number % boundaries.length] ?? { at: 0, kind: '' };
@@ -59,7 +49,6 @@ export async function explore(
       for (const text of await checkImage(recording, image, folder))
         problems.push({ image: number, at, text });
       done += 1;
-      options.progress?.(done);
     }
   };
   await Promise.all(

@@ -1,7 +1,7 @@
 /** A smoke run of every target, and tests that the engine finds planted bugs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEED } from '../../../tools/campaign.ts';
+import { ASKED, casesAmong, SEED } from '../../../tools/campaign.ts';
 import { fuzz, tryLarge, workMs } from './engine.ts';
 import { EVENT_FILTER } from './event-filter.ts';
 import { seed, type Target } from './target.ts';
@@ -11,22 +11,22 @@ import { uncountedMs } from './uncounted.ts';
 const SMOKE_EXECS = 30_000;
 const LARGE_BYTES_MIN = 60_000;
 /**
- * The limit is 20 ms, which `npm run fuzz` enforces. Some large inputs take half of that or more, and a test must not fail on a
+ * The limit is 20 ms, which a run with `--count` enforces. Some large inputs take half of that or more, and a test must not fail on a
  * slow machine. This limit still catches superlinear cost, which takes seconds.
  */
 const LARGE_MS_MAX = 200;
 
 // First of all: the engine's counters make the code under test slower.
-for (const target of TARGETS) {
+for (const target of casesAmong(TARGETS)) {
   test(`${target.name}: inputs of the maximum size neither block nor retain many times their size`, async () => {
     assert.ok(target.large.some(({ length }) => length >= LARGE_BYTES_MIN));
-    assert.deepEqual(await tryLarge(target, LARGE_MS_MAX), []);
+    assert.deepEqual(await tryLarge(target, ASKED?.count ? undefined : LARGE_MS_MAX), []);
   });
 }
 
-for (const target of TARGETS) {
+for (const target of casesAmong(TARGETS)) {
   test(`${target.name}: throws only declared refusals, does not block, and bounds its memory`, async () => {
-    const execs = Math.ceil(SMOKE_EXECS / (target.cost ?? 1));
+    const execs = ASKED?.count ?? Math.ceil(SMOKE_EXECS / (target.cost ?? 1));
     const report = await fuzz(target, { seed: SEED, execs, watch: WATCHED, measure: uncountedMs });
     assert.deepEqual(report.findings, []);
     assert.equal(report.execs, execs);

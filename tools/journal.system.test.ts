@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { Journal, revisionOf } from './journal.ts';
 import { must } from './need.ts';
-import { ProofJournal, revisionOf } from './proof-journal.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-proof-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -15,23 +15,26 @@ test('a journal that is opened again has its seed, and misses only what has chec
   const path = join(folder, 'proof', 'one.jsonl');
   const files = ['passed', 'failed', 'unmet', 'interrupted', 'interrupted after a failure', 'new'];
   const versions = new Map(files.map((file) => [file, '1']));
-  const first = new ProofJournal(path, versions, 7);
+  const first = new Journal(path, versions, 7);
   first.fileEnded('passed', []);
   first.fileEnded('failed', [LOST, { ...LOST, name: 'b' }]);
   first.fileEnded('unmet', [{ ...LOST, isUnmet: true }]);
   first.testPassed('interrupted', 'its first test');
+  first.spent('interrupted', 'its first test', { ms: 5, cpuMs: 3 });
   first.testFailed('interrupted after a failure', LOST);
 
-  const second = new ProofJournal(path, versions);
+  const second = new Journal(path, versions);
   assert.deepEqual([first.seed, second.seed], [7, 7]);
   assert.deepEqual(second.missing(files), ['unmet', 'interrupted', 'new']);
   assert.deepEqual(second.passedIn('interrupted'), ['its first test']);
+  second.spent('interrupted', 'the rest', { ms: 2, cpuMs: 1 });
+  assert.deepEqual(second.timeOf(['interrupted']), { ms: 7, cpuMs: 4 });
   assert.deepEqual(
     second.failed().map(({ file, why }) => `${file} ${why}`),
     ['failed a: a write is lost', 'interrupted after a failure a: a write is lost'],
   );
 
-  const edited = new ProofJournal(path, new Map([...versions, ['passed', '2'], ['interrupted', '2']]));
+  const edited = new Journal(path, new Map([...versions, ['passed', '2'], ['interrupted', '2']]));
   assert.deepEqual(edited.missing(files), ['passed', 'unmet', 'interrupted', 'new']);
   assert.deepEqual(edited.passedIn('interrupted'), []);
 });

@@ -1,26 +1,26 @@
-/** The results of `npm run proof` for one state of the sources. They are appended to a file, so an interruption loses none. */
+/** The results and times of a proof or a search, for one state of the sources. They are appended to a file, so an interruption loses none. */
 import { execFileSync } from 'node:child_process';
 import { hash, randomInt } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Journal } from './suite.ts';
-import type { Failure } from './test-process.ts';
+import type { Failure, Time } from './test-process.ts';
 
 type Result = { readonly file: string } & (
   | { readonly kind: 'test'; readonly name: string }
   | { readonly kind: 'passed' }
   | { readonly kind: 'failed'; readonly why: string }
+  | ({ readonly kind: 'time'; readonly part: string } & Time)
 );
 
 /** The first line is `{ seed }`. */
 type Line = Result & { readonly version: string };
 
-/** Above the fixed seeds, and those of the soak. */
+/** Above the fixed seeds. */
 export function newSeed(): number {
   return randomInt(10_000_000, 900_000_000);
 }
 
-export class ProofJournal implements Journal {
+export class Journal {
   readonly seed: number;
   readonly #path: string;
   readonly #versions: ReadonlyMap<string, string>;
@@ -42,6 +42,7 @@ export class ProofJournal implements Journal {
       .filter(({ file, version }) => versions.get(file) === version);
   }
 
+  /** The top-level tests of a campaign that have passed. */
   passedIn(file: string): readonly string[] {
     return this.#entries.flatMap((one) => (one.kind === 'test' && one.file === file ? [one.name] : []));
   }
@@ -73,6 +74,19 @@ export class ProofJournal implements Journal {
     return this.#entries.filter((one) => one.kind === 'failed');
   }
 
+  /** Records the time of `part`, which is a top-level test of a campaign or the rest of a file. */
+  spent(file: string, part: string, time: Time): void {
+    this.#add({ kind: 'time', file, part, ...time });
+  }
+
+  timeOf(files: readonly string[]): Time {
+    const parts = this.#entries.flatMap((one) =>
+      one.kind === 'time' && files.includes(one.file) ? [one] : [],
+    );
+    const sum = (of: keyof Time) => parts.reduce((total, part) => total + part[of], 0);
+    return { ms: sum('ms'), cpuMs: sum('cpuMs') };
+  }
+
   #add(result: Result): void {
     this.#entries.push(result);
     appendFileSync(
@@ -94,6 +108,6 @@ export function versionOf(root: string, file: string): string {
   return digestOf(readFileSync(join(root, file)));
 }
 
-function digestOf(content: string | Buffer): string {
+export function digestOf(content: string | Buffer): string {
   return hash('sha256', content).slice(0, 16);
 }
