@@ -716,10 +716,7 @@ test('a wrong plugin setting disables plugins, and does not stop the start', () 
     uid: 0,
     tmpdir: '/t',
   });
-  for (const line of [
-    'plugin_file_uid = "vault"',
-    'plugin_file_permissions = "rwx"',
-    'plugin_directory = ""',
-  ])
-    assert.equal(plugins(line), undefined);
+  assert.throws(() => plugins('plugin_file_uid = "vault"'), /must be a numeric user ID/);
+  assert.throws(() => plugins('plugin_file_permissions = "rwx"'), /must be an octal mode/);
+  assert.equal(plugins('plugin_directory = ""'), undefined);
 });

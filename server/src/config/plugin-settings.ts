@@ -1,11 +1,8 @@
-/**
- * The plugin settings. Releases up to 0.3.0 ignored these settings, so a wrong one does not stop the start. It keeps plugins from
- * running.
- */
+/** The plugin settings. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Environment } from './assemble.ts';
-import type { Findings, Positioned } from './findings.ts';
+import type { Findings } from './findings.ts';
 import type { Settings } from './settings.ts';
 
 export type PluginConfig = {
@@ -26,10 +23,7 @@ const PROXY_VARIABLES = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy
 const RESERVED =
   /^(?:PLUGIN_(?:CLIENT_CERT|PROTOCOL_VERSIONS|MULTIPLEX_GRPC|UNIX_SOCKET_DIR)|(?:VAULT|BAO)_(?:(?:BACKEND|DATABASE)_PLUGIN|PLUGIN_(?:AUTOMTLS_ENABLED|METADATA_MODE)|UNWRAP_TOKEN|VERSION))$/;
 
-/**
- * Builds the plugin configuration. Returns undefined if there is no `plugin_directory`, or if the required owner or mode is
- * invalid.
- */
+/** Builds the plugin configuration. Returns undefined if there is no `plugin_directory`. */
 export function pluginsOf(
   settings: Settings,
   environment: Environment,
@@ -43,15 +37,14 @@ export function pluginsOf(
   } = settings;
   const variables = variablesOf(settings, environment, findings);
   if (!given?.value) return undefined;
-  const warn = ({ place }: Positioned<string>, problem: string): undefined => {
-    findings.warning(place, `${problem}: no plugin can run`);
-  };
-  if (uid && !/^\d{1,10}$/.test(uid.value)) return warn(uid, '"plugin_file_uid" must be a numeric user ID');
+  if (uid && !/^\d{1,10}$/.test(uid.value))
+    findings.problem(uid.place, '"plugin_file_uid" must be a numeric user ID');
   if (mode && !/^0?[0-7]{1,3}$/.test(mode.value))
-    return warn(mode, '"plugin_file_permissions" must be an octal mode such as "0750"');
+    findings.problem(mode.place, '"plugin_file_permissions" must be an octal mode such as "0750"');
   const directory = resolve(given.value);
   // Only a warning, because the directory may be created later.
-  if (!existsSync(directory)) warn(given, `"plugin_directory" ${directory} does not exist`);
+  if (!existsSync(directory))
+    findings.warning(given.place, `"plugin_directory" ${directory} does not exist: no plugin can run`);
   return {
     directory,
     tmpdir: tmpdir && resolve(tmpdir.value),

@@ -1,6 +1,6 @@
 /**
- * Generates the hardened server configuration of a node from a deployment's description file. It uses only settings that 0.3.0
- * knows, so that an upgrade can be rolled back.
+ * Generates the hardened server configuration of a node from a deployment's description file. It uses only settings that the
+ * last release knows, so that an upgrade can be rolled back.
  */
 import { isIP } from 'node:net';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';

@@ -47,8 +47,7 @@ export function currentToken(): string | undefined {
 export function beginSession(session: Session, keep: boolean): void {
   if (keep) globalThis.sessionStorage?.setItem(STORAGE_KEY, session.token);
   claimDrafts(session.identity);
-  // A session that is shared by a tab running an older version of the UI has no namespace.
-  homeStore.set(session.namespace ?? '');
+  homeStore.set(session.namespace);
   sessionStore.set({ session, ended: 'never' });
 }
 

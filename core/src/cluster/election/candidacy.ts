@@ -218,13 +218,11 @@ export class Candidacy {
     const query = this.#currentQuery();
     if (query === undefined || env.clock.monotonic() < this.#notBefore) return false;
     const [own, shared] = [fitness.causes(), this.#sharedCauses()];
-    // A node of an earlier version sends no report, so only the state of its disk is known.
-    const assumed = own.filter((cause) => cause !== 'storage' && cause !== 'disk');
     return this.#standbys().some(
       ({ id, fitness: report }) =>
-        (report === undefined || report.answers === query.id) &&
+        report?.answers === query.id &&
         consensus?.canTakeOver?.(id) !== false &&
-        isFitter([...(report?.causes ?? assumed), ...shared], own, this.#isSecondary()),
+        isFitter([...report.causes, ...shared], own, this.#isSecondary()),
     );
   }
 

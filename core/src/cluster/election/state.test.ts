@@ -5,7 +5,7 @@ import { assertTransition, type ElectionStateKind } from './state.ts';
 
 /** A row is the state before, a column the state after, in the order of the rows. */
 const LEGAL: { readonly [from in ElectionStateKind]: string } = {
-  standby: 'xx.x.',
+  standby: '.x.x.',
   'taking-over': '..x.x',
   active: '....x',
   initializing: '....x',

@@ -28,8 +28,7 @@ export type ElectionState =
 export type ElectionStateKind = ElectionState['kind'];
 
 export const assertTransition = legalTransitions<ElectionStateKind>('HA', {
-  // A standby that reopens its storage gets a new vault.
-  standby: ['taking-over', 'initializing', 'standby'],
+  standby: ['taking-over', 'initializing'],
   'taking-over': ['active', 'stepping-down'],
   active: ['stepping-down'],
   initializing: ['stepping-down'],

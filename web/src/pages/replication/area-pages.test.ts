@@ -42,7 +42,7 @@ test('"Fail over" leads the second group, also while a hardened listener hides t
   }
 });
 
-test('the entries of release 0.3.0 stay in the groups that it had', () => {
+test('each entry is in the group of its task', () => {
   const groups = entryGroups(REPLICATION_PAGES);
   for (const [group, entries] of Object.entries({
     Monitor: 'Details, Readiness, History',

@@ -125,7 +125,7 @@ function RootKey(props: {
         >
           <p>
             The former root key and encryption keys decrypt nothing that is written afterwards. Standby nodes
-            and secondaries follow without downtime. Versions before 0.3.0 can no longer open the data.
+            and secondaries follow without downtime.
           </p>
           <p>The key shares stay valid. If they have leaked, rekey first.</p>
           <CheckboxField

@@ -49,7 +49,7 @@ export async function restoreFrom(
       order,
       seal: (behind) => core.seal.seal(behind),
     });
-    // Clients of release 0.2.0 expect 204 unless a secondary lacks the shares. None of them sends keep_keys.
+    // Vault's clients expect 204, and none of them sends keep_keys.
     return keepsKeys ? warnedWith200([...warnings, ...risks]) : warnedWith200(warnings, risks);
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
