@@ -262,8 +262,6 @@ export type Promotion = {
   readonly lackedEpoch?: true;
   /** This cluster had been fenced, or knew of a promoted one that it did not follow. */
   readonly wasOutdated?: true;
-  /** The old primary ran release 0.1.0, which rejoins without checking whether it has a rekey that the new primary lacks. */
-  readonly formerIgnoresRekeys?: true;
   /** The old primary came back with its WAL. One that was wiped or rolled back cannot report what it had. */
   readonly formerReturned?: true;
   /** WAL entries that only the old primary had, by its own report; absent until it follows this cluster. */

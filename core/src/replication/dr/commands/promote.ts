@@ -15,7 +15,6 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Epoch, Head } from '../../../storage/ledger/ledger.ts';
 import { type Certificates, createCertificates } from '../../link/enroll/certificates.ts';
-import { versionOf } from '../../link/program.ts';
 import { accepted, checkClusterAddr } from '../../skeleton/commands.ts';
 import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { deleteAll } from '../../skeleton/rows.ts';
@@ -283,7 +282,6 @@ function describePromotion(
     forced,
     durability: forced || isPlanned(head, contact) ? undefined : contact?.durability,
     ...(lackedEpoch && { lackedEpoch }),
-    ...(versionOf(contact?.software ?? '') === '0.1.0' && { formerIgnoresRekeys: true }),
   };
 }
 

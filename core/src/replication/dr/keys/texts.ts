@@ -52,15 +52,6 @@ export const KEY_TEXT = {
     'This primary took over the rekey of a returning cluster: only the key shares of that rekey open it now.',
   lackedRekey: (secondary: string, time: number | undefined) =>
     `${secondary} has a rekey${ofTime(time)} that this primary lacks: its new key shares do not open this cluster.`,
-  strandedRekey: (secondary: string, time: number) =>
-    `The rekey${ofTime(time)} is stranded on ${secondary}: its new key shares open no cluster.`,
-  putRekeyBack:
-    'Keep the old shares. To activate the new ones, put back sys/rekey/update with "holdfast operator dr put-back" before this cluster is sealed.',
-  perhapsStrandedRekey: (secondary: string) =>
-    `It is not known whether a rekey is among the stranded writes of ${secondary}, whose release does not stop at one.`,
-  tryShares: 'If it was rekeyed before the failover, keep the old shares: the new ones may open no cluster.',
-  upgradeBeforeFollow: (former: string) =>
-    `${former} ran release 0.1.0, which follows without stopping at a lost rekey. If it was rekeyed before the failover, keep both sets of shares, and upgrade it before it follows.`,
   chooseThere: (secondary: string) =>
     `Keep both sets of shares, and run "${LOST_REKEY}" on ${secondary}: it shows both options.`,
 } as const;

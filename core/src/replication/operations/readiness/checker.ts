@@ -22,14 +22,12 @@ import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { drSnapshotOf } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { fitnessChecks } from './fitness-checks.ts';
-import { FormatCensus } from './format-census.ts';
 import { unattendedAuditChecks } from './host-checks.ts';
 import { HostProbe } from './host-probe.ts';
 import { interruptionChecks } from './interruption-checks.ts';
 import { keyMaterialChecks, sharesNoticeOf } from './key-material-checks.ts';
 import { readinessOf, type StoredFacts, sealedReadiness } from './readiness.ts';
 import { safetyChecks } from './safety-checks.ts';
-import { StrandedRekeySearch } from './stranded-rekey.ts';
 import { ownVersionCheck, secondaryVersionChecks } from './version-checks.ts';
 
 export class ReadinessChecker {
@@ -39,8 +37,6 @@ export class ReadinessChecker {
   readonly #autopilot: OperationsDeps['autopilot'];
   readonly #plugins: OperationsDeps['pluginBinaries'];
   readonly #jobs: Jobs;
-  readonly #census: FormatCensus;
-  readonly #rekeys: StrandedRekeySearch;
 
   constructor(dr: Dr, deps: OperationsDeps) {
     this.#backupChecks = deps.backupChecks;
@@ -49,29 +45,24 @@ export class ReadinessChecker {
     this.#jobs = new Jobs(dr.deps.env, 'replication');
     this.host = new HostProbe(dr, deps, this.#jobs);
     this.#dr = dr;
-    this.#census = new FormatCensus(dr, this.#jobs);
-    this.#rekeys = new StrandedRekeySearch(dr, this.#jobs);
   }
 
   start(sealed: Signal): void {
     this.#jobs.start(sealed);
-    for (const probe of [this.host, this.#census, this.#rekeys]) probe.start();
+    this.host.start();
   }
 
   async stop(): Promise<void> {
     await this.#jobs.stop();
-    for (const probe of [this.host, this.#rekeys]) probe.reset();
+    this.host.reset();
   }
 
   roleStarting(): void {
     this.host.roleStarting();
-    this.#census.roleStarting();
   }
 
   secondaryConnected(): void {
     this.host.refreshInBackground();
-    this.#census.scanIfNeeded();
-    this.#rekeys.reset();
   }
 
   /** Returns the steps for a promotion report that tell the operator which plugin binaries to install. */
@@ -121,7 +112,7 @@ export class ReadinessChecker {
       ...fitnessChecks(deps.unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
-      ...(stored ? await keyMaterialChecks(dr, this.#rekeys).catch(() => []) : []),
+      ...(stored ? await keyMaterialChecks(dr).catch(() => []) : []),
       ...(stored ? await this.interruptions().catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : autoFailoverChecks(dr.witness.view(), state.role())),
       ...((stored &&
@@ -149,7 +140,7 @@ export class ReadinessChecker {
 
   /** On a primary, checks whether each secondary's release supports the data in use. */
   secondaryVersions(): Promise<readonly Check[]> {
-    return secondaryVersionChecks(this.#dr, this.#census);
+    return secondaryVersionChecks(this.#dr);
   }
 
   /**
@@ -157,7 +148,7 @@ export class ReadinessChecker {
    * new primary lacks, or says which shares are valid now.
    */
   sharesNotice(started: number): Promise<string | undefined> {
-    return sharesNoticeOf(this.#dr, this.#rekeys, started);
+    return sharesNoticeOf(this.#dr, started);
   }
 
   async #versionChecks(isReadable: boolean): Promise<readonly Check[]> {

@@ -17,41 +17,28 @@ import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-ke
 import { drSnapshotOf, isFencedCopy, type SnapshotSource } from '../facts/snapshot.ts';
 import { warn } from './check.ts';
 import { ROOT_KEY_SUBJECT, rootKeyChecks } from './root-key-check.ts';
-import { type StrandedRekeySearch, upgradeNotice } from './stranded-rekey.ts';
 
 type KeyCheckContext = SnapshotSource & Pick<Dr, 'keys'>;
 
 const CHECKS_MAX = 20;
 
-export async function keyMaterialChecks(
-  dr: KeyCheckContext,
-  rekeys: StrandedRekeySearch,
-): Promise<readonly Check[]> {
+export async function keyMaterialChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   // The keys of a copy came from its original.
   if (isFencedCopy(drSnapshotOf(dr))) return [];
-  return [
-    ...(await sharesChecks(dr)),
-    ...(await rekeys.checks()),
-    ...(await rotationChecks(dr)),
-    ...(await unprotectedChecks(dr)),
-  ];
+  return [...(await sharesChecks(dr)), ...(await rotationChecks(dr)), ...(await unprotectedChecks(dr))];
 }
 
 /**
  * Returns the notice about key shares for the report of the latest DR operation, which began at `started`. It describes an
  * unresolved lost rekey, or says which shares are valid now.
  */
-export async function sharesNoticeOf(
-  dr: KeyCheckContext,
-  rekeys: StrandedRekeySearch,
-  started: number,
-): Promise<string | undefined> {
+export async function sharesNoticeOf(dr: KeyCheckContext, started: number): Promise<string | undefined> {
   if (dr.state.role() === 'bootstrapping') return undefined;
-  const [open] = [...(await lostRekeyChecks(dr)), ...(await rekeys.checks())];
+  const [open] = await lostRekeyChecks(dr);
   if (open !== undefined) return `${open.reason} ${open.remedy}`;
   const conflict = await loadConflict(dr);
   const isOfThisRun = conflict !== undefined && conflict.state !== 'open' && conflict.time >= started;
-  const shares = isOfThisRun ? settledText(conflict) : await upgradeNotice(dr);
+  const shares = isOfThisRun ? settledText(conflict) : undefined;
   return (await hasRetiredRootKey(dr.deps.barrier))
     ? `${shares ?? ''} ${LOST_ROTATION_WARNING}`.trim()
     : shares;

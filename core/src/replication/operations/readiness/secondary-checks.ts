@@ -21,7 +21,7 @@ const REJECTED =
   'The primary is up but rejects this cluster. Run "holdfast operator dr follow" with a new activation token.';
 const UNREACHABLE =
   'If the primary is lost, run "holdfast operator dr failover". Otherwise repair the route to its cluster port.';
-/** The remedy for each kind of refusal by the primary. Keep the words "The primary is up": the 0.4.0 CLI matches them. */
+/** The remedy for each kind of refusal by the primary. */
 const LINK_REMEDIES = {
   busy: 'The primary is up but cannot serve this cluster now. Remove the cause that the error names.',
   rejected: REJECTED,

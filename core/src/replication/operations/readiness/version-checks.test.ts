@@ -5,9 +5,8 @@ import { UNPACED } from '../../../base/pace.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { changePart } from '../../../model/mounts/stored-table.ts';
 import { DEFAULT_CONFIG } from '../../../model/mounts/table.ts';
-import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { DR, Sites } from '../../../testing/sites.ts';
-import { ABILITIES, abilitiesOf, softwareOf } from '../../link/program.ts';
+import { ABILITIES } from '../../link/program.ts';
 import { pairInSync } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 
@@ -39,16 +38,6 @@ test('the types that this release announces are those of its backends', () => {
   assert.deepEqual(ABILITIES.types.toSorted(), [...types, 'system'].sort());
 });
 
-test('the two releases called 0.1.0 are told apart by their link version', () => {
-  const [first, second] = [1, 3].map((version) => ({ version, software: '0.1.0' }));
-  assert.ok(first && second);
-  assert.notEqual(softwareOf(first), softwareOf(second));
-  assert.deepEqual(
-    [first, second].map((each) => abilitiesOf(each).types.includes('transit')),
-    [false, true],
-  );
-});
-
 test('a mount that the secondary cannot serve fails the readiness of both sides', async () => {
   const { world, a, b } = await pairInSync();
   await mount(a, 'mounts', 'transit');
@@ -58,30 +47,6 @@ test('a mount that the secondary cannot serve fails the readiness of both sides'
   await world.until('b has the mount', () => b.inSync(a));
   for (const cluster of [a, b]) assert.match(await versionCheck(cluster), /^stop: .*of type auth\/future\./);
   assert.equal((await b.replication.readiness()).can_take_over, false);
-  await world.close();
-});
-
-test('entries in format 3 fail the readiness while a secondary cannot read them', async (t) => {
-  const { world, a, b } = await pairInSync({ keys: 250 });
-  const store = (key: string, format: 2 | 3) =>
-    a.barrier.transact(async (tx) => putJson(tx, `shared/auth/id-cert/${key}`, {}, format));
-  await mount(a, 'auth', 'cert');
-  await store('before', 3);
-  await b.halt();
-  // The next hello announces this.
-  const { format } = ABILITIES;
-  t.after(() => Object.assign(ABILITIES, { format }));
-  Object.assign(ABILITIES, { format: 2 });
-  await b.restart(a.rootKey);
-  await world.until('the entry is found', async () =>
-    /^stop: .*format 3.*auth\/cert/.test(await versionCheck(a)),
-  );
-  await store('before', 2);
-  await world.until('none is left', async () =>
-    /^warn: .*No entry is in that format/.test(await versionCheck(a)),
-  );
-  await store('later', 3);
-  assert.match(await versionCheck(a), /^stop: /);
   await world.close();
 });
 
